@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from heapq import nlargest
 from typing import TYPE_CHECKING
 
@@ -55,6 +55,7 @@ from sim.engine.observed.run import Run
 from sim.experiment import Results
 from sim.experiment._metrics.bimodal import BimodalOutcome
 from sim.experiment._metrics.estimates import Estimates, scope_estimates
+from sim.experiment._metrics.flows import FlowSummary, summarize_flows
 from sim.experiment._metrics.groups import OutlierGroup, outlier_groups
 from sim.experiment._verdicts.judging import with_claimed_percentiles
 from sim.experiment.bottleneck import MeasuredStation, cores_busy, mean_utilization, stations, workers_busy
@@ -158,6 +159,8 @@ class Answer:
     """Whether lock contention failed requests or slowed them notably. If so, `lines` shows `locks` near the top."""
     timeline: str = ""
     """The events of the first request that violates a rule for its business effects; empty if none does."""
+    _jobs: tuple[FlowSummary, ...] = field(default=(), kw_only=True)
+    """The flows of background work."""
     window_s: tuple[float, float] | None = None
     """The start and end of the measured interval. It applies to every figure that has no window of its own."""
 
@@ -287,14 +290,20 @@ def brief_answer(results: Results, variant: str) -> Answer:
         timeline=timeline_sentence(results.of(variant)),
         locks=lock_sentence(results.of(variant)),
         are_locks_harmful=has_harmful_contention(results.of(variant)),
+        _jobs=_job_flows(results, variant),
         window_s=(runs[0].warmup_s, max(run.end_s for run in runs)),
     )
+
+
+def _job_flows(results: Results, variant: str) -> tuple[FlowSummary, ...]:
+    flows = summarize_flows(results.of(variant), results.models[variant]) if results._has_background_work else ()
+    return tuple(flow for flow in flows if flow.kind == "job")
 
 
 def _completion_estimates(results: Results, variant: str) -> dict[str, Estimate]:
     """Return the latency and completion estimates that include each request's asynchronous work. `done_p99_ok_s`
     excludes work that never finished."""
-    if not results.has_queues:
+    if not results._has_background_work:
         return {}
     found = results.measured(variant)
     finished = Estimates(found.seen.all_work, results.caveat)

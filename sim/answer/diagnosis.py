@@ -109,7 +109,9 @@ class Diagnosis:
         if (simulated := origin.models.get(self.variant)) is None:
             return scenario
         resolved = model_to_plain_data(scenario.models[self.variant])
-        return scenario if all(resolved[key] == simulated.get(key) for key in resolved.keys() - {"run"}) else None
+        return (
+            scenario if all(_agrees(resolved[key], simulated.get(key)) for key in resolved.keys() - {"run"}) else None
+        )
 
     @cached_property
     def _account(self) -> Account | None:
@@ -197,3 +199,14 @@ class Diagnosis:
             for one in resources
         )
         return " or ".join(dict.fromkeys(filter(None, phrases))).replace("{}", "{0}")
+
+
+def _agrees(resolved: object, simulated: object) -> bool:
+    """Return whether a model, as plain data, equals a saved one, apart from fields that were added since."""
+    if resolved == simulated:
+        return True
+    if isinstance(resolved, dict) and isinstance(simulated, dict):
+        return bool(simulated) and all(key in resolved and _agrees(resolved[key], simulated[key]) for key in simulated)
+    if isinstance(resolved, list) and isinstance(simulated, list):
+        return len(resolved) == len(simulated) and all(map(_agrees, resolved, simulated))
+    return False

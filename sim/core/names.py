@@ -97,6 +97,35 @@ class CallName(NamedTuple):
         return CallName(caller, Endpoint.parse(found["to"]), about, int(found["twin"] or 1))
 
 
+class _FlowName(NamedTuple):
+    """Name of a flow: `users → web.search`, `celery.slow → worker.thumbnail` or `api.jobs → api.scorers`."""
+
+    origin: str
+    """A traffic class, a queue, a Go channel, or `outbox`."""
+    handlers: tuple[Endpoint, ...]
+    """An endpoint, or the workers of a channel. There are several if services compete for a queue."""
+
+    def __str__(self) -> str:
+        return f"{self.origin} → {', '.join(map(str, self.handlers))}"
+
+    @staticmethod
+    def parse(text: str) -> _FlowName:
+        origin, _, handlers = text.partition(" → ")
+        return _FlowName(origin, tuple(map(Endpoint.parse, handlers.split(", "))))
+
+    @staticmethod
+    def is_reference(text: str) -> bool:
+        """Return whether the subject of a claim names a flow, and not a traffic class or a service."""
+        return "." in text or "→" in text
+
+    def is_meant_by(self, reference: str) -> bool:
+        """Return whether a claim's subject fits: the whole name, either side, or the name without the service."""
+        origin, arrow, handler = (part.strip() for part in reference.partition("→"))
+        if not arrow:
+            return origin in (self.origin, *map(str, self.handlers))
+        return origin == self.origin and any(handler in (str(one), one.name) for one in self.handlers)
+
+
 class NumberedName(NamedTuple):
     """Name of a node or instance, such as `app-3`, split into its group and number."""
 

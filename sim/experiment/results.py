@@ -17,6 +17,7 @@ from sim.experiment._events import EventLog, violation_log, violation_to_show, w
 from sim.experiment._metrics.availability import availability_reports, availability_table, burn_table, downtime_table
 from sim.experiment._metrics.blast_radius import aggregate_blast_radii, blast_radius_table, fault_impacts, impact_table
 from sim.experiment._metrics.downtime import DOWN_BELOW
+from sim.experiment._metrics.flows import flows_table
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._running.execution import (
     Experiment,
@@ -118,6 +119,19 @@ class Results(Replications, NotebookDisplay):
             for source in self._row_names(variant)
         ]
         return tables.make_data_frame(rows).set_index(["variant", "source"])
+
+    def flows(self, *, each: bool = False) -> pd.DataFrame:
+        """Return one row per variant and flow (index: `variant`, `flow`).
+
+        A flow is an endpoint that a traffic class calls, or one kind of job at a consumer, channel worker or relay.
+        Counts cover the measured items and are means per run. Latencies are those of the successful items of all runs,
+        in seconds from the start of the original request. `backlog_s` is the longest wait before work began.
+        docs/reference/flows.md defines the columns.
+
+        Args:
+            each: return one row per replication instead, with `replication` in the index.
+        """
+        return flows_table(self, each)
 
     def scopes(self) -> pd.DataFrame:
         """Return counts, rates (per second) and latencies (in seconds), one row per run and measured object (scope).

@@ -123,6 +123,8 @@ class CallPolicy:
     """Whether the call uses the connection of its caller's open transaction, and so needs no worker at the server."""
     _table: str = ""
     """The table of the store that the call reads or writes. Equal keys in different tables are different data."""
+    _job: str = ""
+    """The kind of job that a call to a queue publishes: the name of an endpoint of its consumers."""
 
     @property
     def _mirrored_to(self) -> list[tuple[str, str]]:

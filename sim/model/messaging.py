@@ -3,20 +3,73 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, ClassVar, Literal
+from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
 from sim.core.names import BacklogName, Endpoint
-from sim.core.parameters import Settings, choice_setting, setting
+from sim.core.parameters import NEVER, Settings, choice_setting, setting
+from sim.model._jobs import ItemBatch, JobRetry, retry_setting
+
+if TYPE_CHECKING:
+    from sim.model.forms.base import InputProblem
 
 MOST_PREFETCH = 2000
 """Prefetch limit that quorum queues apply to consumers that ask for more, or for no limit."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Consuming(Settings):
     """How a service consumes a queue. Each kind of broker has a subclass with its keys."""
+
+    batch: ItemBatch | None = setting(
+        "settings",
+        "collect messages, run the handler once for all, and then acknowledge them",
+        None,
+        of=ItemBatch,
+        words=NEVER,
+        example="{size: 500, wait: 200ms}",
+    )
+
+    @property
+    def _batch_size(self) -> int:
+        return self.batch.size if self.batch else 1
+
+    @property
+    def _retry(self) -> JobRetry | None:
+        """The delayed retries of a failed message, if the broker has them."""
+        return None
+
+    @property
+    def _lanes(self) -> int:
+        """The number of independent consumers in an instance. Each collects its own batches."""
+        return 1
+
+    @property
+    def _slots(self) -> int:
+        """The number of messages that a consumer can hold for each of `at_once`."""
+        return 1
+
+    @property
+    def _most_batches(self) -> int:
+        """The number of batches that a consumer runs at once; 0 if only its workers and its prefetch limit that."""
+        return 0
+
+    def _most_runs(self, broker_limit: int) -> int:
+        """Return how often the handler runs for a message that always fails."""
+        if self._retry:
+            return self._retry.attempts
+        return broker_limit if self.requeues_failures else 1
+
+    def _prefetch_problems(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
+        """Yield the conflicts between the keys of a consumer that has `prefetch`, `failed` and `retry`."""
+        from sim.model.forms.base import InputProblem
+
+        if self._batch_size > self.at_once:
+            text = f"got {self._batch_size}, but an instance holds at most {self.at_once} messages (prefetch)"
+            yield InputProblem(("batch", "size"), f"{text}; must be at most {self.at_once}")
+        if self._retry and not self.requeues_failures:
+            yield InputProblem(("failed",), "got discard, but `retry` repeats a failed message; remove one of them")
 
     @property
     def at_once(self) -> int:
@@ -51,6 +104,14 @@ class Consume(Consuming):
     failed: Literal["requeue", "discard"] = choice_setting(
         "what happens to a message whose handler fails", "requeue", "discard"
     )
+    retry: JobRetry | None = retry_setting()  # noqa: RUF009
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
+        return self._prefetch_problems(given)
+
+    @property
+    def _retry(self) -> JobRetry | None:
+        return self.retry
 
     @property
     def at_once(self) -> int:
@@ -73,6 +134,13 @@ class Consumption:
     """The sharded service, if the consumer is a shard. It then has its own backlog, with the messages of its keys."""
     _share: float = 1.0
     """That shard's share of the keys."""
+    _jobs: tuple[tuple[str, str], ...] = ()
+    """The kinds of job that publishers name for this queue, in alphabetical order, each with its endpoint here."""
+
+    @property
+    def _endpoints(self) -> tuple[str, ...]:
+        """The endpoint for each kind of job, by its ordinal. The first handles the messages that name none."""
+        return self.endpoint, *(endpoint for _, endpoint in self._jobs)
 
     def backlog(self, service: str) -> str:
         """Return the name of the backlog of messages that wait for `service`."""
@@ -94,6 +162,9 @@ class BrokerRules(ABC):
     has_library: ClassVar[bool] = False
     """Whether the broker model includes the client library, and so carries messages all the way from publisher to
     consumer (`sim.kernel.messaging.queues`)."""
+
+    _delivers_in_process: ClassVar[bool] = False
+    """Whether the broker's rules carry messages to consumers, and so see the end of every handler."""
 
     def _in_zones(self, zones: tuple[str, ...]) -> BrokerRules:
         """Return these rules for brokers in the given zones, one for each instance."""

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any, ClassVar
 
+from sim.model._jobs import ItemBatch
 from sim.model.calls import (
     PluginChoice,
 )
@@ -102,6 +103,7 @@ class ChannelWorkerPool:
     count: int
     channels: tuple[str, ...]
     steps: tuple[Any, ...]
+    batch: ItemBatch | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -219,10 +221,11 @@ class Service:
 
 def total_prefetch_by_backlog(services: Sequence[Service], with_spare: bool = False) -> dict[str, int]:
     """Return, for each backlog (`jobs.emails`), how many messages all its consumers may hold at once."""
-    found = Counter[str]()
+    found, slots = Counter[str](), dict[str, int]()
     brokers = {service.name: service.broker for service in services if service.broker is not None}
     for service in services:
         for one in (one for one in service.consumes if one.broker in brokers):  # else nobody publishes there
             name, count = one.backlog(service.name), len(service.all_instances if with_spare else service.instances)
             found[name] = int(min(found[name] + one.how.at_once * count, brokers[one.broker].most_at_once(one.queue)))
-    return found
+            slots[name] = max(slots.get(name, 1), one.how._slots)
+    return Counter({name: count * slots[name] for name, count in found.items()})

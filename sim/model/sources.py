@@ -84,6 +84,8 @@ class Source:
     _main_key: str = ""
     """The named key that `keys` repeats, if any."""
     _has_workload: bool = False
+    _is_keyed_by_connection: bool = False
+    """Whether a request's key is the number of the client, among those of `over`, whose connection carries it."""
 
     @property
     def _has_keys(self) -> bool:

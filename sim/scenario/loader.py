@@ -19,6 +19,7 @@ from sim.model.forms import unknown
 from sim.model.forms.named_files import record_named_files, restrict_files
 from sim.model.forms.parameters import as_identifier
 from sim.model.forms.spellings import is_recording_spellings
+from sim.scenario._calls.jobs import flows_in
 from sim.scenario._choices import design_problems
 from sim.scenario._resolution.corners import (
     Assignment,
@@ -374,7 +375,8 @@ def _build_scenario(
         judged[variant] = judgement.with_problems(patch_problems)
         model, like = judgement.model, like or judgement.form
         known[variant] = ClaimContext(
-            section_entry_names(tree, "traffic"), model.run if model else None, model._consumers if model else None
+            section_entry_names(tree, "traffic"),
+            *((model.run, model._consumers, flows_in(model)) if model else (None, None, None)),
         )
     claims = document.tree if only is None else without_keys(document.tree, "expect")  # they may name other variants
     expectations, wrong_claims = read_expectations(claims, name, known, explored=bool(changes))

@@ -14,6 +14,7 @@ from sim.experiment._verdicts.judging import ClaimJudgement
 from sim.model import Model
 from sim.model.claims import Claim
 from sim.model.forms import MistakeError, unknown
+from sim.scenario._calls.jobs import flows_in
 from sim.scenario._sections.expectations import parse_claims, subject_error
 
 STOPPED = 100.0
@@ -28,7 +29,7 @@ def read_upper_bounds(text: str, model: Model) -> Sequence[Claim]:
     """Parse claims that each limit how bad a metric of this model may be. Raises: DsimError."""
     claims, sources = parse_single_variant_claims(text), [source.name for source in model.sources]
     for claim in claims:
-        if error := subject_error(claim.metric, claim.source, sources, model._consumers):
+        if error := subject_error(claim.metric, claim.source, sources, model._consumers, flows_in(model)):
             raise DsimError(f"claim: {error}")
         if not claim.op.startswith({"more": ">", "less": "<"}.get(CLAIMED[claim.metric].better, "!")):
             raise DsimError(f"claim: got {claim.text}; must limit how bad a metric may be, such as p99 < 300ms")

@@ -5,6 +5,7 @@ from sim.accounting.mechanisms import (  # noqa: F401
     _consistency,
     _effects,
     _geography,
+    _jobs,
     _placement,
     _probes,
     _retries,

@@ -65,8 +65,9 @@ def consumers(account: Account) -> Iterator[Resource]:
             continue
         key, callee = "consumers" if one.topic else "prefetch", main_holder(account, one.service)[1]
         held = account.during_harm("queue", [one.backlog], lambda columns: columns["in_system"] - columns["queue"])
-        busy = min(held / (each * max(instances, 1)), 1.0)
-        text = f"an instance of {one.service} takes {counted(each, 'message')} of {one.queue} at a time ({key}: {each})"
+        busy = min(held / (each * one.settings._slots * max(instances, 1)), 1.0)
+        taken = counted(each, "message" if one.settings._slots == 1 else "partition")
+        text = f"an instance of {one.service} takes {taken} of {one.queue} at a time ({key}: {each})"
         text += holder_suffix(account, one.service, "its handlers")
         more = Relaxation(f"more messages at a time in {one.service}", one.change(**{key: 4 * each}))
         twice = Relaxation(more.text, one.change(**{key: 2 * each}))
@@ -124,7 +125,7 @@ def _dead_lettering(account: Account, one: _Subscription, queue: Any) -> Relaxat
     return Relaxation("failed messages skipped, which the handler must save elsewhere", one.change(failed="discard"))
 
 
-@mechanism("redelivery", keys="store.queues")
+@mechanism("redelivery", keys="store.queues store.consumer_timeout")
 def redeliveries(account: Account) -> Iterator[Resource]:
     for one in _subscriptions(account):
         if not (again := max(one.mean_count(account, "redeliveries"), one.mean_count(account, "doubled"))):
@@ -137,6 +138,11 @@ def redeliveries(account: Account) -> Iterator[Resource]:
             reasons[f"the visibility timeout is {format_configured_duration(hidden_s)}"] = Relaxation(
                 "a longer visibility timeout", changes
             )
+        held_s = getattr(account.form.stores.get(one.queue.service), "consumer_timeout_s", None)
+        if held_s and held_s < account.runs[0].end_s:
+            changes = account.change_store(one.queue.service, {"consumer_timeout": ascii_duration(20 * held_s)})
+            fact = f"a consumer loses its channel when it holds a message for {format_configured_duration(held_s)}"
+            reasons[fact] = Relaxation("a longer consumer_timeout", changes)
         if one.topic and (poll_s := one.settings.max_poll_interval_s) < account.outline.run.duration_s:
             fact = (
                 "the group rebalances when a poll takes longer than max_poll_interval, "
@@ -145,7 +151,8 @@ def redeliveries(account: Account) -> Iterator[Resource]:
             reasons[fact] = Relaxation(
                 "a longer max_poll_interval", one.change(max_poll_interval=ascii_duration(20 * poll_s))
             )
-        if any(isinstance(step, Fail) for step in walk_steps(account.services[one.service].steps)):
+        steps = walk_steps(account.services[one.service].steps)
+        if not one.settings._retry and any(isinstance(step, Fail) for step in steps):
             reasons["failed (poison) messages are requeued"] = _dead_lettering(account, one, queue)
         share = min(5 * again / max(account.outcomes(one.service, "ok"), 1.0), 1.0)
         for fact, relaxation in reasons.items():
@@ -227,7 +234,7 @@ def producers(account: Account) -> Iterator[Resource]:
 @mechanism("large prefetch", "condition")
 def hoarding_consumers(account: Account) -> Iterator[Resource]:
     for one in _subscriptions(account):
-        if not one.topic and (each := one.settings.at_once) >= 20:
+        if not one.topic and not one.settings.batch and (each := one.settings.at_once) >= 20:
             text = f"an instance of {one.service} takes up to {each:,} messages of {one.queue}, however busy it is"
             smaller = Relaxation("a prefetch of 4", one.change(prefetch=4))
             yield Resource((one.service,), text, [smaller], HELD, one.backlog, remedies=[smaller])

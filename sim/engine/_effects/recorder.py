@@ -105,13 +105,26 @@ class EffectRecorder:
         self.control(entry.RECOVER)
         self._env.call_later(RECOVERY_EVERY_S, self._recover)
 
+    def _count_waiting_rows(self, log: np.ndarray) -> None:
+        """Count the wait so far of the oldest measured row of each outbox on which its relay has not started."""
+        state = self._tables.state
+        blocks, flows = annex(state)["effect_block"], annex(state)["flow"]
+        for relay in blocks[blocks["last"] != blocks["started"]]:
+            row = log[relay["started"]]["next"] if relay["started"] else relay["first"]
+            while row and not log[row]["owner"] % 2:
+                row = log[row]["next"]
+            if row:
+                flow = flows[flows[log[row]["position"]]["counted_at"]]
+                flow["wait_max"] = max(flow["wait_max"], state["now"] - log[row]["time"])
+
     def _log_verdicts(self) -> None:
         model, state = self._tables.model, self._tables.state
         assert model.effects is not None
         verdicts = np.zeros(int(state["effects"]["requests"]), fx.VERDICT)
         times_s, log = np.empty(len(verdicts)), self._log[: int(state["effects"]["length"])]
+        self._count_waiting_rows(log)
         mark_unfinished(log, self._unfinished_in_code())
-        for name in narrow_possible_effects(self._tables, log) if state["has_payloads"] else ():
+        for name in narrow_possible_effects(self._tables, log) if "processes" in self._cluster.components else ():
             advice = "Record it with self.effect or a step, or remove it from the rules"
             self._cluster.record(_processes.COMPONENT, _processes.WARNING, f"no request had the effect {name}", advice)
         with addresses_of(verdicts, times_s) as (verdicts_address, times_address):

@@ -5,6 +5,7 @@
 - `lower_topology`: Write a model's nodes, services and instances into the kernel's tables.
 - `lower_channels`: Write the clients' load balancers and connection pools into the kernel's tables.
 - `lower_sources`: Write a model's traffic classes (sources of requests) into the kernel's tables.
+- `flows`: The counters of background work, and the collectors of its batches.
 - `brokers`: Writes brokers, their queues and consumers, and the channels between workers into the kernel's tables.
 - `caches`: Sets up the kernel's tables for caches of call responses.
 - `filters`: Write the client-side policies of calls (filters, such as retries) into the kernel's tables, with each

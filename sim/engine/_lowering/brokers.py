@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
+import numpy as np
+
 from sim.core.compiled.draws import stream_key
-from sim.core.names import BacklogName
-from sim.engine._tables.devices import add_device, add_node, check_table_capacity
+from sim.engine._tables.devices import add_device, add_node, check_table_capacity, store_in_arena
 from sim.kernel.messaging.go_channels import GO_CHANNELS, handle_go_channel_operation
-from sim.kernel.messaging.queues import QUEUES, handle_queue_operation
 from sim.kernel.state.codes import BY_LIBRARY, GOROUTINES, IN_PROCESS, NONE
 from sim.model import ChannelWorkerPool, Model, Service
+from sim.model.calls import JITTERS
+from sim.model.messaging import Consumption
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -35,21 +37,17 @@ def add_brokers(
     model: Model,
     replication: int,
     places: Mapping[str, int],
-    deliveries: Mapping[str, Sequence[int]],
-    stats: int,
-    edge_count: int,
+    delivery_edges: Callable[[Service, Consumption], list[int]],
 ) -> dict[str, Any]:
-    """Write the brokers, queues and consumers into the tables, and return each broker's own tables.
-
-    `deliveries` has the edges from each queue to its consumers. `stats` is the first of the stat rows for end-to-end
-    completion, one per source; the rows of the queues follow them.
-    """
+    """Write the brokers, queues and consumers into the tables, and return each broker's own tables."""
     kept: dict[str, Any] = {}
     if not places:
         return kept
-    S.queues = QUEUES.address(handle_queue_operation)
-    for row, (_, number) in enumerate(model.client_groups):
-        S.source[row].done = stats + number
+    readers: dict[str, list[tuple[int, Consumption]]] = {}
+    for row, service in enumerate(model.services):
+        for one in service.consumes:
+            readers.setdefault(one.backlog(service.name), []).append((row, one))
+    edge_count = int(S.edges)
     check_table_capacity("queue", len(places))
     numbers = {name: number for number, name in enumerate(places)}
     for row, service in enumerate(model.services):
@@ -60,13 +58,12 @@ def add_brokers(
         S.brokers, S.broker[broker].instance = broker + 1, S.service[row].first_instance
         own = {name: numbers[name] for name in service.broker.backlogs(service.name)}
         for name, number in own.items():
-            to, edges = S.queue[number], list(deliveries.get(str(BacklogName.parse(name).queue), ()))
-            to.broker, to.place, to.stat = broker, places[name], stats + len(model.sources) + number
-            to.delivery_stat = to.stat + len(places)
-            for edge in edges:
-                _add_consumers(S, model, name, number, edge)
-            if service.broker.has_library:
-                S.edge["route"][edges] = IN_PROCESS
+            S.queue[number].broker, S.queue[number].place = broker, places[name]
+            for reader, consumed in readers.get(name, ()):
+                edges = delivery_edges(model.services[reader], consumed)
+                _add_consumers(S, model.services[reader], consumed, number, edges)
+                if service.broker.has_library or service.broker._delivers_in_process:
+                    S.edge["route"][edges] = IN_PROCESS
         if service.broker.has_library:
             S.edge["route"][:edge_count][S.edge["service"][:edge_count] == row] = BY_LIBRARY
         rows = {name.removeprefix(f"{service.name}."): number for name, number in own.items()}
@@ -86,13 +83,9 @@ def record_broker_event(cluster: Cluster, row: int, event: int, subject: int, de
     cluster.record(name, *rules.news(own, event, subject, detail, list(tables.instance_row)))
 
 
-def _add_consumers(S: Any, model: Model, queue: str, number: int, edge: int) -> None:
-    """Add a consumer row for each instance of the service that consumes a queue."""
-    service = model.services[int(S.edge[edge].service)]
-    consumed = next((one for one in service.consumes if one.backlog(service.name) == queue), None)
-    if consumed is None:  # it is in another group
-        return
-    how = consumed.how
+def _add_consumers(S: Any, service: Service, consumed: Consumption, number: int, edges: Sequence[int]) -> None:
+    """Add a consumer row for each instance of a service. `edges` deliver the kinds of job of the queue `number`."""
+    how, edge, job_edges = consumed.how, edges[0], store_in_arena(S, np.array(edges))
     S.queue[number].shard = 1 + S.edge[edge].service if consumed._shard_of else 0
     S.queue[number].has_windows |= getattr(how, "window", None) is not None
     first = int(S.service[int(S.edge[edge].service)].first_instance)
@@ -102,7 +95,12 @@ def _add_consumers(S: Any, model: Model, queue: str, number: int, edge: int) -> 
         S.consumers = c + 1
         row = S.consumer[c]
         row.queue, row.instance, row.ordinal, row.edge = number, first + ordinal, ordinal, edge
-        row.prefetch, row.puts_back = how.at_once, how.requeues_failures
+        row.prefetch, row.puts_back = how.at_once * how._slots, how.requeues_failures
+        row.job_edges, row.batch_size = job_edges, how._batch_size
+        if how._retry:
+            backoff = how._retry.backoff
+            row.attempts, row.backoff, row.factor = how._retry.attempts, backoff.initial_s, backoff.factor
+            row.longest_backoff, row.least_share = max(backoff.max_s, backoff.initial_s), JITTERS[backoff.jitter][0]
         row.up = not S.instance[first + ordinal].down
 
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from itertools import product
 from math import inf
 from typing import Any
 
@@ -11,10 +9,11 @@ import numpy as np
 
 from sim.core.compiled.addresses import address_in_python
 from sim.core.compiled.draws import name_hash, stream_key
-from sim.core.names import BacklogName, CallerName, strip_source_prefix
+from sim.core.names import CallerName, strip_source_prefix
 from sim.engine._lowering.brokers import add_brokers, add_go_channels
 from sim.engine._lowering.caches import allocate_cache_tables
 from sim.engine._lowering.filters import lower_filters
+from sim.engine._lowering.flows import UNUSED, FlowTableBuilder  # noqa: F401 (re-exported)
 from sim.engine._lowering.lookups import allocate_lookup_tables
 from sim.engine._lowering.lower_channels import BalancerTableBuilder
 from sim.engine._lowering.lower_sources import SourceTableBuilder
@@ -31,12 +30,11 @@ from sim.kernel.state import _payloads
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import set_arrays
 from sim.kernel.state.tables import annex
-from sim.model import BalancerChoice, CallPolicy, Model
+from sim.model import CallPolicy, Model
 
 RESERVED_PREFETCH = 8192
 """Deliveries for which rows are always kept free. Further prefetch needs rows only while that many messages exist."""
 ROWS_SPARE = 64
-UNUSED = CallPolicy(BalancerChoice("round_robin"))
 
 _SIZING: dict[tuple[str, ...] | None, int] = {
     None: _payloads.REQUEST_GROWS,
@@ -47,7 +45,7 @@ _SIZING: dict[tuple[str, ...] | None, int] = {
 }
 
 
-class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTableBuilder):
+class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTableBuilder, FlowTableBuilder):
     """Translates a model into the kernel's tables. The methods appear in the order in which `lower` calls them."""
 
     # Tables
@@ -58,7 +56,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         add_go_channels(self.state, self.model, self.entries)
         self._fill_source_rows()
         self._fill_probe_edges()
-        counters = self._add_counter_edges()
+        self._add_counter_edges()
         for transport, row in self.transport_row.items():
             add_transport(self.state, row, transport)
         self._fill_balancer_channels()
@@ -66,8 +64,8 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         if self.effects:
             self.effects.fill_rules(self.edges)
         lower_filters(self.state, self.edges, self._iter_callers(), self.service_row, self.cells, self.model)
-        queues = self.queue_row, self.deliveries, counters, len(self.edges)
-        brokers = add_brokers(self.state, self.model, self.replication, *queues)
+        brokers = add_brokers(self.state, self.model, self.replication, self.queue_row, self.delivery_edges)
+        self._fill_flow_rows()
         kept = (
             *allocate_cache_tables(self.state, self.edges, self.model),
             *self._enable_load_reports(),
@@ -136,8 +134,10 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
     def _fill_handler_programs(self) -> None:
         for service in self.model.services:
             for version in service._versions:
-                self.version_entries[id(version)] = self._emit_handlers(service.name, version.endpoints)
-            entries = self.version_entries[id(service)] + self._emit_handlers(service.name, service.workers)
+                self.version_entries[id(version)] = [self._emit_handler(service, one) for one in version.endpoints]
+            entries = self.version_entries[id(service)] + [
+                self._emit_handler(service, pool) for pool in service.workers
+            ]
             parts: tuple[Any, ...] = (*service.endpoints, *service.workers)
             self.entries |= {(service.name, part.name): entry for part, entry in zip(parts, entries, strict=True)}
             for version, instance in service.versioned_instances if service.version else ():
@@ -146,26 +146,11 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         for row, fields in enumerate(self.program.rows):
             fill_row(self.state.step[row], **fields)
 
-    def _emit_handlers(self, service: str, parts: Sequence[Any]) -> list[int]:
-        return [self.program.emit_handler(f"{service}.{part.name}", part.steps) for part in parts]
-
     def _fill_probe_edges(self) -> None:
         for probe in self.model.probes:
             caller = CallerName(strip_source_prefix(probe.client), probe=probe.name)
             edge = CallEdge(caller, probe.service, probe.endpoint, probe.policy, "", NONE)
             self.probe_row[probe.name] = self._edge_row(edge, probe.client)
-
-    def _add_counter_edges(self) -> int:
-        """If the model has message queues, add the call edges that only count: end-to-end completions per traffic
-        class, and messages and deliveries per queue. Return the statistics row of the first."""
-        first = len(self.endpoint_rows) + len(self.edges)
-        counted = [("done", source.name, source.targets[0]) for source in self.model.sources] if self.queue_row else []
-        for kind, name, target in counted:
-            self.edges.append(CallEdge(CallerName(name), target.service, target.endpoint, UNUSED, name, 0, counts=kind))
-        for kind, name in product(("queue", "delivery"), self.queue_row):
-            broker, queue = BacklogName.parse(name).queue
-            self.edges.append(CallEdge(CallerName(broker, queue), broker, queue, UNUSED, name, 0, counts=kind))
-        return first
 
     def _fill_call_edges(self) -> None:
         S = self.state

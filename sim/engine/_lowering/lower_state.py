@@ -16,8 +16,9 @@ from sim.engine._tables.lowered import CallEdge
 from sim.kernel.rpc.hooked import HookPlugin
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import new_state
-from sim.model import BalancerChoice, CallPolicy, Ideal, Mirror, Model, Transport
+from sim.model import BalancerChoice, CallPolicy, Ideal, Mirror, Model, Service, Transport
 from sim.model.balancing.policy import POLICIES, Policy
+from sim.model.messaging import Consumption
 from sim.model.steps.program import StepProgramBuilder
 
 
@@ -106,6 +107,12 @@ class TableBuilderState:
         for position, name in enumerate(self.queue_row):
             first.setdefault(str(BacklogName.parse(name).queue), position)
         return first
+
+    def delivery_edges(self, service: Service, consumed: Consumption) -> list[int]:
+        """Return the edge along which a service gets each kind of job of a queue."""
+        rows = self.deliveries[str(Endpoint(consumed.broker, consumed.queue))]
+        by_endpoint = {self.edges[row].endpoint: row for row in rows if self.edges[row].service == service.name}
+        return [by_endpoint[endpoint] for endpoint in consumed._endpoints]
 
     def go_channel(self, service: str, channel: str) -> int:
         return go_channels_of(self.model.services[self.service_row[service]]).index(channel)

@@ -9,12 +9,17 @@ from typing import Any
 
 from sim.core.errors import DsimError
 from sim.engine._processes.messages import CallError, thaw
+from sim.kernel.messaging import _jobs
 from sim.kernel.state.codes import NONE
+from sim.kernel.state.tables import annex
 
 
 @dataclass(eq=False)
 class QueueMessage:
-    """What the handler of a queue gets. Returning acknowledges the message, and a `CallError` rejects it."""
+    """What the handler of a queue gets. Returning acknowledges the message, and a `CallError` rejects it.
+
+    A consumer with `batch` gets a list of these, which succeed or fail together.
+    """
 
     value: Any
     """A copy of what was sent; None if a `publish` step has sent it."""
@@ -50,14 +55,28 @@ def value_and_key(args: Sequence[Any], kwargs: Mapping[str, Any]) -> tuple[Any, 
     return (given["value"], given.get("key")) if fits else None
 
 
-def received_message(life: Any, activity: Any) -> QueueMessage | None:
-    """Return the queue's message that a request carries, if any."""
+def received_message(life: Any, activity: Any) -> QueueMessage | list[QueueMessage] | None:
+    """Return the queue's message that a request carries, if any, or the messages of the batch that it handles."""
+    network, state = life.network, life.network.env.tables.state
+    root = network.root_of(activity.row)
+    step, jobs = state["step"][state["task"]["pc"][root]], annex(state)["job"]
+    if not (step["hook"] == state["jobs_unit"] != 0 and step["a"] == _jobs.RUN):
+        return _message_of_task(life, activity, activity.row, activity.key)
+    batch = []
+    while root != NONE:
+        key = network.columns.task_key[root]
+        batch.append(_message_of_task(life, activity, root, key) or QueueMessage(None, key))
+        root = int(jobs["next"][root])
+    return batch
+
+
+def _message_of_task(life: Any, activity: Any, task: int, key: int) -> QueueMessage | None:
     network, tables = life.network, life.network.env.tables
-    number, state = network.columns.task_message[activity.row], tables.state
+    number, state = network.columns.task_message[task], tables.state
     sent, found = network.messages.get(number), None
     if sent and sent.is_published and (content := value_and_key(*thaw(sent.arguments))):
         found = QueueMessage(*content, number // 2)
-    call = state["task"]["call"][network.root_of(activity.row)]
+    call = state["task"]["call"][network.root_of(task)]
     if call == NONE or not 0 <= (row := -2 - int(state["call"]["ticket"][call])) < len(state["message"]):
         return found
 
@@ -65,7 +84,7 @@ def received_message(life: Any, activity: Any) -> QueueMessage | None:
         life._respond(activity, None, None)
 
     record = state["message"][row]
-    found = found or QueueMessage(None, activity.key, int(record["kept"]))
+    found = found or QueueMessage(None, key, int(record["kept"]))
     found.attempt, found._settle = int(record["deliveries"]), respond
     rules, own = tables.broker_rules_and_tables(list(tables.broker_tables)[state["queue"]["broker"][record["queue"]]])
     if hasattr(rules, "_position"):

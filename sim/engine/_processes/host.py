@@ -186,7 +186,7 @@ class Life:
             and activity.row != codes.NONE
             and (received := received_message(self, activity))
         ):
-            has_default = received.value is None and first.default is not first.empty
+            has_default = not isinstance(received, list) and received.value is None and first.default is not first.empty
             given[first.name] = first.default if has_default else received
         try:
             parameters.bind(**given)

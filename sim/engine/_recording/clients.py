@@ -49,6 +49,8 @@ class ClientRecorder:
             if (over := self._classes[row]["over"]) != NONE:
                 share, users = dict(model.sources[over].regions).get(group.region), state["source"]["users"][over]
                 self._classes[row]["sender_draws"] = SENDER_DRAWS * min(1.0 / share, users) if share else 1
+                if model.sources[number]._is_keyed_by_connection:
+                    self._classes[row]["sender_draws"] = 0
         self._spans = list(dict.fromkeys([(model.run.warmup_s, model.run.duration_s), *model.run.spans]))
         self._snapshots: dict[float, tuple[np.ndarray, np.ndarray]] = {}
         for time_s in sorted({time_s for span in self._spans for time_s in span}):

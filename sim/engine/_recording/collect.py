@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 
 from sim.core.names import BacklogName
+from sim.engine._recording.flows import work_by_flow
 from sim.engine._recording.observe import MetricsObserver, Totals
 from sim.engine._recording.scopes import CombinedGrouping
 from sim.engine._tables.histograms import NO_BINS, SparseHistogramReader
@@ -20,7 +21,7 @@ SERVER_CODES = [OUTCOMES.index(name) for name in ("ok", "error", "shed", "refuse
 _server_outcomes = itemgetter(*SERVER_CODES)
 _SERVER_NAMES = _server_outcomes(OUTCOMES)
 CALL_KINDS = ("source", "request", "call")
-CLIENT_KINDS = (*CALL_KINDS, "done", "delivery")
+CLIENT_KINDS = (*CALL_KINDS, "done", "delivery", "flow")
 INTERNAL_KINDS = ("endpoint", "service", "instance", "node")
 """A brief run keeps no histograms for these. It keeps those of calls, from which the accounting finds causes."""
 EDGE_COUNTERS = ("attempt", "started", "cause", "hits", "joined", "opened", "dropped")
@@ -36,7 +37,7 @@ def collect_scopes(tables: KernelTables, observer: MetricsObserver, *, is_brief:
     latencies = _latency_stats(stats, grouping, SparseHistogramReader(tables.bins, stats), is_brief=is_brief)
     rates = _measured_rates(grouping, observer.at_warmup, observer.at_end)
     edges = _edge_counters(tables, grouping)
-    scopes = []
+    scopes, work = [], work_by_flow(tables)
     for index, (kind, name) in enumerate(grouping.objects):
         is_client = kind in CLIENT_KINDS
         cohort, total = (
@@ -45,9 +46,10 @@ def collect_scopes(tables: KernelTables, observer: MetricsObserver, *, is_brief:
         )
         throughput_per_s, goodput_per_s = rates[index]
         scope = Scope(kind, name, cohort, total, latencies[index], throughput_per_s, goodput_per_s)
+        scope.work = work.get((kind, name), {})
         if kind == "queue":
             scope.attempts = _delivery_counts(tables, name)
-        elif is_client:
+        elif is_client and kind != "flow":
             scope.attempts = _attempt_counts(edges["started"][index], edges["attempt"][index])
         if kind in CALL_KINDS:
             scope.causes = {key: n for key, n in zip(CAUSES, edges["cause"][index], strict=True) if n}

@@ -112,15 +112,18 @@ def stat_groupings(tables: KernelTables) -> list[ScopeGrouping]:
         _group_by_label("done", [*no_server, *(e.name if e.counts == "done" else None for e in edges)]),
         _group_by_label("queue", [*no_server, *(e.name if e.counts == "queue" else None for e in edges)]),
         *_delivery_groupings(tables),
+        _group_by_label("flow", [*no_server, *(e.flow or None for e in edges)]),
     ]
 
 
 def _delivery_groupings(tables: KernelTables) -> Iterator[ScopeGrouping]:
     """Group the deliveries of all backlogs that a service consumes. Competing services share their backlog's row."""
-    edges = enumerate(tables.edges, len(tables.endpoint_rows))
-    row_of = {edge.name: row for row, edge in edges if edge.counts == "delivery"}
+    rows_of: dict[str, list[int]] = {}
+    for row, edge in enumerate(tables.edges, len(tables.endpoint_rows)):
+        if edge.counts == "delivery":
+            rows_of.setdefault(edge.name, []).append(row)
     for consumer in (service for service in tables.model.services if service.consumes):
-        rows = [row_of[backlog] for one in consumer.consumes if (backlog := one.backlog(consumer.name)) in row_of]
+        rows = [row for one in consumer.consumes for row in rows_of.get(one.backlog(consumer.name), ())]
         group = np.full(len(tables.endpoint_rows) + len(tables.edges), -1, np.int64)
         group[rows] = 0
         yield ScopeGrouping("delivery", [consumer.name] if rows else [], group)

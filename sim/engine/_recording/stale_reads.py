@@ -32,6 +32,7 @@ class StaleReadLog:
         check_table_capacity("read_counts", (self.number + 1) * size)
         state["versioned_stores"], state["client_groups"] = self.number + 1, len(model.client_groups)
         state["carries_versions"] |= is_checked and state["caches"] > 0
+        state["has_payloads"] |= is_checked  # they tell to which flow a read belongs
         self._intervals = dict.fromkeys([(model.run.warmup_s, model.run.duration_s), *model.run.spans])
         self._counters = slice(self.number * size, (self.number + 1) * size)
         self._counts_at: dict[float, np.ndarray] = {}
@@ -60,6 +61,7 @@ class StaleReadLog:
         if is_stale:
             counts[STALE] += 1
             counts[MISSED_OWN_WRITE] += misses_own_write
+        KERNEL.callable(versions._report_flow_read)(entry, request.task_row, is_stale)
         KERNEL.callable(versions.report_read)(entry, request.task_row, self.number, is_outdated)
 
     def _take_snapshot(self, time_s: float) -> None:

@@ -43,7 +43,7 @@ class CallEdge:
     """Name of the caller on this edge: a service, or `source:NAME`."""
     counts: str = ""
     """What this edge counts if it carries no calls: `done` for end-to-end completions, `queue` for a queue's
-    messages, or `delivery` for their end-to-end latency."""
+    messages, `delivery` for their end-to-end latency, or `flow` for that of a channel's or an outbox's items."""
     about: int = NONE
     """For a call to a shared cache: the edge whose responses are cached."""
     asks: bool = False
@@ -52,6 +52,9 @@ class CallEdge:
     """The time to live of a cached response."""
     protection: CacheProtection | None = None
     """For a call to a shared cache: the protection against stampedes."""
+
+    flow: str = ""
+    """The name of the flow of background work that this edge counts, if any."""
 
     @property
     def callee_endpoint(self) -> Endpoint:

@@ -10,12 +10,14 @@ from typing import Any, Literal, TypeVar
 
 import numpy as np
 
+from sim.core.names import _FlowName
 from sim.core.numbers import DisplayUnit, Kind, choose_display_unit, format_estimate
 from sim.core.parameters import Parameter
 from sim.core.statistics import Averages, Estimate, Samples, decide
 from sim.core.statistics.means import CONFIDENCE
 from sim.core.units import format_duration, format_rate, format_share
 from sim.engine.measures.wording import change_clause, subject
+from sim.engine.observed._flow_scopes import scope_of_flow
 from sim.engine.observed.outline import Outline, ServiceOutline
 from sim.engine.observed.run import Run, Scope, ScopeKind, combine_scopes, span_name
 from sim.model.billing import Billing
@@ -56,8 +58,16 @@ class MeasureInput:
     outline: Outline | None = field(default=None, compare=False)
     """The outline of the variant's model; None for the measures of a single service or endpoint."""
 
+    @property
+    def _flow(self) -> str:
+        """The flow that a claim names in place of a traffic class, or an empty string."""
+        is_flow = self.kind == "source" and len(self.names) == 1 and _FlowName.is_reference(self.names[0])
+        return self.names[0] if is_flow else ""
+
     def scope(self, run: Run) -> Scope:
         """Return the combined measurements of these classes in one run."""
+        if self._flow:
+            return scope_of_flow(run, self._flow)
         if self.span is not None:
             return combine_scopes([run.scope("span", span_name(name, self.span)) for name in self.names])
         return combine_scopes([run.scope(self.kind, name) for name in self.names])
@@ -228,6 +238,7 @@ _Kind = TypeVar("_Kind", bound=type[Measure])
 
 
 _LATER_CLAIMS = {
+    "backlog",
     "incomplete",
     "dropped",
     "delivered",

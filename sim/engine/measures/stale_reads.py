@@ -30,6 +30,9 @@ class StaleReads(Measure):
 
         If no store reads from replicas and no call is cached, nothing can be stale, and each request counts as a read.
         """
+        if seen._flow:
+            work = seen.scope(run).work
+            return int(work.get("stale_reads", 0)), int(work.get("reads", 0))
         if not run.logged(STALE_READS):
             return 0, 0 if _has_caches(seen) or _count_etcd_reads(run) else seen.scope(run).intended_request_count
         chosen = _logged_counts(run, seen)

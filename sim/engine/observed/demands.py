@@ -21,7 +21,8 @@ def cpu_demands(service: Mapping[str, Any], speeds: Mapping[str, float]) -> dict
     """Return the mean CPU time per request, in core-seconds, of each endpoint of a service given as plain data; nan
     where it is not a plain sum over the steps."""
     speed = {speeds[place["node"]] for place in service["instances"]}
-    if len(speed) != 1 or service.get("slowdown") or service.get("version"):
+    has_batches = any(entry.get("how", entry).get("batch") for entry in service.get("consumes", ()))
+    if len(speed) != 1 or service.get("slowdown") or service.get("version") or has_batches:
         return {}
     return {
         f"{service['name']}.{endpoint['name']}": sum(map(_step_cpu_s, endpoint["steps"])) / min(speed)

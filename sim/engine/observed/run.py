@@ -39,6 +39,7 @@ ScopeKind = Literal[
     "queue",
     "workers",
     "delivery",
+    "flow",
 ]
 CALLS = ("request", "call")
 """The kinds of measured object that describe a service from its callers' side, and are named by a `CallName`."""
@@ -93,7 +94,8 @@ class Scope:
     Kinds, with examples of names: `source` "users" (a traffic class); `request` "users → api.main" (one endpoint of its
     mix); `call` "gateway.checkout → cart.read" (as the caller sees it, including retries); `endpoint` "cart.read",
     `service` "cart", `instance` "cart-1" and `node` "app-1" (as the server sees it, from arrival to response); `span`
-    "users from 70 s to 90 s" (what ended in that part of the run).
+    "users from 70 s to 90 s" (what ended in that part of the run); `flow` "jobs.mail → worker.send" (one kind of
+    background work, timed from the request that caused it).
     """
 
     kind: ScopeKind
@@ -119,6 +121,10 @@ class Scope:
     connections: dict[str, int] = field(default_factory=dict)
     """For calls over TCP, in the whole run: the connections `opened`, and the handshakes that a full accept queue
     `dropped`."""
+    work: dict[str, float] = field(default_factory=dict)
+    """For a `request` or a `flow` of jobs: what happened to its measured items besides their outcome. `backlog_s` is
+    the longest wait before work began and `wait_total_s` the sum of these waits; the other entries are the counts of
+    `Results.flows`. Those that are 0 are left out, except for `backlog_s`. Results of 0.5.0 and earlier have none."""
 
     @property
     def call(self) -> CallName:
@@ -295,7 +301,7 @@ class Run:
     @cached_property
     def all_work(self) -> ScopeKind:
         """The kind of measurement that follows a traffic class's requests until all their asynchronous work is done;
-        `source` if there are no message queues."""
+        `source` if there is no background work."""
         return "done" if any(scope.kind == "done" for scope in self.scopes) else "source"
 
     @cached_property

@@ -13,7 +13,9 @@ import numpy as np
 
 from sim.core.compiled.histogram import BINS, latency_bin_index
 from sim.engine._recording.observe import MetricsObserver
+from sim.kernel.state._flow_tables import FLOW_COUNTERS
 from sim.kernel.state.codes import COHORT, OK
+from sim.kernel.state.tables import annex
 
 STAT_FIELDS = ("outcome", "good", "flow_total", "total", "square_total")
 EDGE_FIELDS = ("attempt", "hits", "joined", "cause", "opened", "dropped")
@@ -35,6 +37,8 @@ class WeightedCounters:
         self._fields = {name: self._stats[name] for name in STAT_FIELDS}
         self._fields |= {name: self._edges[name] for name in EDGE_FIELDS}
         self._fields |= {name: state["queue"][name][: len(tables.queue_row)] for name in QUEUE_FIELDS}
+        flows = annex(state)["flow"][: len(tables.edges)]
+        self._fields |= {f"flow {name}": flows[name] for name in (*FLOW_COUNTERS, "wait_total")}
         self._areas = {
             name: state["instance"][f"{name}_area"][: self._places] for name in ("in_system", "queue", "busy")
         }

@@ -11,6 +11,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from sim.core.errors import DsimError
+from sim.core.names import _FlowName
 from sim.core.statistics import Estimate
 from sim.engine.measures import MEASURES, Measure, MeasureInput, measures_of
 from sim.engine.measures.measure import WINDOW_TARGET
@@ -120,7 +121,12 @@ class Replications:
 
     @property
     def has_queues(self) -> bool:
-        """Return whether any variant has a message broker, so that requests may cause work after their response."""
+        """Return whether any variant has a message broker."""
+        return any(scope.kind == "queue" for variant in self.variants for scope in self.of(variant)[0].scopes)
+
+    @property
+    def _has_background_work(self) -> bool:
+        """Whether any variant has a broker, a channel or an outbox, so that work may follow a request's response."""
         return any(self.of(variant)[0].all_work == "done" for variant in self.variants)
 
     def estimates(self, variant: str, source: str) -> dict[str, Estimate]:
@@ -138,7 +144,8 @@ class Replications:
         """
         runs, model = self.of(variant), self.models[variant]
         names = sources or [source.name for source in model.sources]
-        target = self.window_target(variant, names[0]) if names else MeasureInput.window_target
+        is_class = bool(names) and not _FlowName.is_reference(names[0])
+        target = self.window_target(variant, names[0]) if is_class else MeasureInput.window_target
         seen = MeasureInput(runs, names, "source", model.services, span, target, model.billing, model)
         return Estimates(seen, self.caveat)
 

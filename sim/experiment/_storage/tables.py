@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import fields
+from dataclasses import fields, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -60,6 +60,7 @@ def scope_numbers(scope: Scope) -> dict[str, float]:
     numbers |= {f"attempts_{outcome}": count for outcome, count in scope.attempts.items()}
     numbers |= {f"cause_{cause}": count for cause, count in scope.causes.items()}
     numbers |= {f"connections_{name}": count for name, count in scope.connections.items()}
+    numbers |= {f"work_{name}": value for name, value in scope.work.items()}
     numbers |= {"unasked": scope.unasked} if scope.unasked else {}
     return numbers | {f"cache_{name}": count for name, count in scope.cached.items()}
 
@@ -70,7 +71,8 @@ def scopes_table(runs: Sequence[Run]) -> pd.DataFrame:
 
     def row(scope: Scope) -> dict[str, Any]:
         quantiles = {f"latency_{label}_ok_s": scope.latency.quantile_s(q) for label, q in QUANTILES.items()}
-        return {"kind": scope.kind, "name": scope.name, **scope_numbers(scope), **quantiles}
+        numbers = scope_numbers(replace(scope, work={}))  # `Results.flows` has those
+        return {"kind": scope.kind, "name": scope.name, **numbers, **quantiles}
 
     table = concat_runs(runs, lambda run: make_data_frame(map(row, run.scopes)))
     counts = table.filter(regex="attempts_|outcome_|cache_").columns

@@ -155,6 +155,7 @@ def _read_scope(subject: ObjectKey, values: Mapping[str, float], bins: tuple[np.
         values.get("unasked", 0.0),
         _counts_with_prefix(values, "cause_"),
         _counts_with_prefix(values, "connections_"),
+        {name.removeprefix("work_"): value for name, value in values.items() if name.startswith("work_")},
     )
     return Scope(kind, subject[1], cohort, total, latency, throughput, goodput, *counted)
 

@@ -230,8 +230,8 @@ def traffic_class_pair(base_side: Side, other_side: Side, source: str) -> Varian
     """Return the differences in one traffic class's metrics between two variants that have the same replications."""
     (before, baseline), (after, variant) = base_side, other_side
     base, other = before.measured(baseline, source), after.measured(variant, source)
-    has_queues, judged = before.has_queues or after.has_queues, after.judged
-    done = [measure for measure in measures_of("done") if has_queues]
+    has_jobs, judged = before._has_background_work or after._has_background_work, after.judged
+    done = [measure for measure in measures_of("done") if has_jobs]
     asked = [judged.measure] if judged and judged.measure.table == "done" else []
     metrics = [measure.name for measure in (*measures_of("traffic", "windows"), *done, *asked)]
     stopped = _stopped_reason(base_side, other_side)

@@ -71,7 +71,7 @@ def _partitioned_station(
             share = sum(count["busiest_consumer_messages"] for count in counts) / messages
         balanced = math.ceil(partitions / most) / partitions
         now = share = balanced if share < balanced * (1.0 + 3.0 / math.sqrt(balanced * messages / len(runs))) else share
-    demand = in_handlers / finished * published * now
+    demand = in_handlers / counts[0].get("consumer_slots", 1) / finished * published * now
     users = sum(scope.cohort.offered for run in runs for scope in run.scopes if scope.kind == "source") / measured_s
     found = replace(even, busy=min(demand, 1.0), finished_per_s=users / max(demand, 1.0), reserve=now / share)
     if share * most < SKEWED:

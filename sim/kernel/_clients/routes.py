@@ -18,7 +18,7 @@ from sim.kernel.rpc.channels import pick_server
 from sim.kernel.rpc.functions import prepare_channel
 from sim.kernel.state._client_tables import CLIENT_CLASS, UNPINNED
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.requests import choose_client_group
+from sim.kernel.state.requests import choose_client_group, request_key
 from sim.kernel.state.rows import free_call, is_instance_up
 from sim.kernel.state.tables import CAPACITY, STATE, annex
 
@@ -122,6 +122,8 @@ def sender_of_message(S, source, index):
     """
     messages = annex(S).client_class[source]
     key, clients = derive(S.source[messages.number].key, np.uint64(index)), S.source[messages.over]
+    if messages.sender_draws == 0:
+        return clients.first_user + np.int64(request_key(S, source, index))
     draws = 0
     while True:
         key, draws = derive(key, THINK_SALT), draws + 1

@@ -22,6 +22,7 @@ from sim.kernel._effects.log import (
 )
 from sim.kernel._effects.visibility import current_state
 from sim.kernel.messaging.completion import find_completion_tracker, finish_async_part
+from sim.kernel.metrics._flows import count_wait
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.state import _effect_tables as fx
 from sim.kernel.state.codes import ERROR, IN_IO, NONE, OK
@@ -33,6 +34,11 @@ FLUSH_WAIT_S, RETRY_S = 0.001, 1.0
 """The pause of a log-tailing relay before it reads a new row, and after a failure."""
 FAILED = -1
 """The value of `fetched` after a query or a row has failed."""
+
+
+@kernel(i8, STATE, i8, inline=True)
+def flow_of_row(S, e):
+    return annex(S).flow[log_of(S)[e].position].counted_at
 
 
 @kernel(void, STATE, i8)
@@ -50,6 +56,7 @@ def add_row(S, e):
     relay.last = e
     count_offered_request(S, S.edge[entry.position].stat, entry.owner % 2)
     S.edge[entry.position].started += 1
+    count_offered_request(S, S.edge[flow_of_row(S, e)].stat, entry.owner % 2)
     entry.task = find_completion_tracker(S, int(entry.owner) // 2 - 1, entry.index)
     if entry.task != NONE:
         S.origin[entry.task].open += 1
@@ -66,15 +73,24 @@ def row_after(S, relay, e):
 @kernel(void, STATE, fx.BLOCK, b1)
 def finish_row(S, relay, is_handled):
     """Move past a row that was handled, or that the database has lost."""
+    is_newest = relay.started == relay.handled  # a row that the database has lost is never started
     relay.handled = row_after(S, relay, relay.handled)
+    if is_newest:
+        relay.started = relay.handled
     relay.remaining -= 1
     entry, outcome = log_of(S)[relay.handled], OK if is_handled else ERROR
     if entry.ended == np.inf:
         entry.ended = S.now
         S.edge[entry.position].attempt[outcome] += 1
         count_outcome(S, S.edge[entry.position].stat, outcome, entry.owner % 2, S.now - entry.time, np.inf, -1)
+        sent_s = entry.time if entry.task == NONE else S.origin[entry.task].started
+        count_outcome(
+            S, S.edge[flow_of_row(S, relay.handled)].stat, outcome, entry.owner % 2, S.now - sent_s, np.inf, -1
+        )
         if entry.task != NONE:
             finish_async_part(S, entry.task, is_handled)
+    elif is_handled:
+        annex(S).flow[flow_of_row(S, relay.handled)].duplicates += entry.owner % 2
 
 
 @kernel(b1, STATE, fx.BLOCK)
@@ -123,6 +139,22 @@ def fetch_rows(S, row, relay):
     relay.remaining = relay.fetched
 
 
+@kernel(void, STATE, i8, fx.BLOCK)
+def count_row_start(S, row, relay):
+    """Count the wait of the row on which the relay starts, or that it is a repetition."""
+    e, measured = row_after(S, relay, relay.handled), S.task[row].measured
+    flow = flow_of_row(S, e)
+    if S.has_payloads:
+        annex(S).task_payload[row].flow = flow
+    if e != row_after(S, relay, relay.started):
+        annex(S).flow[flow].redelivered += measured
+        return
+    relay.started = e
+    if measured:
+        annex(S).flow[flow].started += 1
+        count_wait(S, flow, S.now - log_of(S)[e].time)
+
+
 @kernel(void, STATE, i8, fx.BLOCK, STEP)
 def next_row(S, row, relay, step):
     """Start on the next row of the batch. After the last one, save the position if that is due."""
@@ -133,6 +165,7 @@ def next_row(S, row, relay, step):
         work_for(S, row, row_after(S, relay, relay.handled))
         append_for_task(S, row, fx.RELAYED, step.b)
         task.depth, task.arrived = task.depth + 1, S.now
+        count_row_start(S, row, relay)
         return
     work_for(S, row, 0)
     task.pc = step.d if is_checkpoint_due(S, relay) else relay.restart

@@ -2,6 +2,8 @@
 
 An *origin* row tracks one such request. A message finds its origin by the source and request index that all tasks
 carry. If a message is lost or abandoned, the request counts as an error; a request that failed counts by its outcome.
+
+A batch has an origin of its own for the work that it hands on. The origins of its items wait for that one.
 """
 
 from __future__ import annotations
@@ -9,8 +11,9 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.addresses import prefetch
-from sim.core.compiled.jit import i8, kernel, void
+from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
+from sim.kernel.state._flow_tables import FIRST_BATCH_INDEX
 from sim.kernel.state.codes import ERROR, NONE, OK
 from sim.kernel.state.lists import singly_linked_list
 from sim.kernel.state.rows import allocate_row, free_row
@@ -37,24 +40,41 @@ def find_completion_tracker(S, source, index):
     return row
 
 
+@kernel(i8, STATE, i8, i8, i8, f8, inline=True)
+def _new_origin(S, source, index, measured, started_s):
+    row = allocate_row(S.origins, S.origin)
+    origin, bucket = S.origin[row], completion_hash_bucket(source, index)
+    prefetch(S.bucket, bucket + 32)
+    origin.source = source
+    origin.index = index
+    origin.open = 1
+    origin.failed = OK
+    origin.measured = measured
+    origin.messages = NONE
+    origin.waiters = NONE
+    origin.started = started_s
+    annex(S).origin_version[row] = 0
+    origin.next = S.bucket[bucket] - 1
+    S.bucket[bucket] = row + 1
+    return row
+
+
 @kernel(void, STATE, i8)
 def start_completion_tracking(S, call_row):
     """Start tracking the end-to-end completion of a new request."""
     call = S.call[call_row]
-    row = allocate_row(S.origins, S.origin)
-    origin, bucket = S.origin[row], completion_hash_bucket(call.source, call.index)
-    prefetch(S.bucket, bucket + 32)
-    origin.source = call.source
-    origin.index = call.index
-    origin.open = 1
-    origin.failed = OK
-    origin.measured = call.measured
-    origin.messages = NONE
-    origin.started = S.now
-    annex(S).origin_version[row] = 0
-    origin.next = S.bucket[bucket] - 1
-    S.bucket[bucket] = row + 1
+    _new_origin(S, call.source, call.index, call.measured, S.now)
     count_offered_request(S, S.source[call.source].done, call.measured)
+
+
+@kernel(void, STATE, i8, i8)
+def _wait_for_batch(S, row, batch):
+    """Keep the origin in `row` open until the work that a batch has handed on is done."""
+    waiter = allocate_row(S.origins, S.origin)
+    S.origin[row].open += 1
+    S.origin[waiter].source, S.origin[waiter].index, S.origin[waiter].measured = NONE, row, 0
+    S.origin[waiter].next = S.origin[batch].waiters
+    S.origin[batch].waiters = waiter
 
 
 @kernel(void, STATE, i8)
@@ -62,7 +82,9 @@ def finish_completion_tracking(S, row):
     """Count a request whose asynchronous work is complete, and free its rows, except for messages whose delivery is
     still in flight."""
     origin = S.origin[row]
-    count_outcome(S, S.source[origin.source].done, origin.failed, origin.measured, S.now - origin.started, np.inf, -1)
+    if origin.index < FIRST_BATCH_INDEX:
+        stat = S.source[origin.source].done
+        count_outcome(S, stat, origin.failed, origin.measured, S.now - origin.started, np.inf, -1)
     message = origin.messages
     while message != NONE:
         following = S.message[message].kin
@@ -109,15 +131,33 @@ def release_message_from_request(S, message_row, is_done):
         finish_async_part(S, message.origin, is_done)
 
 
-@kernel(void, STATE, i8, i8)
-def finish_async_part(S, row, is_done):
-    """Record that one piece of a request's asynchronous work has ended, and close the request if it was the last."""
+@kernel(i8, STATE, i8, i8, i8, inline=True)
+def _finish_part(S, row, is_done, pending):
+    """End one part of an origin. If it was the last, add the origin's waiters to the list `pending`. Return that."""
     origin = S.origin[row]
     if not is_done and origin.failed == OK:
         origin.failed = ERROR
     origin.open -= 1
-    if origin.open == 0:
-        S.cohort_open -= origin.measured
-        if S.draining and S.cohort_open == 0:
-            S.unchecked = 0
-        finish_completion_tracking(S, row)
+    if origin.open != 0:
+        return pending
+    S.cohort_open -= origin.measured
+    if S.draining and S.cohort_open == 0:
+        S.unchecked = 0
+    while origin.waiters != NONE:
+        waiter = origin.waiters
+        origin.waiters = S.origin[waiter].next
+        S.origin[waiter].failed, S.origin[waiter].next = origin.failed, pending
+        pending = waiter
+    finish_completion_tracking(S, row)
+    return pending
+
+
+@kernel(void, STATE, i8, i8)
+def finish_async_part(S, row, is_done):
+    """Record that one piece of a request's asynchronous work has ended, and close the request if it was the last."""
+    pending = _finish_part(S, row, is_done, NONE)
+    while pending != NONE:  # a list instead of recursion, since batches may feed batches
+        waiter = S.origin[pending]
+        waiting, following, has_succeeded = waiter.index, waiter.next, waiter.failed == OK
+        free_row(S.origins, S.origin, pending)
+        pending = _finish_part(S, waiting, has_succeeded, following)

@@ -16,6 +16,7 @@ import numpy as np
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import CompilationUnit, b1, f8, i8, kernel, u8, void
 from sim.core.compiled.keys import step_key
+from sim.kernel.messaging._work_items import accept_work_item, count_work_item
 from sim.kernel.resources.processors import update_accounting
 from sim.kernel.rpc.call_completion import resume_task
 from sim.kernel.state import codes
@@ -24,7 +25,7 @@ from sim.kernel.state.events import schedule, wake_task
 from sim.kernel.state.hooks import HOOK, state_at
 from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.rows import detach_from_instance, free_task, new_subtask
-from sim.kernel.state.tables import STATE
+from sim.kernel.state.tables import STATE, annex
 
 SELECT_TIMER = -1
 """Sentinel in the field `step.d` that marks a handler instruction as the timeout case of a Go `select`."""
@@ -91,6 +92,7 @@ def new_work_item(S, sender, p):
     work.state = AT_CHANNEL
     work.sibling_next = NONE
     work.carries = NONE
+    annex(S).job[row].flow = NONE
     root = sender
     while S.task[root].parent != NONE:
         root = S.task[root].parent
@@ -107,6 +109,7 @@ def new_work_item(S, sender, p):
 def resume_sender(S, sender, row):
     """Resume a task whose send on a Go channel was accepted: it runs its next step, or waits for the worker's reply."""
     task = S.task[sender]
+    accept_work_item(S, row)
     if S.step[task.pc].b:
         task.state = IN_WORK
         task.join_open = 1
@@ -264,6 +267,12 @@ def receive_next_work(S, p, key):
             chosen -= 1
 
 
+@kernel(u8, STATE, i8, inline=True)
+def _next_choice_key(S, row):
+    """Return the random key with which the worker of a work item chooses its next channel."""
+    return derive(derive(S.task[row].fresh, S.task[row].visit), WORK_SALT)
+
+
 @kernel(void, STATE, i8, i8)
 def finish_work_item(S, row, succeeded):
     """Complete a work item: reply to its sender, and let the worker receive the next item."""
@@ -275,12 +284,14 @@ def finish_work_item(S, row, succeeded):
         waiting.join_needed += 1 - succeeded
         if waiting.join_open == 0:
             resume_task(S, work.carries, waiting.join_needed == 0)
-    key = derive(derive(work.fresh, work.visit), WORK_SALT)
+    count_work_item(S, row, succeeded)
+    key, has_worker = _next_choice_key(S, row), annex(S).job[row].has_worker
     update_accounting(S, S.go_channel[p].workers)
     S.instance[S.go_channel[p].workers].in_system -= 1
     detach_from_instance(S, row)
     free_task(S, row)
-    receive_next_work(S, p, key)
+    if has_worker:
+        receive_next_work(S, p, key)
 
 
 @kernel(void, STATE, i8)
@@ -293,6 +304,7 @@ def clear_channels(S, host):
         workers = S.instance[channel.workers]
         workers.in_system = 0
         workers.queue_length = 0
+        workers.held_back = 0
         workers.busy_workers = 0
         workers.share = 0.0
         channel.length = 0

@@ -27,7 +27,7 @@ immediately, send it as the broker's client library would, and answer the reques
 from __future__ import annotations
 
 from sim.core.compiled.jit import CompilationUnit, f8, i8, kernel, void
-from sim.kernel.messaging._deliveries import count_delivery
+from sim.kernel.messaging._deliveries import count_delivery, flow_of
 from sim.kernel.messaging.completion import (
     find_completion_tracker,
     finish_async_part,
@@ -89,7 +89,7 @@ def new_message(S, q, origin_row):
     message.settled = 0
     message.origin = origin_row
     annex(S).delivery[m].sent = S.now if origin_row == NONE else S.origin[origin_row].started
-    annex(S).delivery[m].stat, annex(S).delivery[m].payload = NONE, 0
+    annex(S).delivery[m].stat, annex(S).delivery[m].payload, annex(S).delivery[m].job = NONE, 0, 0
     if origin_row != NONE:
         origin = S.origin[origin_row]
         origin.open += 1
@@ -114,6 +114,7 @@ def copy_message(S, original_row, q):
     message.kept = original.kept
     message.bytes = original.bytes
     annex(S).delivery[m].payload = annex(S).delivery[original_row].payload
+    annex(S).delivery[m].job = annex(S).delivery[original_row].job
     call_compiled_unit(S, S.tracer, COPIED, m, original_row)
     return m
 
@@ -137,6 +138,7 @@ def publish_message(S, task_row):
     call_compiled_unit(S, S.tracer, PUBLISHED, m, task_row)
     message.bytes = _payloads.request_bytes(S, task_row)
     annex(S).delivery[m].payload = max(task.carries, 0)
+    annex(S).delivery[m].job = S.edge[task.edge].job
     task.pc += 1
     call_broker_hook(S, message.queue, codes.PUBLISH, m, 0)
 
@@ -173,7 +175,9 @@ def count_handled_message(S, m):
     message.handled += 1
     if not S.queue[message.queue].has_windows:
         count_delivery(S, m, OK)
-    S.queue[message.queue].doubled += 1 if done_before else 0
+    if done_before:
+        S.queue[message.queue].doubled += 1
+        flow_of(S, m).duplicates += message.measured
 
 
 @kernel(void, STATE, i8, i8)
@@ -190,7 +194,8 @@ def acknowledge_delivery(S, call_row, outcome):
     m = -2 - call.ticket
     message = S.message[m]
     message.calls -= 1
-    if outcome == OK:
+    is_dead_letter = message.queue != S.consumer[annex(S).delivery_call[call_row].consumer].queue
+    if outcome == OK and not is_dead_letter:
         count_handled_message(S, m)
     if S.edge[call.edge].route == codes.IN_PROCESS:
         call_broker_hook(S, message.queue, codes.HANDLED, call_row, outcome)

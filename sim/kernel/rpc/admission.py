@@ -6,6 +6,7 @@ import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
+from sim.kernel.metrics._flows import count_wait
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.resources.memory import check_memory_limits
 from sim.kernel.resources.processors import (
@@ -106,6 +107,8 @@ def assign_worker(S, row):
     if task.state == codes.INTERRUPTED:
         start_burst(S, row, np.int64(-task.burst_order).view(np.float64))
     else:
+        if task.measured:
+            count_wait(S, task.edge, S.now - task.arrived)
         call_limit_hooks(S, row, codes.ON_START, OK, S.now - task.arrived)
         call_compiled_unit(S, S.reports, codes.DEQUEUED, row, 0)
         start_handler(S, row)

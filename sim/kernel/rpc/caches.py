@@ -163,7 +163,7 @@ def look_up_cache(S, call_row):
             S.edge[call.edge].hits += call.measured
             if S.carries_versions:
                 call.version = cache_entries(S)[entry].version
-                _count_hit(S, call.source, call.index, key, call.version)
+                _count_hit(S, call, annex(S).call_payload[call_row], key, call.version)
             return ANSWERED
         drop_entry(S, row, entry)
     bucket = single_flight_hash_bucket(S, row, key)
@@ -237,7 +237,7 @@ def finish_cached_call(S, call_row, outcome):
         S.flight[waiting].role, S.flight[waiting].outcome = ANSWERED, outcome
         if S.carries_versions and outcome == OK:
             S.call[waiting].version = S.call[call_row].version
-            _count_hit(S, S.call[waiting].source, S.call[waiting].index, flight.key, S.call[waiting].version)
+            _count_hit(S, S.call[waiting], annex(S).call_payload[waiting], flight.key, S.call[waiting].version)
         S.call[waiting].generation += 1
         schedule(S, S.now, DATA, RETRY, waiting, S.call[waiting].generation)
         waiting = S.flight[waiting].after

@@ -239,6 +239,7 @@ def crash_instance(S, host, silent):
         instance.silent_deaths += 1
     else:
         instance.deaths += 1
+    call_compiled_unit(S, S.jobs_unit, codes._KILL_JOBS, host, 0)
     row = instance.first_resident
     while row != NONE:
         following = S.task[row].resident_next

@@ -15,6 +15,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import KERNEL, i8, kernel, u8, void
+from sim.kernel.metrics._flows import count_read, count_read_of
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import state_at
 from sim.kernel.state.requests import _key_in_table, _table_of
@@ -197,9 +198,10 @@ def _note_stored(S, key, version):
                 last.stale_stored_s = S.now
 
 
-@kernel(void, STATE, i8, i8, u8, i8)
-def _count_hit(S, source, index, key, version):
-    """Count a response of this version that a cache returns to a request."""
+@kernel()
+def _count_hit(S, reader, payload, key, version):
+    """Count a response of this version that a cache returns to a call or a task."""
+    source, index = reader.source, reader.index
     if source == NONE:
         return
     if version == 0:
@@ -226,12 +228,13 @@ def _count_hit(S, source, index, key, version):
     S.read_counts[first + STALE] += is_stale
     S.read_counts[first + STALE_HITS] += is_stale
     S.read_counts[first + MISSED_OWN_WRITE] += misses_own
+    count_read_of(S, payload, reader.measured, is_stale)
 
 
 @kernel(void, STATE, i8, i8)
 def use_shared_entry(S, row, version):
     """Note that a task uses an entry of a shared cache in place of a response."""
-    _count_hit(S, S.task[row].source, S.task[row].index, S.task[row].key, version)
+    _count_hit(S, S.task[row], annex(S).task_payload[row], S.task[row].key, version)
     add_to_response(S, row, version)
 
 
@@ -253,3 +256,8 @@ def report_read(address, row, store, is_outdated):
 @KERNEL.entry(void, u8, i8, i8)
 def report_shared_entry(address, row, version):
     use_shared_entry(state_at(address), row, version)
+
+
+@KERNEL.entry(void, u8, i8, i8)
+def _report_flow_read(address, row, is_stale):
+    count_read(state_at(address), row, is_stale != 0)

@@ -29,7 +29,10 @@ CLIENT_CLASS = row(
     ("next_index", "i8"),  # a request whose sender is already drawn
     ("next_group", "i4"),
     ("next_sender", "i4"),
-    ("sender_draws", "i4"),  # with `over`: the most draws to find a connection in this group's region
+    (
+        "sender_draws",
+        "i4",
+    ),  # with `over`: the most draws to find a connection in this group's region; 0: the key is the client
     ("disconnected", "i8"),  # clients now
     ("most_disconnected", "i8"),  # in the measured interval
     ("broken", "i8"),  # connections that a server has ended

@@ -87,6 +87,7 @@ BLOCK = row(
     ("remaining", "i4"),
     ("first", "i4"),  # log entries: the first row of the outbox,
     ("last", "i4"),  # the last,
+    ("started", "i4"),  # the last one on which any relay has started,
     ("handled", "i4"),  # the last one that the running relay has handled,
     ("saved", "i4"),  # and the last one of which the database knows this; 0: none
     ("ttl", "f8"),  # s, of a key

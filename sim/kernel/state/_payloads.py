@@ -1,7 +1,7 @@
 """Pass the arguments and results of processes along calls and tasks. Python keeps the data; these are its numbers.
 
 A task gives its arguments to its branches and to the calls of its steps. Its result is the last one that they returned.
-Callers check `S.has_payloads` first.
+A payload also carries the size of a batch and the flow of its work. Callers check `S.has_payloads` first.
 """
 
 from __future__ import annotations
@@ -21,8 +21,15 @@ def start_payload(payload, message, request_bytes):
 
 
 @kernel()
+def clear_payload(payload, flow):
+    start_payload(payload, 0, 0.0)
+    payload.items, payload.flow = 1, flow
+
+
+@kernel()
 def pass_arguments(parent, child):
     start_payload(child, parent.message, parent.request_bytes)
+    child.items, child.flow = parent.items, parent.flow
     parent.children += 1
 
 

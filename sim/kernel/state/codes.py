@@ -245,3 +245,6 @@ FOUND_FRESH, FOUND_TO_REVALIDATE, FOUND_USABLE_ON_ERROR, FOUND_EXPIRED = range(1
 
 _UNREPORTED = -2
 """The `operation` of a branch whose end needs no signal. With `_UNREPORTED - n`, its end is that of the message n."""
+
+_RUN_JOB_STEP, _KILL_JOBS = range(2)
+"""Operations on jobs: run the instruction of a task; count the jobs of an instance that is crashing."""

@@ -14,7 +14,7 @@ QUEUE = row(
     ("broker", "i4"),
     ("place", "i4"),  # instance row that counts its messages
     ("stat", "i4"),  # stat row for its messages' outcomes
-    ("delivery_stat", "i4"),  # stat row for their end-to-end latency
+    ("flows", "i4"),  # arena offset of the edge that counts each kind of job
     ("has_windows", "i4"),  # 1: a handled message is delivered only when its window closes
     ("returned_head", "i4"),  # messages that are delivered first, linked by `next`
     ("returned_tail", "i4"),
@@ -52,6 +52,14 @@ CONSUMER = row(
     ("next", "i4"),
     ("first", "i4"),  # messages that it has, in the order of delivery
     ("last", "i4"),
+    ("job_edges", "i4"),  # arena offset of the edge that delivers each kind of job; `edge` is the first
+    ("batch_size", "i4"),  # 1 without batches
+    ("has_ack_timer", "i4"),
+    ("attempts", "i4"),  # of a message, with delayed retries; 0: there are none
+    ("backoff", "f8"),  # s before the first retry
+    ("factor", "f8"),
+    ("longest_backoff", "f8"),  # s
+    ("least_share", "f8"),  # of the backoff that is waited in any case
 )
 
 MESSAGE = row(
@@ -87,7 +95,14 @@ MESSAGE = row(
 
 _DELIVERY = row(
     ("sent", "f8"),  # s, when the request that caused the message began
+    ("entered", "f8"),  # s, when it entered its queue
+    ("delivered", "f8"),  # s, when it was last delivered
     ("stat", "i4"),  # stat row that waits for its outcome; -1
+    ("flow", "i4"),  # edge that counts it
+    ("job", "i4"),  # its kind, by ordinal in its queue
+    ("retries", "i4"),  # delayed ones so far
+    ("is_repeat", "i4"),  # 1: its next delivery is a redelivery
+    ("has_started", "i4"),  # 1: a handler has begun to work on it
     ("payload", "i4"),  # the message of the process that published it (`sim.kernel.state._payloads`); 0: none
 )
 
@@ -99,6 +114,7 @@ ORIGIN = row(
     ("failed", "i4"),  # outcome that prevents its completion; codes.OK: none so far
     ("measured", "i4"),
     ("messages", "i4"),  # first of them, linked by `kin`
+    ("waiters", "i4"),  # of a batch: the first of the rows whose `index` is an origin that waits for it; -1
     ("started", "f8"),  # s
 )
-"""A request, tracked until all asynchronous work that it caused is done."""
+"""A request or a batch, tracked until all asynchronous work that it caused is done."""

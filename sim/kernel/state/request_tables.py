@@ -103,6 +103,8 @@ _PAYLOAD = row(
     ("message", "i4"),  # whose arguments it carries; 0: none
     ("reply", "i4"),  # the number of its result among those of the message, from 1; 0: none
     ("children", "i4"),  # the calls and branches that have got its arguments
+    ("items", "i4"),  # the size of the batch for which it works; 1 outside batches
+    ("flow", "i4"),  # the edge that counts the flow to which it belongs; -1
     ("request_bytes", "f8"),  # 0: no content
     ("reply_bytes", "f8"),
     ("version", "i8"),  # that a task has read in Cassandra
@@ -173,6 +175,7 @@ EDGE = row(
     ("cause", "i8", (len(CAUSES),)),  # attempts that failed because of their connection, by `codes.CAUSES`
     ("opened", "i8"),  # connections
     ("dropped", "i8"),  # handshakes that found the accept queue full
+    ("job", "i8"),  # calls that publish: the kind of job, by its ordinal in the queue; 0: the usual one
 )
 
 TIMER = row(("head", "i4"), ("tail", "i4"), ("armed", "i4"))

@@ -55,7 +55,7 @@ def new_task(S):
     task.holds_worker = 0
     task.operation = NONE
     if S.has_payloads:
-        _payloads.start_payload(annex(S).task_payload[row], 0, 0.0)
+        _payloads.clear_payload(annex(S).task_payload[row], NONE)
     if S.carries_versions:
         S.task_versions[row].response = 0
     return row
@@ -87,7 +87,7 @@ def new_call(S, client, source, edge):
     call.message = NONE
     call.pinned = NONE
     if S.has_payloads:
-        _payloads.start_payload(annex(S).call_payload[row], 0, 0.0)
+        _payloads.clear_payload(annex(S).call_payload[row], edge)
     call.endpoint = NONE
     call.user = NONE
     call.held = 0

@@ -31,7 +31,7 @@ INSTANCE = row(
     ("queue_length", "i4"),
     ("loop_head", "i4"),  # bursts that wait for an event loop whose queue holds requests
     ("loop_tail", "i4"),
-    ("held_back", "i4"),  # requests delayed by a limit, plus the bursts in that list
+    ("held_back", "i4"),  # requests delayed by a limit or collected for a batch, plus the bursts in that list
     ("busy_workers", "i4"),
     ("in_system", "i4"),  # tasks present
     ("weighed", "i4"),  # 1: its memory or its node's is limited
@@ -138,6 +138,8 @@ GO_CHANNEL = row(  # a Go channel (`channels` in a scenario) in one instance
     ("head", "i4"),
     ("tail", "i4"),
     ("parked", "i4"),  # first work item of a blocked sender; -1
+    ("flow", "i4"),  # edge that counts its work items
+    ("collector", "i4"),  # of its workers' batches; -1
 )
 
 CHANNEL = row(

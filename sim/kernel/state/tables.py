@@ -23,6 +23,7 @@ from sim.kernel.state._calendar_tables import CALENDAR, CALENDAR_TABLES
 from sim.kernel.state._client_tables import CLIENT_CLASS, MAX_TENANTS, SESSION, SLOTS, TENANT, UPSTREAM
 from sim.kernel.state._common_path import INLINED_CALLS, USUAL_IN_STATE, USUAL_IN_TABLES
 from sim.kernel.state._effect_tables import BLOCK, EFFECT_TOTALS, EFFECTS, MAX_EFFECTS
+from sim.kernel.state._flow_tables import COLLECTOR, DELIVERY_CALL, FLOW, JOB
 from sim.kernel.state.codes import PENDING
 from sim.kernel.state.log_tables import EPOCH, GROUP, PEER, PEER_MESSAGE, PROPOSAL, REPLICA
 from sim.kernel.state.metric_tables import LOAD_STATS, RANGES, RECENT, RECORD, REPORT, SIGNAL, STAT  # noqa: F401 (re-exported)
@@ -184,7 +185,7 @@ STATE_FIELDS = (
     ("has_given_key", "i8"),  # if this is 1
     ("given_bytes", "f8"),  # the size of that call's content
     ("given_request", "i8", (3,)),  # 1 + the source, index and measured flag of the next background operation; 0: none
-    ("has_payloads", "i8"),  # 1: the run has processes
+    ("has_payloads", "i8"),  # 1: calls and tasks carry payloads (`sim.kernel.state._payloads`)
     ("lookup_key", "u8"),  # from which the hashes of all servers come
     (
         "time_series",
@@ -200,6 +201,8 @@ STATE_FIELDS = (
     ("effects", EFFECTS),
     ("session_count", "i8"),  # users that may have a long-lived connection
     ("tried_servers", ROWS),
+    ("jobs_unit", "u8"),  # address of `sim.kernel.messaging._jobs.handle_job_operation`; 0: there are none
+    ("batches", "i8"),  # started so far
 )
 
 TABLES: dict[str, tuple[Any, Any]] = {
@@ -302,6 +305,10 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "resolver": (RESOLVER, 1 << 18),
     "waiter": (WAITER, 1 << 20),
     "tried_server": (_TRIED_SERVER, 1 << 21),
+    "flow": (FLOW, TABLES["edge"][1]),
+    "delivery_call": (DELIVERY_CALL, TABLES["call"][1]),
+    "job": (JOB, TASKS),
+    "collector": (COLLECTOR, 1 << 17),
 }
 """Tables in a second record directly after the state, because NumPy limits a record to 2 GiB: `annex(S).connection`."""
 if _wasm.IS_TARGET:

@@ -35,6 +35,9 @@ class StepScope(Protocol):
     def queue(self, reference: str) -> tuple[str, str]:
         """Resolve a reference to (broker, queue). Raise MistakeError if it is not a queue."""
 
+    def _check_job(self, broker: str, queue: str, job: str) -> None:
+        """Raise MistakeError unless the consumers of a queue can handle a kind of job."""
+
     def channel(self, name: str) -> tuple[str, str, tuple[Any, ...]]:
         """Return the service, the channel, and the steps of the workers that read it. Raise MistakesError if
         unknown."""

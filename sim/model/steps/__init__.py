@@ -17,6 +17,7 @@ from sim.kernel.state.tables import STATE
 from sim.model.forms import STEP_FORMS
 from sim.model.steps import (
     _crash,
+    _items,  # noqa: F401 — registers its kind
     _process,
     _purge,
     _read_model,

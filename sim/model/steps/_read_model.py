@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from sim.core.compiled.draws import name_hash
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.messaging.completion import find_completion_tracker
+from sim.kernel.metrics._flows import count_read
 from sim.kernel.rpc import versions
 from sim.kernel.rpc.hooked import Hook, compiled_hook_addresses, register_hook_plugin
 from sim.kernel.state.codes import NONE
@@ -105,6 +106,7 @@ def read_key(S, row, store):
     write = annex(S).key_write[last]
     is_stale = write.log_index < write.number
     S.read_counts[first + READS] += 1
+    count_read(S, row, is_stale)
     if is_stale:
         own = S.own_write[versions._last_own_write(S, store, row)]
         S.read_counts[first + STALE] += 1

@@ -13,7 +13,7 @@ from sim.kernel.resources.processors import start_burst
 from sim.kernel.rpc.admission import preempt_lower_ranked_request
 from sim.kernel.state.tables import STATE
 from sim.model.forms import DistributionField, StepForm, StepScope
-from sim.model.forms.fields import Draw
+from sim.model.forms.fields import Draw, Duration, declare_optional
 from sim.model.steps.draws import sample_step_distribution
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import DemandCollector, LatencyModel, Step
@@ -39,6 +39,7 @@ class CpuForm(StepForm):
 
     cpu: DistributionField = Field(examples=["exponential(8ms)"])
     draw: Draw = Field("attempt", examples=["request"])
+    each: Duration | None = declare_optional("added for each item of the batch that the handler works for", "10us")
 
     def resolve(self, scope: StepScope) -> Cpu:
         return Cpu(self.cpu, self.draw)

@@ -13,7 +13,7 @@ from sim.kernel.state.codes import DATA, IN_IO, STEP
 from sim.kernel.state.events import schedule
 from sim.kernel.state.tables import STATE
 from sim.model.forms import DistributionField, StepForm, StepScope
-from sim.model.forms.fields import Draw
+from sim.model.forms.fields import Draw, Duration, declare_optional
 from sim.model.steps.draws import sample_step_distribution
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import DemandCollector, LatencyModel, Step
@@ -45,6 +45,7 @@ class IoForm(StepForm):
 
     io: DistributionField = Field(examples=["exponential(5ms)"])
     draw: Draw = Field("attempt", examples=["request"])
+    each: Duration | None = declare_optional("added for each item of the batch that the handler works for", "10us")
 
     def resolve(self, scope: StepScope) -> Io:
         return Io(self.io, self.draw)

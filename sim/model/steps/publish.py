@@ -7,7 +7,7 @@ messages. Without confirmation, the publisher does not notice a lost message.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from pydantic import Field
 
@@ -18,7 +18,7 @@ from sim.kernel.state.tables import STATE
 from sim.model import CallPolicy
 from sim.model.forms import CallPolicyForm, Reference, StepForm, StepScope, inside
 from sim.model.forms.base import InputProblem
-from sim.model.forms.fields import REFERENCE_SCHEMA, Flag, Identifier
+from sim.model.forms.fields import REFERENCE_SCHEMA, Flag, Identifier, declare_optional
 from sim.model.steps._keys import by_field
 from sim.model.steps.call import Call
 from sim.model.steps.program import StepProgramBuilder
@@ -49,6 +49,9 @@ class PublishForm(StepForm):
     confirm: Flag = Field(True, examples=["false"])
     optional: Flag = Field(False, examples=["true"])
     by: Identifier | None = by_field()
+    endpoint: Identifier | None = declare_optional(
+        "the kind of job: the consumer's endpoint that handles it", "mail", left_out="the one that `consume` names"
+    )
 
     def problems(self) -> Iterator[InputProblem]:
         if self.optional and not self.confirm:
@@ -60,9 +63,14 @@ class PublishForm(StepForm):
         with inside("publish"):
             broker, queue = scope.queue(self.publish)
         policy = scope.policy(broker, queue, CallPolicyForm())
+        if self.endpoint:
+            with inside("endpoint"):
+                scope._check_job(broker, queue, self.endpoint)
+            policy = replace(policy, _job=self.endpoint)
         if self.confirm:
             return Call(broker, queue, policy, self.optional)
-        return SendOff(Call(broker, queue, CallPolicy(policy.balance, HEARTBEAT_TIMEOUT_S, transport=policy.transport)))
+        unconfirmed = CallPolicy(policy.balance, HEARTBEAT_TIMEOUT_S, transport=policy.transport, _job=policy._job)
+        return SendOff(Call(broker, queue, unconfirmed))
 
 
 CODE = 16

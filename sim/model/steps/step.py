@@ -45,6 +45,8 @@ class DemandCollector(Protocol):
     the step runs per execution of the handler."""
 
     failing: FailureRates
+    items: int
+    """The size of the batch for which the handler works, if that is full."""
 
     def add_steps(self, steps: Sequence[Step], reached: float) -> None:
         """Add the demand of nested steps."""
@@ -74,6 +76,10 @@ class DemandCollector(Protocol):
 class LatencyModel(Protocol):
     """Interface that computes a handler's latency on an idle system. The implementation chooses how to represent a
     duration; all methods take and return that type."""
+
+    @property
+    def items(self) -> int:
+        """The size of the batch for which the handler works, if that is full."""
 
     def zero_time(self) -> Any:
         """Return a time of zero."""

@@ -5,6 +5,7 @@
 - `caller_scope`: Resolve the steps of one caller: its calls, with their endpoints and policies.
 - `channels`: Resolve Go-style channels inside the instances of a service, and the workers that range over them.
 - `queues`: Resolve the `consume` key of services, and connect brokers to their consumers.
+- `jobs`: Resolve the kinds of job in each queue, and check that batches can run their steps.
 - `elections`: Resolve leader election for services with `leader_elected`.
 - `cycles`: Detect endless recursion: cycles of calls that every request makes.
 - `localities`: Check whether locality policies and reserve nodes have any effect.

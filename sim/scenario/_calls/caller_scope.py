@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import math
 import sys
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from inspect import isgeneratorfunction
 from typing import Any
 
 from sim.core._user_code import definitions, install
-from sim.core.distributions import Distribution
+from sim.core.distributions import Constant, Distribution
 from sim.core.distributions.composed import Scaled
 from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
 from sim.core.words import listed
@@ -19,10 +19,11 @@ from sim.model.cache_protection import CacheProtection
 from sim.model.forms import CallPolicyForm, MistakeError, MistakesError, StepForm
 from sim.model.forms.base import InputProblem, suggestion, unknown
 from sim.model.steps._effects.base import store_call
+from sim.model.steps._items import PerItem
 from sim.model.steps.cached import Cached
 from sim.model.steps.call import Call
-from sim.model.steps.cpu import Cpu
-from sim.model.steps.io import Io, IoRemainder
+from sim.model.steps.cpu import Cpu, CpuForm
+from sim.model.steps.io import Io, IoForm, IoRemainder
 from sim.model.steps.protected_cache import ProtectedCached
 from sim.model.steps.step import Step
 from sim.scenario._calls.calls import CallPolicyResolver, shared_caches, without_cache
@@ -72,9 +73,18 @@ class CallerScope:
             try:
                 step = self._keys.resolve(form, lambda one: self._wrap_with_shared_cache(one.resolve(self)))
                 result += scaled_steps(step, self.caller, self._contention, self._cpu_wait)
+                result += self._item_costs(form)
             except (MistakeError, MistakesError) as error:
                 self.findings.add_error(form, error)
         return tuple(result)
+
+    def _item_costs(self, form: StepForm) -> Iterator[PerItem]:
+        """Yield the steps for the key `each`, which is scaled and split like the time beside it."""
+        if isinstance(form, CpuForm | IoForm) and form.each:
+            one = (Cpu if isinstance(form, CpuForm) else Io)(Constant(form.each))
+            for step in scaled_steps(one, self.caller, self._contention, self._cpu_wait):
+                assert isinstance(step, Cpu | Io)
+                yield PerItem(step.work.mean(), True) if isinstance(step, Cpu) else PerItem(step.wait.mean(), False)
 
     def _wrap_with_shared_cache(self, step: Step) -> Step:
         """Wrap a call whose policy has a shared cache, so that it reads the cache first. Raises: MistakeError."""
@@ -117,6 +127,9 @@ class CallerScope:
 
     def queue(self, reference: str) -> tuple[str, str]:
         return self.callees.resolve_queue(reference)
+
+    def _check_job(self, broker: str, queue: str, job: str) -> None:
+        self.callees.check_job(broker, queue, job)
 
     def channel(self, name: str) -> tuple[str, str, tuple[Any, ...]]:
         outer, self._open_transactions = self._open_transactions, []  # a channel's workers are outside transactions

@@ -46,7 +46,7 @@ class ChannelResolver:
     def workers(self, endpoints: Iterable[str]) -> tuple[ChannelWorkerPool, ...]:
         """Return all workers of the service. Call this after its endpoints are resolved."""
         found = tuple(
-            ChannelWorkerPool(n, f.count, f.range, self._worker_steps(n)) for n, f in self.form.workers.items()
+            ChannelWorkerPool(n, f.count, f.range, self._worker_steps(n), f.batch) for n, f in self.form.workers.items()
         )
         self._check_senders_and_workers(set(endpoints))
         return found

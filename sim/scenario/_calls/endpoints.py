@@ -40,7 +40,11 @@ class EndpointDirectory:
         """The names under `keys` of all traffic classes."""
         self.processes = [name for name, form in services.items() if form.process]
         self.effect_names: tuple[str, ...] = ()
-        self._consumed = {reference for form in services.values() for reference in form.consume}
+        self._consumers: dict[str, dict[str, str]] = {}
+        """By the key under `consume`: each consumer, with the `endpoint` that it names, if any."""
+        for name, form in services.items():
+            for reference, settings in form.consume.items():
+                self._consumers.setdefault(reference, {})[name] = settings.get("endpoint", "")
         self._endpoints = {name: dict.fromkeys(names, EndpointParts(())) for name, (names, _) in answering.items()}
         self._endpoints |= {name: declared_endpoints(form) for name, form in services.items()}
         self.running = {name: count for name, (_, count) in answering.items()}
@@ -55,10 +59,30 @@ class EndpointDirectory:
         return self._endpoints[service]
 
     def takes_calls(self, service: str, endpoint: str) -> bool:
-        """Return whether an endpoint is neither a relay nor a queue without consumers."""
+        """Return whether an endpoint is neither a relay nor a queue without a handler for unnamed messages."""
         if service in self.brokers:
-            return not self._consumed.isdisjoint((service, f"{service}.{endpoint}"))
+            consumers = self._consumers_of(service, endpoint)
+            return bool(consumers) and all(named or self.usual_endpoint(name) for name, named in consumers.items())
         return not any(step.kind == "relay" for step in self._endpoints[service][endpoint].steps)
+
+    def usual_endpoint(self, service: str) -> str:
+        """Return the only endpoint of a service, or else `main` if it has that, or else an empty string."""
+        endpoints = self._endpoints[service]
+        return next(iter(endpoints)) if len(endpoints) == 1 else MAIN if MAIN in endpoints else ""
+
+    def _consumers_of(self, broker: str, queue: str) -> dict[str, str]:
+        return self._consumers.get(broker, {}) | self._consumers.get(f"{broker}.{queue}", {})
+
+    def check_job(self, broker: str, queue: str, job: str) -> None:
+        """Raise MistakeError unless a consumer has the endpoint `job`, and all others have it or name their own."""
+        consumers = self._consumers_of(broker, queue)
+        known = [endpoint for name in consumers for endpoint in self._endpoints[name]]
+        if consumers and job not in known:
+            raise MistakeError(unknown("endpoint", job, dict.fromkeys(known), f"add it to {listed(consumers)}"))
+        for name, named in consumers.items():
+            if not named and job not in self._endpoints[name]:
+                text = f"got {job}, but {name} consumes {broker}.{queue} too and has no such endpoint"
+                raise MistakeError(f"{text}; add it there, or write {{endpoint: NAME}} under its `consume`")
 
     def add_endpoints(self, service: str, more: Mapping[str, EndpointParts]) -> None:
         """Give a service those of these endpoints that it lacks."""

@@ -2,21 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from sim.core.names import _ShardName
+from sim.core.parameters import Parameter
 from sim.core.words import listed
 from sim.model import BalancerChoice, CallPolicy, Endpoint, Service
+from sim.model._jobs import MAX_BATCH_SIZE, ItemBatch
 from sim.model.forms import MistakeError, MistakesError
 from sim.model.forms.base import unknown
 from sim.model.forms.policy import DEFAULT_BALANCE
-from sim.model.messaging import BrokerRules, Consume, Consuming, Consumption
+from sim.model.messaging import MOST_PREFETCH, BrokerRules, Consume, Consuming, Consumption
 from sim.model.steps.call import Call
 from sim.model.steps.enqueue import Enqueue
 from sim.model.steps.step import calls_in
-from sim.scenario._calls.endpoints import MAIN, EndpointDirectory
+from sim.scenario._calls.endpoints import EndpointDirectory
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.services import ServiceForm
 from sim.scenario.findings import Findings
@@ -30,12 +32,15 @@ DELIVERY_POLICY = CallPolicy(BalancerChoice(DEFAULT_BALANCE))
 def resolve_consumed_queues(
     name: str, form: ServiceForm, callees: EndpointDirectory, findings: Findings
 ) -> tuple[Consumption, ...]:
-    """Return the queues that a service consumes, each with its endpoint and settings."""
+    """Return the queues that a service consumes, each with its settings and its endpoint, which is empty if the
+    service has several (`sim.scenario._calls.jobs`)."""
     found = []
     for reference, values in form.consume.items():
         try:
             broker, queue = callees.resolve_queue(reference)
-            endpoint = _handler(name, values.get("endpoint", ""), callees.endpoints(name))
+            endpoint = values.get("endpoint") or callees.usual_endpoint(name)
+            if endpoint and endpoint not in callees.endpoints(name):
+                raise MistakeError(unknown("endpoint", endpoint, callees.endpoints(name)))
         except (MistakeError, MistakesError) as error:
             findings.add_error(form, error, "consume", reference)
             continue
@@ -56,18 +61,6 @@ def _for_shard(consumed: Consumption, service: str, callees: EndpointDirectory) 
     return replace(consumed, how=how, _shard_of=shard_map.name, _share=share)
 
 
-def _handler(service: str, wanted: str, endpoints: Collection[str]) -> str:
-    """Return the endpoint that handles a queue's messages. Raises: MistakeError."""
-    endpoint = wanted or (next(iter(endpoints)) if len(endpoints) == 1 else MAIN)
-    if endpoint in endpoints:
-        return endpoint
-    if wanted:
-        raise MistakeError(unknown("endpoint", wanted, endpoints))
-    raise MistakeError(
-        f"{service} has several endpoints; rename the one that handles messages to {MAIN}, or write {{endpoint: NAME}}"
-    )
-
-
 def _consumer_settings(
     form: ServiceForm, reference: str, values: Mapping[str, Any], broker: System, findings: Findings
 ) -> Consuming:
@@ -78,8 +71,7 @@ def _consumer_settings(
         text = f"{broker.kind} has no {key}; remove it, or write {listed(keys, 'or')}"
         findings.record_setting_effect(form, ("consume", reference, key), key in keys, text)
     own = {key: value for key, value in values.items() if key in keys}
-    if form.autoscale and form.autoscale.name == "lambda" and "prefetch" in keys:
-        own.setdefault("prefetch", 1)
+    own = _defaults_for_batches(form, own.get("batch"), keys) | own
     how = consuming.made("", own)
     if errors := list(how.contradictions(own)):
         findings.add_error(form, MistakesError(errors), "consume", reference)
@@ -87,6 +79,17 @@ def _consumer_settings(
         text = "got manual, but only a `process` can commit; must be auto, after or before"
         findings.add(form, ("consume", reference, "commit"), text)
     return how
+
+
+def _defaults_for_batches(form: ServiceForm, batch: ItemBatch | None, keys: Mapping[str, Parameter]) -> dict[str, int]:
+    """Return the settings with which a consumer holds enough messages to fill a batch while another one runs."""
+    if "prefetch" in keys and form.autoscale and form.autoscale.name == "lambda":
+        return {"prefetch": batch.size if batch else 1}
+    if "prefetch" in keys and batch:
+        return {"prefetch": min(max(2 * batch.size, keys["prefetch"].default), MOST_PREFETCH)}
+    if "concurrent" in keys and form.batch and not batch:
+        return {"concurrent": min(2 * form.batch.size, MAX_BATCH_SIZE)}
+    return {}
 
 
 def connect_consumers(
@@ -152,10 +155,18 @@ def _with_deliveries(
 ) -> Endpoint:
     shares = broker.deliveries(endpoint.name, [(len(service.instances), one.how) for service, one in consumers])
     shares = [
-        (one._share if one._shard_of else share, most)
+        ((one._share if one._shard_of else share) / one.how._batch_size, most)
         for (_, one), (share, most) in zip(consumers, shares, strict=True)
     ]
     calls = [Call(service.name, one.endpoint, DELIVERY_POLICY) for service, one in consumers]
     deliveries = tuple((call, *share) for call, share in zip(calls, shares, strict=True))
-    steps = (replace(step, deliveries=deliveries) if isinstance(step, Enqueue) else step for step in endpoint.steps)
+    by_job = tuple(
+        (job, Call(service.name, handler, DELIVERY_POLICY), *share)
+        for (service, one), share in zip(consumers, shares, strict=True)
+        for job, handler in one._jobs
+    )
+    steps = (
+        replace(step, deliveries=deliveries, _job_deliveries=by_job) if isinstance(step, Enqueue) else step
+        for step in endpoint.steps
+    )
     return replace(endpoint, steps=tuple(steps))

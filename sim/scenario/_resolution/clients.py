@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from sim.core.traffic import Closed
+from sim.core.traffic.keys import UniformKeys
 from sim.core.units import format_duration
 from sim.kernel.state._client_tables import MAX_TENANTS
 from sim.model import Service, Source
@@ -31,6 +33,17 @@ def check_clients(
                 findings.record_setting_effect(form, at, service.drain_s > 0.0, text)
 
 
+def with_connection_keys(sources: Sequence[Source]) -> tuple[Source, ...]:
+    """Return the sources, in which `key: connection` has become one key for each client of `over`."""
+    users = {source.name: source.arrivals.users for source in sources if isinstance(source.arrivals, Closed)}
+    return tuple(
+        replace(source, keys=UniformKeys(users[source.over]))
+        if source._is_keyed_by_connection and source.over in users
+        else source
+        for source in sources
+    )
+
+
 def _services_of(source: Source) -> set[str]:
     return {target.service for target in source.targets}
 
@@ -41,6 +54,10 @@ def _errors(source: Source, held: Mapping[str, Source]) -> Iterator[tuple[str, s
         yield "long_lived", f"needs a number of clients, and the lifetime of a connection as `think`; write {example}"
     if source.long_lived and len(_services_of(source)) > 1:
         yield "to", "long-lived connections must lead to one service; give each service its own traffic class"
+    if source._is_keyed_by_connection and not source.over:
+        yield "key", "got connection, but these requests use no long-lived connection; add over: with such a class"
+    elif source._is_keyed_by_connection and source.over in held and (source.regions or held[source.over].regions):
+        yield "key", "got connection, which clients in several regions cannot use; give each region its own classes"
     if source.over and source.long_lived:
         yield "over", "a traffic class either opens connections or uses them; remove over or long_lived"
     elif source.over and source.over not in held:

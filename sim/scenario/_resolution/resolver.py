@@ -20,6 +20,7 @@ from sim.scenario._calls.channels import channel_programs, report_deadlock
 from sim.scenario._calls.cycles import unconditional_call_cycles
 from sim.scenario._calls.elections import leadership_steps, resolve_elections
 from sim.scenario._calls.endpoints import EndpointDirectory
+from sim.scenario._calls.jobs import check_batches, with_job_kinds
 from sim.scenario._calls.localities import check_localities
 from sim.scenario._calls.queues import connect_consumers, resolve_consumed_queues
 from sim.scenario._infrastructure.billing import check_prices, with_billing
@@ -28,7 +29,7 @@ from sim.scenario._infrastructure.placement import Placement
 from sim.scenario._infrastructure.resources import check_clocks, check_disks, check_memory
 from sim.scenario._infrastructure.sites import Sites
 from sim.scenario._infrastructure.vertices import GraphSites
-from sim.scenario._resolution.clients import check_clients
+from sim.scenario._resolution.clients import check_clients, with_connection_keys
 from sim.scenario._resolution.connection_routes import with_upstreams
 from sim.scenario._resolution.custom_code import code_controls_cluster
 from sim.scenario._resolution.data import initial_data, with_command_steps
@@ -115,6 +116,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     services = versions.with_new_versions(
         services, placement, lambda name, new, parts: _resolve_endpoints(name, scope_of(name, new), parts, sessions)
     )
+    services = with_job_kinds(form, services, callees, findings)
     _check_names(form, findings)
     _check_labels(form, findings)
     _check_scalers(form, services, findings)
@@ -124,7 +126,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     sources = tuple(
         _resolve_source(name, f, load, callees, policies, sites, findings) for name, f in form.traffic.items()
     )
-    sources = tuple(with_upstreams(form, services, source, findings) for source in sources)
+    sources = tuple(with_upstreams(form, services, source, findings) for source in with_connection_keys(sources))
     added = resolve_registries(form, placement, services, sources, findings)
     add_kubelets(form, placement, services, added, findings)
     everything = shards.with_copy_endpoints((*services, *connect_consumers(form, services, added.services, findings)))
@@ -147,6 +149,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     check_memory(form, services, placement.nodes, findings)
     check_clocks(form, services, placement, findings)
     check_prices(form, findings)
+    check_batches(form, everything, findings)
     check_purges(form, services, findings)
     check_named_keys(form, everything, sources, findings)
     read_models = resolve_read_models(form, services, findings)
@@ -378,6 +381,7 @@ def _resolve_source(
         has_tenants=form.tenants is not None,
         long_lived=form.long_lived.resolve() if form.long_lived else None,
         over=form.over,
+        _is_keyed_by_connection=form._is_keyed_by_connection,
         priorities=form.priority,
         labels=form.labels,
         targets=targets,

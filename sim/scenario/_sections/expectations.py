@@ -2,6 +2,7 @@
 
 expect:
   - availability >= 99.5% and errors < 0.1%           # every variant, all traffic taken together
+  - worker.thumbnail.p99 < 10s                        # one flow
   - {variant: two_zones, that: shoppers.p99 < 50% of one_zone, after: 70s}
 """
 
@@ -13,9 +14,12 @@ from dataclasses import dataclass, replace
 from typing import Annotated, Any, cast
 
 from sim.core.distributions import Parameter
+from sim.core.names import _FlowName
 from sim.core.units import format_duration
+from sim.core.words import listed
 from sim.engine.measures import CLAIMED
 from sim.engine.measures._workloads import guarantees
+from sim.engine.measures.latency import QUANTILES
 from sim.engine.observed._workloads import LIVE
 from sim.model import Model, RunPlan
 from sim.model.claims import Claim, Expectation, Op
@@ -39,10 +43,17 @@ from sim.scenario._yaml.tree import YamlList, YamlMapping, locate_mark
 from sim.systems._workloads.clients import with_liveness_checks
 
 _AND = re.compile(r"\s+and(?:\s+|$)")
-_SHAPE = re.compile(r"\s*(?:([^\s.<>=]*)\.)?([^\s.<>=]+)\s*(<=|>=|<|>)\s*([^\s<>=].*?)\s*", re.DOTALL)
+_SHAPE = re.compile(
+    r"\s*(?:((?:[^\s<>=]+\s*→\s*)?[^\s<>=]*)\.)?([^\s.<>=]+)\s*(<=|>=|<|>)\s*([^\s<>=].*?)\s*", re.DOTALL
+)
 _SHARE_OF = re.compile(r"(.*\S)\s+of\s+(\S+)", re.DOTALL)
 _EXAMPLE = "shoppers.p99 < 400ms"
 
+_FLOW_METRICS = (
+    *("mean", *QUANTILES, *(f"{p}_ok" for p in QUANTILES)),
+    *("availability", "errors", "offered", "throughput", "goodput", "backlog", "stale"),
+)
+"""The metrics that a claim about a flow can use."""
 _FACTOR = Parameter("percentage", above=0.0)
 
 
@@ -54,12 +65,19 @@ class ClaimContext:
     sources: Collection[str] | None
     run: RunPlan | None
     consumers: Collection[str] | None = None
+    flows: Collection[_FlowName] | None = None
 
 
 def subject_error(
-    metric: str, name: str | None, sources: Collection[str] | None, consumers: Collection[str] | None
+    metric: str,
+    name: str | None,
+    sources: Collection[str] | None,
+    consumers: Collection[str] | None,
+    flows: Collection[_FlowName] | None = (),
 ) -> str:
-    """Return the error for `name.metric` if there is no such traffic class or consumer, or else an empty string."""
+    """Return the error for `name.metric` if there is no such traffic class, consumer or flow, or else ""."""
+    if name and _FlowName.is_reference(name):
+        return "" if flows is None else _flow_error(name, flows)
     if CLAIMED[metric]._of_consumers:
         advice = f"{metric} is measured for each service with `consume`"
         return (
@@ -72,6 +90,16 @@ def subject_error(
     return unknown("source", name, sources) + (
         f"; for a consumer, write e.g. {name}.delivery_p99" if name in (consumers or ()) else ""
     )
+
+
+def _flow_error(reference: str, flows: Collection[_FlowName]) -> str:
+    """Return the error for a reference that fits no flow, or several."""
+    fitting = [str(flow) for flow in flows if flow.is_meant_by(reference)]
+    if len(fitting) > 1:
+        return f"got {reference}, which fits several flows; must be {listed(fitting, 'or')}"
+    if not flows:
+        return f"got the flow {reference}, but only `expect:` and capacity searches can name one; name a traffic class"
+    return "" if fitting else unknown("flow", reference, list(map(str, flows)))
 
 
 def _read_claim_text(value: Any) -> str:
@@ -104,7 +132,7 @@ def claim_schema() -> dict[str, Any]:
     claimed = dict(sorted(CLAIMED.items()))
     quantities = [rf"{name}\s*[<>]=?\s*{quantity_pattern(measure.limit)}" for name, measure in claimed.items()]
     share = rf"(?:{'|'.join(claimed)})\s*[<>]=?\s*{quantity_pattern(_FACTOR)}\s+of\s+{IDENTIFIER.pattern}"
-    one = rf"(?:[^\s.<>=]+\.)?(?:{'|'.join([*quantities, share])})"
+    one = rf"(?:(?:[^\s<>=]+\s*(?:→|->)\s*)?[^\s<>=]+\.)?(?:{'|'.join([*quantities, share])})"
     one = rf"(?:{one}|{IDENTIFIER.pattern})"  # a plugin's workload can define any guarantee
     return pattern_schema(rf"(?:{one}(?:\s+and\s+(?=\S)|(?=\s*$)))+", f"a claim such as {_EXAMPLE}")
 
@@ -155,7 +183,9 @@ def with_claim_time_ranges(model: Model, expectations: Iterable[Expectation]) ->
 def _parse_claim(text: str) -> Claim:
     if measure := guarantees().get(text):
         return Claim(text, measure.claim, "<=", 0)
-    match = _SHAPE.fullmatch(re.sub(r"\b([pP]99)\.9\b", r"\g<1>9", text).replace("≥", ">=").replace("≤", "<="))
+    match = _SHAPE.fullmatch(
+        re.sub(r"\b([pP]99)\.9\b", r"\g<1>9", text).replace("≥", ">=").replace("≤", "<=").replace("->", "→")
+    )
     if match is None:
         allowed = "must be a metric, then <, <=, > or >=, then a quantity"
         if text.isidentifier() and resolve_name(text, CLAIMED) not in CLAIMED:
@@ -166,7 +196,10 @@ def _parse_claim(text: str) -> Claim:
     if metric not in CLAIMED:
         swapped = f"write {metric}.{source}" if source in CLAIMED else f"write e.g. {_EXAMPLE}"
         raise MistakeError(unknown("metric", metric, CLAIMED, swapped))
-    if source is not None and CLAIMED[metric].shared and not CLAIMED[metric]._of_consumers:
+    if source and _FlowName.is_reference(source):
+        if metric not in _FLOW_METRICS:
+            raise MistakeError(f"got {metric} for the flow {source}; must be {listed(_FLOW_METRICS, 'or')}")
+    elif source is not None and CLAIMED[metric].shared and not CLAIMED[metric]._of_consumers:
         raise MistakeError(f"got {source}.{metric}, but {CLAIMED[metric].shared}; write {metric} {op} {quantity}")
     share_of = _SHARE_OF.fullmatch(quantity)
     limit, reference = (share_of[1], share_of[2]) if share_of else (quantity, None)
@@ -189,10 +222,10 @@ def _parse_expectation(item: Any, variants: Mapping[str, ClaimContext], explored
         claims = [replace(claim, **given) for claim in parse_claims(form.that)]
         for claim in claims:
             _check_names(claim, form.variant, variants)
-            if CLAIMED[claim.metric].whole_run_only and (form.after, form.before) != (None, None):
-                raise MistakeError(
-                    f"got {claim.metric}, which is measured only over the whole run; remove after and before"
-                )
+            is_flow = _FlowName.is_reference(claim.source or "")
+            if (CLAIMED[claim.metric].whole_run_only or is_flow) and (form.after, form.before) != (None, None):
+                subject = claim.source if is_flow else claim.metric
+                raise MistakeError(f"got {subject}, which is measured only over the whole run; remove after and before")
     for key, text in _time_range_errors(form, variants):
         if explored:
             return None
@@ -208,7 +241,7 @@ def _check_names(claim: Claim, variant: str | None, variants: Mapping[str, Claim
         raise MistakeError(f"got {claim.of}, compared with itself; must be another variant")
     for name in () if claim.source is None else [variant, claim.of] if variant else variants:
         known = variants[name] if name else None
-        if known and (error := subject_error(claim.metric, claim.source, known.sources, known.consumers)):
+        if known and (error := subject_error(claim.metric, claim.source, known.sources, known.consumers, known.flows)):
             note = f" (in variant {name})" if len(variants) > 1 else ""
             raise MistakeError(error + note)
 

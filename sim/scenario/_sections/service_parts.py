@@ -10,6 +10,7 @@ from pydantic import ValidationInfo
 
 from sim.core.distributions import Parameter
 from sim.core.parameters import NEVER
+from sim.model._jobs import ItemBatch
 from sim.model.forms import (
     STEP_FORMS,
     Form,
@@ -178,6 +179,9 @@ class WorkersForm(Form):
     count: Count = declare_optional("the number of workers in each instance", 4, 1)
     range: Names = require("the channels that these workers read from", "jobs")
     steps: Steps = require("the steps that process each item", "[{cpu: 5ms}]")
+    batch: Annotated[ItemBatch | None, *parameter_field(Parameter("settings", of=ItemBatch, words=NEVER))] = (
+        declare_optional("collect items, and run the steps once for all", "{size: 500, wait: 200ms}")
+    )
 
 
 class ElectedForm(Form):

@@ -5,11 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Annotated, Any, ClassVar
 
+from pydantic import ValidationInfo
+
 from sim.core.traffic import Keys, Trace
+from sim.core.traffic.keys import UniformKeys
 from sim.core.words import listed
 from sim.model import PluginChoice
 from sim.model.forms import ArrivalsField, CallPolicyForm, Form, KeysField, MistakeError, shares, show
 from sim.model.forms.base import InputProblem, read_each
+from sim.model.forms.declared import KEY, read_parameterized, scenario_folder
 from sim.model.forms.fields import (
     REFERENCE_SCHEMA,
     Duration,
@@ -24,7 +28,13 @@ from sim.model.forms.fields import (
 from sim.model.forms.hooked import plugin_choice_field
 from sim.model.forms.names import Names, Vertex
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA
-from sim.model.forms.schemas import at_least_one_key_rule, exactly_one_key_rule
+from sim.model.forms.schemas import (
+    any_of,
+    at_least_one_key_rule,
+    choices_schema,
+    exactly_one_key_rule,
+    schema_reference,
+)
 from sim.model.forms.weights import Priorities, Weight, read_weight, shares_schema
 from sim.scenario._sections.long_lived import LongLivedForm
 from sim.systems._workloads.base import WORKLOADS
@@ -94,6 +104,19 @@ def _read_mix(value: Any) -> dict[str, Weight]:
 _CLIENT_PRESET_SCHEMA = {"maxProperties": 1, "additionalProperties": {"type": "object"}}
 
 
+_CONNECTION = "connection"
+
+
+def _read_main_key(value: Any, info: ValidationInfo) -> Keys:
+    """Read `key`. The resolver gives `connection` its number of keys."""
+    return UniformKeys(1) if value == _CONNECTION else read_parameterized(KEY, value, scenario_folder(info))
+
+
+_MainKeyField = Annotated[
+    Keys, *custom_parser_metadata(_read_main_key, any_of(schema_reference("Keys"), choices_schema(_CONNECTION)))
+]
+
+
 class TrafficForm(CallPolicyForm):
     shape = "a mapping such as {to: api, arrivals: poisson(400/s)}"
     later = CallPolicyForm.later | {"title", "size"}
@@ -112,8 +135,8 @@ class TrafficForm(CallPolicyForm):
         "an endpoint, or a mix", "gateway.checkout"
     )
     arrivals: ArrivalsField = require("when requests are sent", "poisson(400/s)")
-    key: KeysField | None = declare_optional(
-        "the distribution of request keys, for caches and hashing",
+    key: _MainKeyField | None = declare_optional(
+        "the distribution of request keys, for caches and hashing; with `over`, `connection` is the sending client",
         "zipf(100000)",
         left_out="a unique key for each request",
     )
@@ -134,6 +157,10 @@ class TrafficForm(CallPolicyForm):
         "closed users stay connected for their think time, and reconnect", "{backoff: {initial: 1s}}"
     )
     over: Identifier | None = declare_optional("the `long_lived` class whose connections carry the requests", "sockets")
+
+    @property
+    def _is_keyed_by_connection(self) -> bool:
+        return self.given.get("key") == _CONNECTION
 
     @property
     def main_key_name(self) -> str:

@@ -12,8 +12,10 @@ from dataclasses import dataclass, field
 
 from sim.core.distributions import Distribution
 from sim.model import CallPolicy, Model
-from sim.model.steps.call import Call, analyse_call_with_retries
+from sim.model.steps._items import items_by_handler
+from sim.model.steps.call import Call, analyse_call_with_retries, mean_attempts
 from sim.model.steps.disk import DiskOperation
+from sim.model.steps.enqueue import Enqueue
 from sim.model.steps.send import SendCase
 from sim.model.steps.step import (
     NEVER_FAILS,
@@ -26,6 +28,7 @@ from sim.model.steps.step import (
 )
 
 MAX_ROUNDS = 10_000
+_FULL_BATCHES = "batches are counted as full; smaller batches need more time for each item"
 Hits = Mapping[tuple[str, EndpointName], float]
 """The hit ratio of callers' caches, by caller and callee. A missing entry is 0."""
 CONVERGENCE_TOLERANCE = 1e-13
@@ -74,6 +77,37 @@ class HandlerDemand:
         return ".".join(self.name)
 
 
+@dataclass(frozen=True, slots=True)
+class _BackgroundWork:
+    """What the demand of a handler depends on besides its own steps: batches, and the kinds of job in queues."""
+
+    items: Mapping[EndpointName, int]
+    channel_batches: Mapping[tuple[str, str], int]
+    """The size of the batches of a channel's workers, by service and channel."""
+    job_queues: Mapping[EndpointName, Enqueue]
+    """The queues in which publishers name kinds of job."""
+
+    @staticmethod
+    def of(model: Model) -> _BackgroundWork:
+        pools = ((service.name, pool) for service in model.services for pool in service.workers)
+        queues = (((s.name, e.name), step) for s in model.services if s.broker for e in s.endpoints for step in e.steps)
+        return _BackgroundWork(
+            items_by_handler(model.services),
+            {(name, channel): pool.batch.size for name, pool in pools if pool.batch for channel in pool.channels},
+            {name: step for name, step in queues if isinstance(step, Enqueue) and step._job_deliveries},
+        )
+
+    def deliveries(self, queue: EndpointName, job: str, count: float, failing: FailureRates) -> list[AnalysedCallEdge]:
+        """Return the deliveries of `count` jobs of one kind; none if the queue's own endpoint counts them."""
+        if (step := self.job_queues.get(queue)) is None:
+            return []
+        edges = []
+        for call, share, most in [entry[1:] for entry in step._job_deliveries if entry[0] == job] or step.deliveries:
+            runs = count * share * mean_attempts(failing[call.callee], most)
+            edges.append(AnalysedCallEdge(".".join(queue), queue[0], *call.callee, call.policy, runs, runs))
+        return edges
+
+
 def failing_endpoints(model: Model) -> dict[EndpointName, FailureRate]:
     """Return the probability that each endpoint fails by design, as a least fixed point if calls are cyclic.
 
@@ -100,12 +134,12 @@ def handler_demands(
 ) -> dict[EndpointName, HandlerDemand]:
     """Return the mean resource demand of every endpoint. Parallel branches that may be cancelled count in full if
     `counts_cancelled` is set, and otherwise not at all."""
-    found = {}
+    found, jobs = {}, _BackgroundWork.of(model)
     for service in model.services:
         for endpoint in service.endpoints:
             name = (service.name, endpoint.name)
             handler = HandlerDemand(name, failing[name])
-            _DemandAccumulator(handler, failing, hits, counts_cancelled).add_steps(endpoint.steps, 1.0)
+            _DemandAccumulator(handler, failing, hits, counts_cancelled, jobs).add_steps(endpoint.steps, 1.0)
             found[name] = handler
     return found
 
@@ -138,7 +172,12 @@ def source_edges(
 class _DemandAccumulator:
     """Adds up a handler's steps; `reached` is how often a step is executed, per execution of the handler."""
 
-    def __init__(self, handler: HandlerDemand, failing: FailureRates, hits: Hits, counts_cancelled: bool) -> None:
+    def __init__(
+        self, handler: HandlerDemand, failing: FailureRates, hits: Hits, counts_cancelled: bool, jobs: _BackgroundWork
+    ) -> None:
+        self.jobs, self.items = jobs, jobs.items.get(handler.name, 1)
+        if self.items > 1:
+            handler.notes[_FULL_BATCHES] = None
         self.handler = handler
         self.hits = hits
         self.failing = failing
@@ -170,6 +209,7 @@ class _DemandAccumulator:
             * self.cache_miss_share(call)
             * analyse_call_with_retries(self.failing[edge.callee], call.policy).attempts
         )
+        self.handler.edges += self.jobs.deliveries(call.callee, call.policy._job, reached, self.failing)
         for mirror in call.policy.mirror._parts if call.policy.mirror else ():
             self.add_call(Call(mirror.service, mirror.endpoint, mirror.policy), reached * mirror.share)
 
@@ -178,7 +218,12 @@ class _DemandAccumulator:
 
     def add_channel_work(self, case: SendCase, reached: float) -> None:
         self.handler.work.append((reached, case))
-        self.add_steps(case.work, reached)
+        size = self.jobs.channel_batches.get((case.service, case.channel), 1)
+        if size > 1:
+            self.add_caveat(_FULL_BATCHES)
+        self.items *= size
+        self.add_steps(case.work, reached / size)
+        self.items //= size
 
     def add_caveat(self, what: str) -> None:
         self.handler.notes[what] = None

@@ -18,6 +18,7 @@ import numpy as np
 
 from sim.core.distributions import Distribution
 from sim.model import CallPolicy, Disk, EventLoop, Model, Node, Retry, Service, Source
+from sim.model.steps._items import items_by_handler
 from sim.model.steps.call import Call
 from sim.model.steps.disk import DiskOperation
 from sim.model.steps.step import EndpointName, FailureRates, Step, sequence_failure_rate, walk_steps
@@ -55,6 +56,7 @@ class UncontendedLatency:
         programs = {(s.name, e.name): e.steps for s in model.services for e in s.endpoints}
         self.residence = {name: Moments.zero(len(self.locations[name[0]].site)) for name in programs}
         self._logs = {service.name: service.log for service in model.services if service.log is not None}
+        self._items = items_by_handler(model.services)
         self._asked: set[EndpointName] = set()
         self._solve_residence_times(programs)
 
@@ -64,9 +66,9 @@ class UncontendedLatency:
         found = mixture(list(mix.values()), [self.call_latency(client, target, source.policy) for target in mix])
         return Moments(np.array([places @ found.mean]), np.array([places @ found.second]))
 
-    def mean_steps_duration_s(self, service: str, steps: Sequence[Step]) -> float:
-        """Return the mean duration of some steps in a service, averaged over its instances."""
-        return float(_StepTimer(self, self.locations[service], service).sequence_time(steps).mean.mean())
+    def mean_steps_duration_s(self, service: str, steps: Sequence[Step], items: int = 1) -> float:
+        """Return the mean duration of some steps in a service for a batch of `items`, averaged over its instances."""
+        return float(_StepTimer(self, self.locations[service], service, items).sequence_time(steps).mean.mean())
 
     def round_trips_s(self, client: str, server: str) -> np.ndarray:
         """Return the mean round-trip times between the instances of two services, with shape (clients, servers)."""
@@ -109,7 +111,8 @@ class UncontendedLatency:
             self._asked.clear()
             for name in order:
                 before[name] = self.residence[name].mean
-                self.residence[name] = _StepTimer(self, self.locations[name[0]], name[0]).sequence_time(programs[name])
+                timer = _StepTimer(self, self.locations[name[0]], name[0], self._items.get(name, 1))
+                self.residence[name] = timer.sequence_time(programs[name])
                 if name in self._asked:
                     too_early.append(name)
             if all(
@@ -162,6 +165,7 @@ class _StepTimer:
     times: UncontendedLatency
     locations: InstanceLocations
     service: str
+    items: int = 1
 
     def zero_time(self) -> Moments:
         return Moments.zero(len(self.locations.site))

@@ -35,6 +35,7 @@ from sim.scenario.analysis.handlers import (
     AnalysedCallEdge,
     HandlerDemand,
     Hits,
+    _BackgroundWork,
     failing_endpoints,
     handler_demands,
     may_cancel_branches,
@@ -113,6 +114,9 @@ class OperationalAnalysis:
             source_edges(source.name, mix, source.policy, self.failing, hits)
             for source, mix in zip(model.sources, self.mixes, strict=True)
         ]
+        jobs = _BackgroundWork.of(model)
+        for edges in self.roots:
+            edges += [one for edge in edges for one in jobs.deliveries(edge.callee, "", edge.calls, self.failing)]
         self.traffic = TrafficFlows(self.handlers, self.roots, [source.name for source in model.sources])
         self.times = UncontendedLatency(model, self.failing)
         self.stations = build_stations(model, self.handlers, self.traffic, self.times)

@@ -17,6 +17,7 @@ from sim.core.names import BacklogName
 from sim.model import BalancerChoice, EventLoop, Model, Service, Tcp, Threads, total_prefetch_by_backlog
 from sim.model.filters.filter import Bound, client_bounds
 from sim.model.limits import LIMITS
+from sim.model.messaging import Consuming
 from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.demand import ModelFlows, StationDemand
 from sim.scenario.analysis.explanation import StationKind
@@ -203,14 +204,13 @@ def _channel_worker_stations(
     found = []
     for service in model.services:
         for workers in service.workers:
-            seconds = np.zeros(len(model.sources))
+            seconds, size = np.zeros(len(model.sources)), workers.batch.size if workers.batch else 1
+            each_s = times.mean_steps_duration_s(service.name, workers.steps, size) / size
             for endpoint in service.endpoints:
                 name = (service.name, endpoint.name)
                 sent = sum(reached for reached, case in handlers[name].work if case.channel in workers.channels)
                 visits = np.nan_to_num(traffic.visits[:, traffic.number[name]], nan=0.0)
-                seconds += (
-                    visits * sent * times.mean_steps_duration_s(service.name, workers.steps) / len(service.instances)
-                )
+                seconds += visits * sent * each_s / len(service.instances)
             found += [
                 (QueueingStation("workers", f"{i.name} {workers.name}", workers.count), seconds)
                 for i in service.instances
@@ -225,10 +225,10 @@ def _consumer_stations(flows: ModelFlows) -> Iterator[tuple[QueueingStation, np.
     All consumers of a group count as being as busy as the busiest, since they cannot take over its partitions.
     """
     model, traffic, times = flows.model, flows.traffic, flows.times
-    readers_of: dict[str, dict[str, Service]] = {}
+    readers_of: dict[str, dict[str, tuple[Service, Consuming]]] = {}
     for service in model.services:
         for consumption in service.consumes:
-            readers_of.setdefault(consumption.backlog(service.name), {})[service.name] = service
+            readers_of.setdefault(consumption.backlog(service.name), {})[service.name] = service, consumption.how
     edges_from: dict[str, list[int]] = {}
     for number, edge in enumerate(traffic.edges):
         edges_from.setdefault(edge.caller, []).append(number)
@@ -237,18 +237,17 @@ def _consumer_stations(flows: ModelFlows) -> Iterator[tuple[QueueingStation, np.
         readers = readers_of.get(queue, {})
         for number in edges_from.get(str(source), ()):
             if (edge := traffic.edges[number]).service in readers:
+                reader, how = readers[edge.service]
                 once_s = float(
                     times.attempt_latency(times.locations[edge.client], edge.callee, edge.policy).mean.mean()
                 )
                 if group:
-                    steps = next(
-                        endpoint.steps
-                        for endpoint in readers[edge.service].endpoints
-                        if endpoint.name == edge.callee[1]
-                    )
-                    once_s = times.mean_steps_duration_s(edge.service, steps)
-                held += np.nan_to_num(traffic.attempts_per_request(number), nan=0.0) * once_s
-        yield QueueingStation("queue", queue, most), held * most * busiest_consumer_share(flows, queue, most)
+                    steps = next(endpoint.steps for endpoint in reader.endpoints if endpoint.name == edge.callee[1])
+                    once_s = times.mean_steps_duration_s(edge.service, steps, how._batch_size)
+                slots = how._slots / how._most_batches if how._most_batches else how._batch_size  # of one run
+                held += np.nan_to_num(traffic.attempts_per_request(number), nan=0.0) * once_s * slots
+        consumers = most // max(how._slots for _, how in readers.values())
+        yield QueueingStation("queue", queue, most), held * consumers * busiest_consumer_share(flows, queue, consumers)
 
 
 def _pool_stations(flows: ModelFlows) -> Iterator[tuple[QueueingStation, np.ndarray]]:

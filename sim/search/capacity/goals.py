@@ -11,6 +11,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
 from sim.core.errors import DsimError
+from sim.core.names import _FlowName
 from sim.core.numbers import format_configured_duration, format_quantity
 from sim.core.words import listed
 from sim.engine.measures import CLAIMED, MeasureInput
@@ -63,26 +64,34 @@ class CapacityGoal:
 
 
 def read_goals(
-    text: str, sources: Sequence[str], variants: Collection[str], consumers: Sequence[str] = ()
+    text: str,
+    sources: Sequence[str],
+    variants: Collection[str],
+    consumers: Sequence[str] = (),
+    flows: Collection[_FlowName] = (),
 ) -> tuple[CapacityGoal, ...]:
     """Parse a claim in the syntax of `expect:`, for a variant with these traffic classes. Raises: DsimError."""
     try:
         claims = parse_claims(text)
         for claim in claims:
-            _check_searchable(claim, sources, variants, consumers)
+            _check_searchable(claim, sources, variants, consumers, flows)
     except MistakeError as error:
         raise DsimError(f"the claim {text!r}: {error.text}") from error
     return tuple(CapacityGoal(claim, (claim.source,) if claim.source else tuple(sources)) for claim in claims)
 
 
 def _check_searchable(
-    claim: Claim, sources: Sequence[str], variants: Collection[str], consumers: Sequence[str] = ()
+    claim: Claim,
+    sources: Sequence[str],
+    variants: Collection[str],
+    consumers: Sequence[str],
+    flows: Collection[_FlowName],
 ) -> None:
     source, measure = claim.source, CLAIMED[claim.metric]
     good = ">" if measure.better == "more" else "<"
     if source in variants and source not in (*sources, *consumers):
         raise MistakeError(f"{source} is a variant, not a class of traffic; leave it out and add --variant {source}")
-    if error := subject_error(claim.metric, source, sources, consumers):
+    if error := subject_error(claim.metric, source, sources, consumers, flows):
         raise MistakeError(error)
     if claim.of is not None:
         raise MistakeError(f"{claim.text} compares two variants, whose loads would both change; {EXAMPLE}")

@@ -22,6 +22,7 @@ from sim.experiment.busiest import busiest_stations
 from sim.model import Model
 from sim.model.claims import Claim
 from sim.scenario import Scenario, scenario_of
+from sim.scenario._calls.jobs import flows_in
 from sim.scenario._variants.unknowns import CORNERS, Corner
 from sim.scenario.analysis import Explanation, explain, words
 from sim.scenario.analysis.outlook import Outlook, outlook
@@ -97,7 +98,7 @@ def find_capacity(
             "traffic: is missing, so there is no load to raise; add traffic, or sweep a process's parameter"
         )
     goals = {
-        name: read_goals(claim, [s.name for s in model.sources], scenario.variants, model._consumers)
+        name: read_goals(claim, [s.name for s in model.sources], scenario.variants, model._consumers, flows_in(model))
         for name, model in models.items()
     }
     found, without, is_interrupted = [], {}, False

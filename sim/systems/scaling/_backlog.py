@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -19,6 +20,7 @@ class Backlog:
             (
                 tables.queue_row[one.backlog(service)],
                 tables.broker_rules_and_tables(one.broker)[0].most_at_once(one.queue),
+                one.how._batch_size,
                 [cluster.hosts.find_host(name) for name in cluster.instances_of(one.broker)],
             )
             for one in consumer.consumes
@@ -26,9 +28,9 @@ class Backlog:
         ]
 
     def concurrency(self) -> int:
-        """Return how many unhandled messages of running brokers could be handled at once: one for each partition."""
+        """Return how many messages or full batches of running brokers could be handled at once: one per partition."""
         return sum(
-            int(min(self._lengths[row], limit))
-            for row, limit, brokers in self._queues
+            int(min(math.ceil(self._lengths[row] / batch_size), limit))
+            for row, limit, batch_size, brokers in self._queues
             if self._lengths[row] and any(broker.is_running for broker in brokers)
         )

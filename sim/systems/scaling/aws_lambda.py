@@ -61,7 +61,10 @@ class Lambda(Scaler):
 
     @classmethod
     def objection(cls, params: Mapping[str, Any], service: Service) -> str:
-        if any(one.how.at_once > 1 for one in service.consumes):
+        if any(
+            one.how.at_once > one.how._batch_size or max(one.how._lanes, one.how._most_batches) > 1
+            for one in service.consumes
+        ):
             return "a function's instance handles one message at a time; remove prefetch or consumers from consume"
         if service.version is not None or service.standby is not None:
             return (

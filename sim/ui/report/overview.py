@@ -85,7 +85,7 @@ def overview(results: Results, source: str | None = None) -> style.Picture:
     grid = figure.subplots(len(blocks), 1 + len(known), squeeze=False, height_ratios=heights, sharey="row")
     for panels, (name, rows) in zip(grid, blocks.items(), strict=True):
         _draw_block(panels, rows, known, name if len(blocks) > 1 else "")
-        if results.has_queues:
+        if results._has_background_work:
             panels[-1].set_title("all work done")
     grid[-1][-1].legend(
         handles=style.legend_patches(style.OUTCOME_COLOURS), loc="upper left", ncols=len(style.OUTCOME_COLOURS),
@@ -99,14 +99,14 @@ def overview(results: Results, source: str | None = None) -> style.Picture:
         else _primary_measure_headline(results) or headline((), estimates),
         [],
     )
-    style.footnote(figure, f"{results.title}{' (until all work is done)' if results.has_queues else ''}")
+    style.footnote(figure, results.title + (" (until all work is done)" if results._has_background_work else ""))
     return figure
 
 
 def _class_estimates(results: Results, variant: str, source: str) -> Estimates:
-    """Return a class's estimates; with queues, latency and availability include each request's asynchronous work."""
+    """Return a class's estimates; latency and availability include each request's background work."""
     found = results.estimates(variant, source)
-    if not results.has_queues:
+    if not results._has_background_work:
         return found
     done = results.measured(variant, source)
     latency = {f"latency_{p}_s": done[f"done_{p}_s"] for p in LATENCIES}

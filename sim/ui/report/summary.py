@@ -29,6 +29,7 @@ from sim.experiment import Results
 from sim.experiment._verdicts.comparison import Comparison
 from sim.scenario.notes import summarize_notes
 from sim.ui.report._causes import cause_html, has_timeline, print_fixes, print_why
+from sim.ui.report._flows import jobs_grid
 from sim.ui.report._queues import queues_grid
 from sim.ui.report.columns import Columns, Row, _explain_dashes, latency_caption, latency_columns, outcome_columns
 from sim.ui.report.screen import print_fitting_columns, print_heading, print_paragraph, print_parts
@@ -181,7 +182,11 @@ def _print_block(answer: Answer, console: Console, named: bool, full: bool) -> N
     for label, text in (answer.lines if full else plain_lines(answer)).items():
         if label != "Queues":
             print_paragraph(console, text, Text(f"  {label} ", "dim"), indent=LABEL_WIDTH)
-    print_parts(console, queues_grid(answer.queues, full=full))
+    print_parts(console, _background_grids(answer, full=full))
+
+
+def _background_grids(answer: Answer, *, full: bool) -> list[TextTable]:
+    return [*queues_grid(answer.queues, full=full), *jobs_grid(answer._jobs, has_queues=bool(answer.queues), full=full)]
 
 
 def print_first_lines(lines: Sequence[LabelledLine], console: Console) -> None:
@@ -415,7 +420,7 @@ def results_html(results: Results) -> str:
             apart = ("Queues", "Why", "Fix") if chains else ("Queues",)
             rows = [[label, text] for label, text in lines.items() if text and label not in apart]
             parts.append(to_html(TextTable(answer.variant if len(found) > 1 else "", ["", ""], rows, names=2)))
-            parts += [chains, *map(to_html, queues_grid(answer.queues, full=False))]
+            parts += [chains, *map(to_html, _background_grids(answer, full=False))]
     parts.append(first_lines_html(simplified_lines(found)))
     parts += [html_paragraph([str(note)]) for note in results.notes]
     if len(found) == 1:

@@ -565,6 +565,17 @@ def topic_partitions(at: Site) -> None:
     at.queue({"kafka": {"topics": {"jobs": {"partitions": 2}}}}, {}, instances=6, io=at.overload(2.3))
 
 
+@plant("batched jobs", "topic partitions", is_local=False)
+def batched_jobs(at: Site) -> None:
+    batch = {"size": 4, "wait": "200ms"}
+    at.queue({"kafka": {"topics": {"jobs": {"partitions": 1}}}}, {"batch": batch}, io=at.overload(4.6))
+
+
+@plant("concurrent handlers", "topic partitions", is_local=False)
+def concurrent_handlers(at: Site) -> None:
+    at.queue({"kafka": {"topics": {"jobs": {"partitions": 1}}}}, {"concurrent": 4}, io=at.overload(4.6))
+
+
 @plant("redelivery", "consumer concurrency", is_local=False)
 def redelivery(at: Site) -> None:
     queue = {"visibility_timeout": "1s", "old_receipts": "ignore"}

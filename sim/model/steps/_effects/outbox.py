@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
 from typing import Annotated, Any
 
 from sim.core.names import Endpoint
 from sim.kernel.state import _effect_tables as fx
-from sim.model import BalancerChoice, CallPolicy
+from sim.model import BalancerChoice, CallPolicy, Service
 from sim.model.forms import Form, Reference, StepForm, Steps, StepScope, inside
 from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Duration, Identifier, choice_field, count_field, declare_optional, require
@@ -17,7 +17,7 @@ from sim.model.forms.policy import DEFAULT_BALANCE
 from sim.model.steps._effects.base import EffectStep, check_database, emit, emit_try, store_call
 from sim.model.steps.call import Call
 from sim.model.steps.program import StepProgramBuilder
-from sim.model.steps.step import DemandCollector, Step
+from sim.model.steps.step import DemandCollector, Step, walk_steps
 
 ROW_POLICY = CallPolicy(BalancerChoice(DEFAULT_BALANCE))
 """The policy of the link from an outbox to its relay, which no scenario can change."""
@@ -86,6 +86,16 @@ class Relay(EffectStep):
         emit(program, fx.END_ROW, block, start)
         next_row["d"] = program.emit_sequence([self.save], f"{path}/save", 0)
         emit(program, fx.SAVE_POSITION, block)
+
+
+def relay_endpoints(services: Iterable[Service]) -> list[Endpoint]:
+    """Return the endpoints that are relays."""
+    return [
+        Endpoint(service.name, endpoint.name)
+        for service in services
+        for endpoint in service.endpoints
+        if any(isinstance(step, Relay) for step in walk_steps(endpoint.steps))
+    ]
 
 
 class OutboxForm(StepForm):

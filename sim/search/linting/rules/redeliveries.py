@@ -57,9 +57,11 @@ def visibility_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
         with np.errstate(invalid="ignore", over="ignore"):
             times = system.loads.times.residence[service.name, queue.consumption.endpoint]
             mean_s, spread_s = float(times.mean.max()), math.sqrt(max(float(times.variance.max()), 0.0))
-        prefetch = queue.consumption.how.at_once
-        rounds = math.ceil(prefetch / service.concurrency.workers) if isinstance(service.concurrency, Threads) else 1
+        prefetch, batch = queue.consumption.how.at_once, queue.consumption.how.batch
+        handlers = prefetch / queue.consumption.how._batch_size
+        rounds = math.ceil(handlers / service.concurrency.workers) if isinstance(service.concurrency, Threads) else 1
         held_s = rounds * mean_s + DEVIATIONS * math.sqrt(rounds) * min(spread_s, 3.0 * mean_s)
+        held_s += batch.wait_s if batch else 0.0
         if not timeout_s < held_s < math.inf:
             continue
         longer_s = min(float(f"{3.0 * held_s:.1g}"), MAX_VISIBILITY_TIMEOUT_S)
@@ -86,7 +88,8 @@ def no_dead_letters(system: LintedSystem) -> Iterator[LintSuspicion]:
     """Flag queues in which a message that always fails returns for ever. Fitted queues are skipped, because their
     source does not show the redrive policy."""
     for queue in _consumed_queues(system):
-        if queue.settings.max_receives or not queue.consumption.how.requeues_failures or queue.holds_dead_letters:
+        how = queue.consumption.how
+        if queue.settings.max_receives or how._retry or not how.requeues_failures or queue.holds_dead_letters:
             continue
         poisoned = added_step_overrides(system, queue.service.name, queue.consumption.endpoint, POISON)
         if system.scenario.origins.lookup(queue.key) or not poisoned:

@@ -12,53 +12,32 @@ waits only for the bytes of the previous poll. A consumer learns of a new leader
 
 from __future__ import annotations
 
-import numpy as np
-
-from sim.core.compiled.draws import derive
-from sim.core.compiled.jit import f8, i8, kernel, void
+from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.rpc.call_completion import cancel_call
 from sim.kernel.rpc.calls import start_call
-from sim.kernel.state import _payloads, codes
+from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE, OK
-from sim.kernel.state.hooks import call_compiled_unit
-from sim.kernel.state.rows import crash_count, is_instance_up, new_call
+from sim.kernel.state.rows import crash_count, is_instance_up
 from sim.kernel.state.tables import STATE
-from sim.kernel.state.traces import DELIVERED
 from sim.systems.stores.environment import NEVER, is_running, next_event_version
-from sim.systems.stores.kafka import groups, tables
+from sim.systems.stores.kafka import _handlers, groups, tables
 from sim.systems.stores.kafka.environment import is_leader_reachable, message_delay, replica_node, schedule_event
 from sim.systems.stores.kafka.records import (
     adjust_counts,
     drop_records_before,
     finish_record,
-    observe_order,
     release_record,
 )
 from sim.systems.stores.kafka.tables import AFTER, AUTO, BEFORE, BUSY, IDLE, KAFKA, OFF, WOKEN
 from sim.systems.stores.kafka.transfers import first_limited_link, start_transfer
-from sim.systems.stores.kafka.windows import put_in_window
 
 
 @kernel(void, STATE, KAFKA, i8)
 def deliver_next_record(S, K, u):
     """Start the handler for the next polled record of the consumer with index `u`."""
     member = K.member[u]
-    m, consumer = K.polled[member.slots + member.done], S.consumer[member.consumer]
-    message = S.message[m]
-    S.queue[message.queue].deliveries += 1
-    S.queue[message.queue].redeliveries += 1 if message.deliveries else 0
-    member.call = row = new_call(S, S.broker[K.row].instance, message.source, consumer.edge)
-    call = S.call[row]
-    call.client, call.ticket, call.endpoint = member.instance, -2 - m, consumer.ordinal
-    call.measured, call.depth, call.index, call.kept = message.measured, message.depth + 1, message.index, message.kept
-    _payloads.load_delivery(S, row, m)
-    call.fresh = derive(derive(message.fresh, np.uint64(member.group)), np.uint64(message.deliveries))
-    message.calls += 1
-    message.deliveries += 1
-    K.record[m].member = u
-    adjust_counts(S, K, member.group, 0, 1)
-    call_compiled_unit(S, S.tracer, DELIVERED, row, m)
-    start_call(S, row)
+    member.call = _handlers.new_handler_call(S, K, u, K.polled[member.slots + member.done])
+    start_call(S, member.call)
 
 
 @kernel(void, STATE, KAFKA, i8, i8)
@@ -78,6 +57,7 @@ def fetch_partition(S, K, u, c):
         K.polled[member.slots + member.count] = m
         member.count += 1
         S.message[m].calls += 1
+        K.record[m].holder = u + 1
         cursor.position, cursor.read = S.message[m].next, K.record[m].offset + 1
     partition = K.partition[cursor.partition]
     here, there = replica_node(S, K, partition.serving), S.instance[member.instance].node
@@ -109,7 +89,7 @@ def commit_and_rejoin(S, K, u):
         groups.replace_predecessor(S, K, u)
     if member.commit == AFTER and member.uncommitted:
         groups.commit_offsets(S, K, u)
-        blocked_s = groups.coordinator_round_trip(S, K, u)
+        blocked_s = 0.0 if _handlers.is_concurrent(K, u) else groups.coordinator_round_trip(S, K, u)
     elif member.commit == AUTO and member.commit_due <= S.now:
         groups.commit_offsets(S, K, u)
         member.commit_due += member.commit_interval * (1.0 + (S.now - member.commit_due) // member.commit_interval)
@@ -143,24 +123,37 @@ def check_poll_deadline(S, K, u):
 
 
 @kernel(void, STATE, KAFKA, i8)
-def poll(S, K, u):
-    """Start a consumer's poll, or re-evaluate its blocked poll after a change."""
+def _stop_polling(S, K, u):
+    """Let a concurrent member only finish its records. The deadline of its next poll applies."""
     member = K.member[u]
+    if member.state != BUSY:
+        member.state, member.polled = BUSY, S.now
+        if member.watched == 0:
+            check_poll_deadline(S, K, u)
+
+
+@kernel(b1, STATE, KAFKA, i8)
+def _poll_once(S, K, u):
+    """Poll, start on the records, and return whether the consumer can poll again at once."""
+    member = K.member[u]
+    if _handlers.must_drain(K, u):
+        _stop_polling(S, K, u)
+        return False
     if member.state == BUSY and member.commit_due <= S.now:
         member.commit_due = S.now  # the next interval begins with this commit (`maybeAutoCommitOffsetsAsync`)
     member.state = IDLE
     if not is_running(S, member.instance):
-        return
+        return False
     blocked_s = commit_and_rejoin(S, K, u) if member.heard else 0.0
     if member.ghost or member.state != IDLE or (member.heard == 0 and member.commit != AUTO):
-        return
+        return False
     earlier = member.cargos
     fetch_records(S, K, u)
     if member.count == 0:
         if member.commit == AUTO and member.uncommitted == 1 and member.commit_due > S.now:
             member.uncommitted = 2
             schedule_event(S, K, member.commit_due, tables.POLLED, u, 0)
-        return
+        return False
     member.state, member.polled, member.uncommitted = BUSY, S.now, max(member.uncommitted, 1)
     member.owed = member.awaited = earlier
     if member.commit == BEFORE:
@@ -171,8 +164,19 @@ def poll(S, K, u):
     if blocked_s > 0.0:
         member.awaited += 1
         schedule_event(S, K, S.now + blocked_s, tables.RESUMED, u, member.deaths)
-    if member.awaited == 0:
-        deliver_next_record(S, K, u)
+    if member.awaited > 0:
+        return False
+    if _handlers.is_concurrent(K, u):
+        return _handlers.start_polled_records(S, K, u)
+    deliver_next_record(S, K, u)
+    return False
+
+
+@kernel(void, STATE, KAFKA, i8)
+def poll(S, K, u):
+    """Start a consumer's poll, or re-evaluate its blocked poll after a change."""
+    while _poll_once(S, K, u):
+        pass
 
 
 @kernel(void, STATE, KAFKA, i8)
@@ -197,11 +201,9 @@ def stop_member(S, K, u):
         S.message[K.polled[member.slots + member.done]].calls -= 1
         cancel_call(S, member.call, 0)
         adjust_counts(S, K, member.group, 0, -1)
+    _handlers.cancel_running_records(S, K, u)
     for slot in range(member.slots + member.done, member.slots + member.count):
-        record = K.record[K.polled[slot]]
-        if K.cursor[record.cursor].owner == u:
-            K.cursor[record.cursor].read = min(K.cursor[record.cursor].read, record.offset)
-        release_record(S, K, K.polled[slot])
+        _handlers.abandon_record(S, K, u, K.polled[slot])
     member.state, member.call = OFF, NONE
     member.count = member.done = member.failures = 0
 
@@ -224,6 +226,13 @@ def continue_consuming(S, K, u):
     A member that is shutting down still processes the records that it committed in advance.
     """
     member = K.member[u]
+    if _handlers.is_concurrent(K, u):
+        may_start = member.closing == 0 or member.commit == BEFORE
+        can_poll = may_start and _handlers.start_polled_records(S, K, u)
+        if member.running > 0 or member.awaited > 0:
+            if can_poll:
+                poll(S, K, u)
+            return
     has_more = member.done < member.count
     if member.static and not has_more and member.polled + member.max_poll < S.now:
         groups.rewind_member_partitions(K, u)  # its heartbeat thread has reset its generation, so it cannot commit
@@ -251,23 +260,51 @@ def receive_prefetched(S, K, u):
         resume_consumer(S, K, u)
 
 
+@kernel(void, STATE, KAFKA, i8, i8, i8)
+def _finish_concurrent_record(S, K, u, m, outcome):
+    member, record = K.member[u], K.record[m]
+    finish_record(S, K, m, outcome)
+    if record.holder == u + 1:
+        record.holder = 0
+    if member.commit == AFTER and member.heard and K.cursor[record.cursor].owner == u:
+        groups._commit_partition(S, K, u, record.cursor)
+    member.uncommitted = max(member.uncommitted, 1)
+    release_record(S, K, m)
+
+
+@kernel(void, STATE, KAFKA, i8, i8, i8)
+def _end_concurrent_delivery(S, K, u, call_row, outcome):
+    """Handle the end of one of a concurrent member's handlers. A failed record is retried immediately."""
+    member, m, failures = K.member[u], -2 - S.call[call_row].ticket, K.handling[call_row].failures + 1
+    _handlers.remove_call(member, K.handling, call_row)
+    member.running -= 1
+    if outcome == OK or outcome == codes.TOO_DEEP or failures >= member.tries:
+        _finish_concurrent_record(S, K, u, m, OK if outcome == OK else codes.ERROR)
+    elif member.closing:
+        _handlers.abandon_record(S, K, u, m)
+    else:
+        _handlers.start_record(S, K, u, m, failures)
+        return
+    if outcome == codes.TOO_DEEP:  # this call has failed as it started, and handlers do not call handlers
+        member.awaited += 1
+        schedule_event(S, K, S.now, tables.RESUMED, u, member.deaths)
+    elif member.state == BUSY and member.awaited == 0:
+        continue_consuming(S, K, u)
+    elif member.state == IDLE and member.commit == AUTO and member.uncommitted == 1:
+        poll(S, K, u)  # which schedules the next commit
+
+
 @kernel(void, STATE, KAFKA, i8, i8)
 def end_delivery(S, K, call_row, outcome):
     """Handle the end of a record's handler. A failed record is retried immediately and blocks those behind it."""
-    m = -2 - S.call[call_row].ticket
-    u, group = K.record[m].member, K.group[S.message[m].queue - K.first_queue]
-    if K.member[u].call != call_row:  # two members have the record
-        u = group.first_member
-        while K.member[u].call != call_row:
-            u += 1
+    m, u = -2 - S.call[call_row].ticket, _handlers.member_of_call(S, call_row)
     member = K.member[u]
+    _handlers.end_handler(S, K, u, m, outcome)
+    if _handlers.is_concurrent(K, u):
+        _end_concurrent_delivery(S, K, u, call_row, outcome)
+        return
     member.call = NONE
-    adjust_counts(S, K, member.group, 0, -1)
     member.failures += 1
-    if outcome == OK:
-        observe_order(S, K, m)
-        if group.join != NONE and K.record[m].open:
-            put_in_window(S, K, group.join, m)
     if outcome == OK or outcome == codes.TOO_DEEP or member.failures >= member.tries:
         finish_record(S, K, m, OK if outcome == OK else codes.ERROR)
         release_record(S, K, m)
@@ -285,7 +322,9 @@ def begin_shutdown(S, K, u):
     member = K.member[u]
     if member.state != OFF:
         member.closing = 1
-        if member.state != BUSY:
+        if member.running > 0:
+            _stop_polling(S, K, u)
+        elif member.state != BUSY:
             leave_group(S, K, u)
 
 

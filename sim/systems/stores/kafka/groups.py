@@ -65,13 +65,24 @@ def set_owner(K, c, u):
         K.member[u].cursors += 1
 
 
+@kernel(void, STATE, KAFKA, i8, i8)
+def _commit_partition(S, K, u, c):
+    """Commit what a member has polled from a partition, but only up to the first record that it has not finished."""
+    offset, m = K.cursor[c].read, K.cursor[c].head
+    if K.member[u].most_running > 1 and K.member[u].commit != tables.BEFORE:
+        while m != NONE and K.record[m].offset < offset and K.record[m].holder != u + 1:
+            m = S.message[m].next
+        offset = offset if m == NONE else min(offset, K.record[m].offset)
+    drop_records_before(S, K, c, offset)
+
+
 @kernel(void, STATE, KAFKA, i8)
 def commit_offsets(S, K, u):
     """Commit the polled offsets of the partitions that a member still owns."""
     K.member[u].uncommitted = 0
     c = K.member[u].first
     while c != NONE and K.member[u].commit != tables._MANUAL:
-        drop_records_before(S, K, c, K.cursor[c].read)
+        _commit_partition(S, K, u, c)
         c = K.cursor[c].after
 
 

@@ -138,6 +138,8 @@ class KafkaRules(BrokerRules):
         for cursor, count in zip(cursors, messages, strict=True):
             if cursor["owner"] != NONE:
                 by_consumer[int(cursor["owner"])] += count
+        if (slots := int(group["most_busy"]) // len(cursors)) > 1:
+            counted["consumer_slots"] = slots
         if own.topic[group["topic"]]["sticky"]:
             counted["sticky_partitioner"] = 1
         return counted | {
@@ -331,6 +333,7 @@ class _TableBuilder:
             for c in rows[edges == edge]:
                 self._add_group_members(g, int(c), how)
         K.group[g].members = K.members - K.group[g].first_member
+        K.group[g].most_busy = len(partitions) * max((how._slots for how in group.services.values()), default=1)
         groups.assign_partitions(K, g)
         for c in cursors:
             groups.set_owner(K, c, K.cursor[c].target)
@@ -348,6 +351,7 @@ class _TableBuilder:
         _check_table_size("polled", self.slots + how.consumers * how.max_poll_records)
         members = K.member[K.members : K.members + how.consumers]
         _set_fields(members, group=g, consumer=c, instance=consumer.instance, first=NONE, last=NONE, call=NONE)
+        _set_fields(members, lane=np.arange(len(members)), most_running=how._slots, first_call=NONE, last_call=NONE)
         _set_fields(members, state=tables.IDLE if consumer.up else tables.OFF, heard=consumer.up, listed=consumer.up)
         _set_fields(members, slots=self.slots + how.max_poll_records * np.arange(len(members)))
         _set_fields(members, max_records=how.max_poll_records, max_poll=how.max_poll_interval_s, tries=how.max_attempts)

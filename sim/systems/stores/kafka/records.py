@@ -47,7 +47,7 @@ def adjust_counts(S, K, g, more_open, more_busy):
     group.busy += more_busy
     update_accounting(S, place)
     S.instance[place].in_system = group.open
-    S.instance[place].queue_length = max(group.open - min(group.busy, K.topic[group.topic].partitions), 0)
+    S.instance[place].queue_length = max(group.open - min(group.busy, group.most_busy), 0)
 
 
 @kernel(void, STATE, KAFKA, i8, i8, i8)

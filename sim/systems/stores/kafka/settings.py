@@ -22,6 +22,7 @@ ALL = -1
 MAX_PARTITIONS = 4096
 MAX_RECORDS_AT_ONCE = 10_000
 """Maximum number of records in a batch or a poll."""
+_MAX_HELD_RECORDS = 50_000
 MAX_RETRIES = 2**31 - 1
 DELIVERY_S = 120.0
 ASSIGNORS = words("range", "cooperative", "consumer") | {
@@ -258,6 +259,14 @@ class Poll(Consuming):
         of=Window,
         example="{size: 10s, grace: 2s}",
     )
+    concurrent: int = setting(
+        "integer",
+        "messages or batches that each consumer handles at once, in any order",
+        1,
+        at_least=1,
+        at_most=MAX_RECORDS_AT_ONCE,
+        example="64",
+    )
 
     @classmethod
     def adopt(cls, given: MutableMapping[str, Any]) -> Iterator[InputProblem]:
@@ -277,6 +286,9 @@ class Poll(Consuming):
                 f"offsets are committed {when}; remove it",
                 is_idle=True,
             )
+        if self._slots > _MAX_HELD_RECORDS:
+            text = f"a consumer would hold {self._slots:,} messages; must be at most {_MAX_HELD_RECORDS:,}"
+            yield InputProblem(("concurrent",), f"{text}; lower it, or the size of a batch")
         if "retries" in given and self.failed == "discard":
             yield InputProblem(("retries",), "a message that fails is skipped at once; remove retries", is_idle=True)
 
@@ -292,6 +304,19 @@ class Poll(Consuming):
     @property
     def at_once(self) -> int:
         return self.consumers
+
+    @property
+    def _lanes(self) -> int:
+        return self.consumers
+
+    @property
+    def _slots(self) -> int:
+        """A consumer collects its next batch while the others run."""
+        return self.batch.size * (self.concurrent + 1) if self.batch else self.concurrent
+
+    @property
+    def _most_batches(self) -> int:
+        return self.concurrent
 
     def group_of(self, service: str) -> str:
         return self.group or service

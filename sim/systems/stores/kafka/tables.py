@@ -186,7 +186,7 @@ RECORD = row(
     ("segment", "i8"),  # offset at which its segment begins
     ("published", "f8"),
     ("cursor", "i4"),
-    ("member", "i4"),  # member that last started to process it
+    ("holder", "i4"),  # 1 + the concurrent member that has polled it and not finished it; 0
     ("open", "i4"),  # 1: neither handled nor given up yet
     ("cut", "i4"),  # 1: it was removed by a log truncation
 )
@@ -204,7 +204,8 @@ GROUP = row(
     ("gathering", "i4"),  # 1: a rebalance waits for all members to join
     ("stamp", "i4"),
     ("open", "i8"),  # records that are neither handled nor given up yet
-    ("busy", "i8"),  # members whose handler runs
+    ("busy", "i8"),  # handlers that run
+    ("most_busy", "i8"),  # those of one member for each partition
     ("lag", "i8"),  # records that are not committed
     ("out_of_order", "i8"),
     ("late", "i8"),
@@ -262,6 +263,11 @@ MEMBER = row(
     ("awaited", "i4"),  # `owed`, plus a pending RESUMED event
     ("failures", "i4"),  # failed attempts to handle the current record
     ("call", "i4"),
+    ("lane", "i4"),  # its ordinal among the members of its instance
+    ("most_running", "i4"),  # records that it handles at once
+    ("running", "i4"),  # only if that is more than 1
+    ("first_call", "i4"),  # the calls of these records
+    ("last_call", "i4"),
     ("uncommitted", "i4"),  # 1: it has polled records since its last commit; 2: and a poll for the next one is to come
     ("max_records", "i4"),
     ("commit", "i4"),
@@ -277,6 +283,8 @@ MEMBER = row(
     ("commit_due", "f8"),
 )
 
+_HANDLING = row(("failures", "i4"), ("after", "i4"), ("before", "i4"))
+"""Indexed by the call of a record that a concurrent member handles."""
 JOIN = row(
     ("head", "i4"),  # records that wait for their window to close, linked by `log_next`
     ("tail", "i4"),
@@ -318,6 +326,7 @@ TABLES = {
     "join": (JOIN, 1 << 12),
     "cargo": (CARGO, CAPACITY["message"]),
     "seen": (SEEN, 1 << 18),
+    "handling": (_HANDLING, CAPACITY["call"]),
 }
 KAFKA = row(
     ("row", "i8"),  # the cluster's row in the kernel's table of brokers

@@ -14,6 +14,7 @@ from sim.core.compiled.jit import kernel
 from sim.core.distributions import Constant, Distribution
 from sim.engine._recording.stale_reads import StaleReadLog
 from sim.engine.sampling.eligibility import is_sampled
+from sim.kernel.metrics._flows import count_read
 from sim.kernel.replication.epochs import contains_entry
 from sim.kernel.replication.replicas import replica_row_for_task
 from sim.kernel.rpc import versions
@@ -48,13 +49,14 @@ def check_read(S, row, store, replica):
     task = S.task[row]
     first = versions.first_counter(S, store, task.source)
     S.read_counts[first + READS] += 1
-    last, is_outdated = versions._last_write(S, store, row), False
+    last, is_outdated, misses_own = versions._last_write(S, store, row), False, False
     if last != 0:
         own, lag_s = versions._last_own_write(S, store, row), sample_step_distribution(S, row)
         misses_own = own != 0 and misses_write(S, S.own_write[own], replica, lag_s)
         is_outdated = misses_write(S, annex(S).key_write[last], replica, lag_s)
         S.read_counts[first + STALE] += misses_own or is_outdated
         S.read_counts[first + MISSED_OWN_WRITE] += misses_own
+    count_read(S, row, misses_own or is_outdated)
     versions.add_store_read(S, row, store, last if is_outdated else 0)
 
 

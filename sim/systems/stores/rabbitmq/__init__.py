@@ -6,6 +6,10 @@ applies per consumer (docs/consumer-prefetch.md). By default a queue gives up a 
 (`delivery-limit`). The model also holds for 4.2, which differs in counting deliberate returns as failures; the model
 has none.
 
+The acknowledgement timeout follows docs/consumers.md (rabbitmq-website 04ccbecc): 30 minutes, checked once a minute; it
+closes the channel. Here each timeout counts as a failed delivery, which in 4.3 it does not (rabbitmq-server, discussion
+18226), so there a job that always outlasts the timeout is never given up.
+
 A message costs the broker 0.1 ms of CPU time: 53 µs to publish and 50 µs to deliver, measured with RabbitMQ 4.2.5 and 1
 kB messages. Here all of it is spent before the message is enqueued.
 
@@ -19,7 +23,7 @@ from dataclasses import dataclass, replace
 from typing import Any, ClassVar
 
 from sim.core.distributions import Constant
-from sim.core.parameters import required_setting, setting
+from sim.core.parameters import NEVER, required_setting, setting
 from sim.model import Endpoint, Service
 from sim.model.forms.base import InputProblem
 from sim.model.steps.cpu import Cpu
@@ -45,6 +49,15 @@ class Rabbitmq(BrokerStore):
         "duration", "heartbeat timeout; a silent consumer is dropped after two to three such timeouts", 60.0, above=0
     )
     reconnect_s: float = setting("duration", "how often consumers try to reach a broker that is gone", 5.0, above=0)
+    consumer_timeout_s: float | None = setting(
+        "duration",
+        "a consumer that holds a message for longer loses its channel, and all its messages are delivered again",
+        1800.0,
+        at_least=60.0,
+        words=NEVER,
+        example="2h",
+        also=("ack timeout", "acknowledgement timeout"),
+    )
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         for name, queue in self.queues.items():
@@ -63,7 +76,8 @@ class Rabbitmq(BrokerStore):
         return tuple(Endpoint(name, (Cpu(Constant(self.cpu_s)), enqueue)) for name in self.queues)
 
     def serving(self, servers: Service) -> Service:
-        return replace(super().serving(servers), broker=QuorumQueues(self.queues, self.heartbeat_s, self.reconnect_s))
+        rules = QuorumQueues(self.queues, self.heartbeat_s, self.reconnect_s, self.consumer_timeout_s)
+        return replace(super().serving(servers), broker=rules)
 
     @classmethod
     def stand_in(cls, queues: Sequence[str], is_busy: bool) -> dict[str, Any]:

@@ -12,6 +12,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
+from sim.kernel.messaging._deliveries import flow_of, has_retries_left
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.rpc.call_completion import cancel_call
 from sim.kernel.rpc.latency import instance_latency
@@ -19,11 +20,17 @@ from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.rows import is_instance_up
-from sim.kernel.state.tables import STATE
+from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport.packets import is_reachable
-from sim.systems.stores.rabbitmq.deliveries import add_ready_consumer, detach_from_consumer, dispatch_messages
+from sim.systems.stores.rabbitmq.deliveries import (
+    _start_ack_timer,
+    add_ready_consumer,
+    detach_from_consumer,
+    dispatch_messages,
+)
 from sim.systems.stores.rabbitmq.log import discard_unwritten_commands, log_command, requeue
 from sim.systems.stores.rabbitmq.tables import (
+    _RETRY_LATER,
     DISCARD,
     NO_COMMAND,
     PUT_BACK,
@@ -229,5 +236,27 @@ def settle_delivery(S, m, outcome):
         close_connection(S, c)
         if consumer.dialling == 0:
             subscribe_later(S, c, consumer_broker_state(S, c).reconnect)
+    elif consumer.attempts and outcome != codes.TOO_DEEP:
+        log_command(S, m, _RETRY_LATER if has_retries_left(S, m, c) else DISCARD)
     else:
         log_command(S, m, PUT_BACK if consumer.puts_back and outcome != codes.TOO_DEEP else DISCARD)
+
+
+@kernel(void, STATE, i8)
+def _check_ack_timeout(S, c):
+    """Close the channel of a consumer that has held a message for longer than `consumer_timeout`.
+
+    All its messages are requeued, and it connects again. Its handlers go on, but their acknowledgements are ignored.
+    """
+    consumer, broker = S.consumer[c], consumer_broker_state(S, c)
+    consumer.has_ack_timer, m = 0, consumer.first
+    if m != NONE and S.message[m].call != NONE and annex(S).delivery[m].delivered + broker.consumer_timeout < S.now:
+        was_subscribed = consumer.subscribed
+        while m != NONE and annex(S).delivery[m].delivered + broker.consumer_timeout < S.now:
+            flow_of(S, m).expired += S.message[m].measured
+            m = S.message[m].after
+        close_connection(S, c)
+        if was_subscribed and consumer.dialling == 0:
+            subscribe_later(S, c, broker.reconnect)
+    if consumer.first != NONE and consumer.has_ack_timer == 0:
+        _start_ack_timer(S, c)

@@ -5,19 +5,19 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.messaging._deliveries import is_redelivery, new_delivery
+from sim.kernel.messaging.queues import schedule_broker_timer
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.resources.processors import update_accounting
 from sim.kernel.rpc.calls import start_call
-from sim.kernel.state import _payloads
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.lists import doubly_linked_list, fifo_list
-from sim.kernel.state.rows import new_call
-from sim.kernel.state.tables import STATE
-from sim.kernel.state.traces import DELIVERED
-from sim.systems.stores.rabbitmq.tables import broker_state
+from sim.kernel.state.tables import STATE, annex
+from sim.systems.stores.rabbitmq.tables import _ACK_DUE, broker_state
+
+_ACK_CHECK_S = 60.0
+"""The interval at which the broker looks for deliveries that have timed out (docs/consumers.md)."""
 
 append_ready, take_ready = fifo_list("ready_head", "ready_tail", "next")
 append_returned, take_returned = fifo_list("returned_head", "returned_tail", "next")
@@ -101,6 +101,17 @@ def next_consumer(S, q):
     return NONE
 
 
+@kernel(void, STATE, i8)
+def _start_ack_timer(S, c):
+    """Schedule the first of the broker's checks at which a consumer's oldest delivery can have timed out."""
+    consumer = S.consumer[c]
+    b = S.queue[consumer.queue].broker
+    due_s = max(annex(S).delivery[consumer.first].delivered + broker_state(S, b).consumer_timeout, S.now)
+    consumer.has_ack_timer = 1
+    if due_s < np.inf:
+        schedule_broker_timer(S, (np.floor(due_s / _ACK_CHECK_S) + 1.0) * _ACK_CHECK_S, b, c, _ACK_DUE)
+
+
 @kernel(void, STATE, i8, i8)
 def deliver_message(S, m, c):
     """Deliver a message to a consumer as a call. The call's outcome serves as the message's acknowledgement."""
@@ -111,21 +122,12 @@ def deliver_message(S, m, c):
     message.epoch = consumer.epoch
     append_delivered(consumer, S.message, m)
     queue.deliveries += 1
-    queue.redeliveries += 1 if message.failures else 0
-    row = new_call(S, S.broker[queue.broker].instance, message.source, consumer.edge)
-    message.call = row
+    queue.redeliveries += is_redelivery(S, m)
+    row = message.call = new_delivery(S, m, c, 0)
     message.calls += 1
-    call = S.call[row]
-    call.ticket = -2 - m
-    call.endpoint = consumer.ordinal
-    call.measured = message.measured
-    call.depth = message.depth + 1
-    call.index = message.index
-    _payloads.load_delivery(S, row, m)
-    call.fresh = derive(message.fresh, np.uint64(message.deliveries))
-    call.kept = message.kept
-    message.deliveries += 1
-    call_compiled_unit(S, S.tracer, DELIVERED, row, m)
+    annex(S).delivery[m].delivered = S.now
+    if consumer.has_ack_timer == 0:
+        _start_ack_timer(S, c)
     start_call(S, row)
 
 

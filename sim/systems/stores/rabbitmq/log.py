@@ -9,15 +9,16 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import i8, kernel, void
-from sim.kernel.messaging._deliveries import count_delivery, expect_delivery
+from sim.kernel.messaging._deliveries import begin_retry, count_dead_letter, count_delivery, expect_delivery
 from sim.kernel.messaging.completion import release_message_from_request
+from sim.kernel.messaging.queues import schedule_broker_timer
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.resources.io_jobs import disk_time, start_io_job
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.events import wake_task
 from sim.kernel.state.lists import fifo_list
-from sim.kernel.state.tables import STATE
+from sim.kernel.state.tables import STATE, annex
 from sim.systems.stores.rabbitmq.deliveries import (
     add_ready_consumer,
     append_ready,
@@ -26,7 +27,7 @@ from sim.systems.stores.rabbitmq.deliveries import (
     detach_from_consumer,
     dispatch_messages,
 )
-from sim.systems.stores.rabbitmq.tables import DISCARD, NO_COMMAND, PUT, SETTLE, broker_state
+from sim.systems.stores.rabbitmq.tables import _RETRY_DUE, _RETRY_LATER, DISCARD, NO_COMMAND, PUT, SETTLE, broker_state
 
 NO_SLO = np.inf
 ENTRY_BYTES = 100.0
@@ -47,7 +48,9 @@ def send_publisher_confirm(S, m):
 def leave_queue(S, m, outcome):
     """Remove a handled (OK) or dropped message from its queue and record its outcome."""
     message = S.message[m]
-    count_outcome(S, S.queue[message.queue].stat, outcome, message.measured, S.now - message.since, NO_SLO, -1)
+    count_outcome(
+        S, S.queue[message.queue].stat, outcome, message.measured, S.now - annex(S).delivery[m].entered, NO_SLO, -1
+    )
     count_delivery(S, m, outcome)
     message.present = 0
     release_message_from_request(S, m, outcome == OK)
@@ -73,8 +76,10 @@ def dead_letter(S, m):
     if to == NONE:
         leave_queue(S, m, codes.ERROR)
         return
-    count_outcome(S, S.queue[message.queue].stat, codes.ERROR, message.measured, S.now - message.since, NO_SLO, -1)
-    count_delivery(S, m, codes.ERROR)
+    count_outcome(
+        S, S.queue[message.queue].stat, codes.ERROR, message.measured, S.now - annex(S).delivery[m].entered, NO_SLO, -1
+    )
+    count_dead_letter(S, m)
     message.queue = to
     enter_queue(S, m)
     release_message_from_request(S, m, 0)
@@ -91,6 +96,16 @@ def requeue(S, m):
     else:
         count_waiting(S, message.queue, 1)
         append_returned(queue, S.message, m)
+
+
+@kernel(void, STATE, i8)
+def _enqueue_retry(S, m):
+    """Put a message whose delay is over behind all others."""
+    message = S.message[m]
+    count_waiting(S, message.queue, 1)
+    message.since = S.now
+    append_ready(S.queue[message.queue], S.message, m)
+    dispatch_messages(S, message.queue)
 
 
 @kernel(void, STATE, i8)
@@ -112,6 +127,8 @@ def apply_command(S, m):
         leave_queue(S, m, OK)
     elif command == DISCARD:
         dead_letter(S, m)
+    elif command == _RETRY_LATER and c != NONE:
+        schedule_broker_timer(S, S.now + begin_retry(S, m, c), S.queue[q].broker, m, _RETRY_DUE)
     else:
         requeue(S, m)
     if c != NONE:

@@ -21,12 +21,14 @@ import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit
 from sim.core.parameters import NEVER, Settings, setting
+from sim.kernel.messaging.queues import BROKERS
 from sim.kernel.rpc.calls import start_call
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import HOOK, state_at
 from sim.model.messaging import BrokerRules, Consume
 from sim.systems.stores.rabbitmq.consumers import (
+    _check_ack_timeout,
     cancel_subscription,
     close_connection,
     handle_broker_lifecycle,
@@ -37,8 +39,8 @@ from sim.systems.stores.rabbitmq.consumers import (
     subscribe,
 )
 from sim.systems.stores.rabbitmq.deliveries import append_idle, dispatch_messages, integrate_oldest_age
-from sim.systems.stores.rabbitmq.log import end_write, log_command
-from sim.systems.stores.rabbitmq.tables import NODE, PUT
+from sim.systems.stores.rabbitmq.log import _enqueue_retry, end_write, log_command
+from sim.systems.stores.rabbitmq.tables import _RETRY_DUE, NODE, PUT
 
 ENDLESS = 1_000_000
 """A large number that stands for infinitely many deliveries of an always-failing message, in a queue without a delivery
@@ -69,6 +71,7 @@ class QuorumQueues(BrokerRules):
     queues: Mapping[str, MessageQueue]
     heartbeat_s: float = 60.0
     reconnect_s: float = 5.0
+    consumer_timeout_s: float | None = 1800.0
 
     def last_resorts(self) -> Collection[str]:
         return {queue.dead_letters for queue in self.queues.values() if queue.dead_letters is not None}
@@ -78,7 +81,7 @@ class QuorumQueues(BrokerRules):
         evenly."""
         limit, instances = self.queues[queue].delivery_limit, sum(count for count, _ in consumers)
         most = ENDLESS if limit is None else limit + 1
-        return [(count / instances, most if how.failed == "requeue" else 1) for count, how in consumers]
+        return [(count / instances, how._most_runs(most)) for count, how in consumers]
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> None:
         from sim.engine._tables.devices import store_in_arena  # reading a scenario needs no engine
@@ -87,6 +90,7 @@ class QuorumQueues(BrokerRules):
         node["instance"], node["up"], node["key"] = S.broker[row].instance, 1, key
         node["writing"] = node["pending_head"] = node["pending_tail"] = NONE
         node["heartbeat"], node["reconnect"] = self.heartbeat_s, self.reconnect_s
+        node["consumer_timeout"] = self.consumer_timeout_s or np.inf
         S.broker[row].own, S.broker[row].rules = (
             store_in_arena(S, node.view(np.int64)),
             RULES.address(handle_rabbitmq_event),
@@ -127,6 +131,10 @@ def handle_rabbitmq_event(address, row, key, value, unused, what):
         settle_delivery(S, row, value)
     elif what == codes.WRITTEN:
         end_write(S, row)
+    elif what == codes.ALARM and value == _RETRY_DUE:
+        _enqueue_retry(S, row // BROKERS)
+    elif what == codes.ALARM:
+        _check_ack_timeout(S, row // BROKERS)
     elif what == codes.SUBSCRIBED:
         subscribe(S, row, value)
     elif what == codes.LAPSED:

@@ -8,6 +8,10 @@ from sim.kernel.state.hooks import arena_records
 
 NO_COMMAND, PUT, SETTLE, PUT_BACK, DISCARD = range(5)
 """Log commands for a message: none, enqueue, acknowledge, requeue and discard."""
+_RETRY_LATER = 5
+"""The log command that acknowledges a failed message, and publishes it again after a delay."""
+_RETRY_DUE, _ACK_DUE = range(2)
+"""The timers of a message and of a consumer."""
 
 NODE = row(
     ("instance", "i4"),
@@ -20,6 +24,7 @@ NODE = row(
     ("key", "u8"),
     ("died", "f8"),  # s
     ("heartbeat", "f8"),  # s of silence after which either side gives a connection up
+    ("consumer_timeout", "f8"),  # s; inf
     ("reconnect", "f8"),  # s between two attempts of a consumer to connect
 )
 

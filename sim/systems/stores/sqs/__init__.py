@@ -7,7 +7,8 @@ handler failed or a consumer died, so such messages return only when their timeo
 
 The service is one process that uses no CPU and no disk. Crashing it models an outage, in which no message is lost.
 
-Not modelled: FIFO queues, delays, retention, extending a timeout, and duplicates and reordering within SQS itself.
+Not modelled: FIFO queues, delays of new messages, retention, extending a timeout, and duplicates and reordering within
+SQS itself.
 """
 
 from __future__ import annotations

@@ -6,27 +6,25 @@ open while it has a free worker. A message's timeout runs while the message wait
 
 from __future__ import annotations
 
-import numpy as np
-
-from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, i8, kernel, void
+from sim.kernel.messaging._deliveries import has_retries_left, new_delivery
 from sim.kernel.messaging.completion import free_message
 from sim.kernel.rpc.call_completion import cancel_call
 from sim.kernel.rpc.calls import start_call
-from sim.kernel.state import _payloads, codes
+from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.lists import fifo_list
-from sim.kernel.state.rows import is_instance_up, new_call
-from sim.kernel.state.tables import STATE
-from sim.kernel.state.traces import DELIVERED
+from sim.kernel.state.rows import is_instance_up
+from sim.kernel.state.tables import STATE, annex
 from sim.systems.stores.environment import CONTROL_MESSAGE_BYTES, NEVER, are_mutually_reachable, is_running
 from sim.systems.stores.sqs import tables
 from sim.systems.stores.sqs.messages import (
     MAX_IN_FLIGHT,
+    _delay_retry,
     answer_polls_soon,
     delete_message,
     first_visible,
+    move_to_dead_letters,
     receive_message,
     update_queue_gauges,
 )
@@ -64,7 +62,7 @@ def start_long_poll(S, own, c):
     workers = S.instance[consumer.instance].workers
     if (
         consumer.listed == 0
-        and (workers == 0 or consumer.prefetch - consumer.room < workers)
+        and (workers == 0 or consumer.prefetch - consumer.room < workers * consumer.batch_size)
         and can_receive(S, own, c)
     ):
         consumer.listed = 1
@@ -101,13 +99,26 @@ def answer_long_polls(S, own, q):
 
 
 @kernel(void, STATE, SQS, i8, i8, i8)
+def _settle_message(S, own, m, c, kind):
+    """Delete, delay or dead-letter a message, as its consumer has asked."""
+    message = S.message[m]
+    if kind == tables._RETRY_LATER:
+        if message.command == tables.HIDDEN:
+            _delay_retry(S, own, m, c)
+    elif kind == tables._GIVE_UP and S.queue[message.queue].dead_letters != NONE:
+        move_to_dead_letters(S, own, m)
+    else:
+        delete_message(S, own, m, codes.ERROR if kind in (tables.DISCARD, tables._GIVE_UP) else codes.OK)
+
+
+@kernel(void, STATE, SQS, i8, i8, i8)
 def end_delivery(S, own, m, c, kind):
     """Apply a consumer's delete, if `kind` is one and it reaches a running store, and let the consumer receive more."""
     message, consumer = S.message[m], S.consumer[c]
     is_ignored = kind == tables.DELETE_LATE and queue_state(S, own, consumer.queue).ignores_old_receipts == 1
     is_in_queue = message.present == 1 and message.queue == consumer.queue
     if kind != tables.RELEASE and is_in_queue and not is_ignored and is_running(S, S.broker[own.row].instance):
-        delete_message(S, own, m, codes.ERROR if kind == tables.DISCARD else codes.OK)
+        _settle_message(S, own, m, c, kind)
     message.calls -= 1
     free_message(S, m)
     adjust_held_messages(S, own, c, -1)
@@ -123,24 +134,15 @@ def start_handler(S, own, m, c):
     if not is_instance_up(S, consumer.instance):
         end_delivery(S, own, m, c, tables.RELEASE)
         return
-    message.call = row = new_call(S, S.broker[own.row].instance, message.source, consumer.edge)
-    call = S.call[row]
-    call.client, call.ticket, call.endpoint = consumer.instance, -2 - m, consumer.ordinal
-    call.measured, call.depth, call.index, call.kept = message.measured, message.depth + 1, message.index, message.kept
-    _payloads.load_delivery(S, row, m)
-    call.fresh = derive(message.fresh, np.uint64(message.deliveries))
-    message.deliveries += 1
-    call_compiled_unit(S, S.tracer, DELIVERED, row, m)
+    message.call = row = new_delivery(S, m, c, 0)
+    S.call[row].client = consumer.instance
     start_call(S, row)
 
 
 @kernel(i8, STATE, i8)
 def consumer_of_delivery(S, row):
-    """Return the consumer that a delivery call belongs to. The consumers of one edge are adjacent, by ordinal."""
-    c = 0
-    while S.consumer[c].edge != S.call[row].edge:
-        c += S.service[S.instance[S.consumer[c].instance].service].instance_count
-    return c + S.call[row].endpoint
+    """Return the consumer that a delivery call belongs to."""
+    return annex(S).delivery_call[row].consumer
 
 
 @kernel(void, STATE, SQS, i8, i8)
@@ -152,6 +154,8 @@ def finish_handler(S, own, row, outcome):
         kind = tables.DELETE if S.message[m].call == row else tables.DELETE_LATE
     elif outcome == codes.TOO_DEEP or (consumer.puts_back == 0 and outcome not in (codes.RESET, codes.REFUSED)):
         kind = tables.DISCARD
+    elif consumer.attempts and S.message[m].call == row and outcome not in (codes.RESET, codes.REFUSED):
+        kind = tables._RETRY_LATER if has_retries_left(S, m, c) else tables._GIVE_UP
     server_node = S.instance[S.broker[own.row].instance].node
     delay_s = message_delay(S, own, S.instance[consumer.instance].node, server_node, CONTROL_MESSAGE_BYTES)
     if delay_s == NEVER:
@@ -170,7 +174,8 @@ def watch_consumer(S, own, c):
     if S.node[S.instance[consumer.instance].node].down and consumer.room < consumer.prefetch:
         for row in range(S.calls.length):
             call = S.call[row]
-            if call.ticket < NONE and call.edge == consumer.edge and call.client == consumer.instance:
+            is_delivery = call.ticket < NONE and annex(S).flow[call.edge].counted_at != NONE
+            if is_delivery and consumer_of_delivery(S, row) == c:
                 m = -2 - call.ticket
                 cancel_call(S, row, 0)
                 end_delivery(S, own, m, c, tables.RELEASE)

@@ -3,8 +3,15 @@
 from __future__ import annotations
 
 from sim.core.compiled.jit import i8, kernel, void
-from sim.kernel.messaging._deliveries import count_delivery, expect_delivery
-from sim.kernel.messaging.completion import release_message_from_request
+from sim.kernel.messaging._deliveries import (
+    begin_retry,
+    count_dead_letter,
+    count_delivery,
+    expect_delivery,
+    flow_of,
+    is_redelivery,
+)
+from sim.kernel.messaging.completion import free_message, release_message_from_request
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.resources.processors import update_accounting
 from sim.kernel.state.codes import ERROR, NONE, OK
@@ -60,12 +67,16 @@ def set_message_state(S, own, m, state):
     elif before == tables.HIDDEN:
         remove_hidden(extra, S.message, m)
         extra.hidden -= 1
+    elif before == tables._DELAYED:
+        extra.hidden -= 1
     if state == tables.NEW:
         append_new(queue, S.message, m)
     elif state == tables.EXPIRED:
         append_expired(queue, S.message, m)
     elif state == tables.HIDDEN:
         append_hidden(extra, S.message, m)
+        extra.hidden += 1
+    elif state == tables._DELAYED:
         extra.hidden += 1
     message.command, message.present = state, int(state != tables.GONE)
     gauge = S.instance[queue.place]
@@ -114,6 +125,7 @@ def move_to_dead_letters(S, own, m):
     """Move a message to its queue's dead-letter queue. The request that sent it counts as not done."""
     message = S.message[m]
     queue_state(S, own, message.queue).dead_lettered += 1
+    count_dead_letter(S, m)
     remove_message(S, own, m, ERROR)
     message.queue = S.queue[message.queue].dead_letters
     add_message(S, own, m)
@@ -140,7 +152,7 @@ def receive_message(S, own, q):
     if m == NONE or extra.hidden >= MAX_IN_FLIGHT:
         return NONE
     queue.deliveries += 1
-    queue.redeliveries += 1 if S.message[m].failures else 0
+    queue.redeliveries += is_redelivery(S, m)
     S.message[m].failures += 1
     set_message_state(S, own, m, tables.HIDDEN)
     message_timeout(S, own, m).visible_at = S.now + extra.visibility_timeout
@@ -155,6 +167,26 @@ def expire_timeouts(S, own, q):
     extra.has_expiry_timer = 0
     while extra.hidden_head != NONE and message_timeout(S, own, extra.hidden_head).visible_at <= S.now:
         extra.expired += 1
+        flow_of(S, extra.hidden_head).expired += S.message[extra.hidden_head].measured
         set_message_state(S, own, extra.hidden_head, tables.EXPIRED)
         answer_polls_soon(S, own, q)
     schedule_next_expiry(S, own, q)
+
+
+@kernel(void, STATE, SQS, i8, i8)
+def _delay_retry(S, own, m, c):
+    """Keep a failed message hidden for the delay of its next retry (`ChangeMessageVisibility`)."""
+    set_message_state(S, own, m, tables._DELAYED)
+    S.message[m].calls += 1  # keeps the row until the timer fires
+    schedule_event(S, own, S.now + begin_retry(S, m, c), tables._RETRY_DUE, m, 0)
+
+
+@kernel(void, STATE, SQS, i8)
+def _end_delay(S, own, m):
+    """Make a delayed message visible, unless a late delete has removed it."""
+    message = S.message[m]
+    message.calls -= 1
+    if message.command == tables._DELAYED:
+        set_message_state(S, own, m, tables.EXPIRED)
+        answer_polls_soon(S, own, message.queue)
+    free_message(S, m)

@@ -32,12 +32,14 @@ class SqsRules(BrokerRules):
 
     queues: Mapping[str, SqsQueue]
 
+    _delivers_in_process = True
+
     def last_resorts(self) -> Collection[str]:
         return {queue.dead_letters for queue in self.queues.values() if queue.dead_letters is not None}
 
     def deliveries(self, queue: str, consumers: Sequence[tuple[int, SqsConsumer]]) -> list[tuple[float, int]]:
         instances, most = sum(count for count, _ in consumers), self.queues[queue].max_receives or ENDLESS
-        return [(count / instances, most if how.requeues_failures else 1) for count, how in consumers]
+        return [(count / instances, how._most_runs(most)) for count, how in consumers]
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> tuple[int, np.ndarray]:
         """Fill the store's tables, and return the kernel row of its first queue with its own queue records."""
@@ -75,7 +77,6 @@ def _lower_queue(S: Any, q: int, max_receives: int, dead_letters: int) -> None:
     for c in np.flatnonzero(S.consumer["queue"][: int(S.consumers)] == q):
         consumer = S.consumer[c]
         consumer.room, consumer.subscribed, consumer.listed = consumer.prefetch, consumer.up, consumer.up
-        S.edge[consumer.edge].route = codes.IN_PROCESS  # the rules carry messages, and see the end of every handler
         if consumer.up:
             consumers.append_poller(queue, S.consumer, int(c))
 
@@ -88,6 +89,8 @@ def handle_timer(S, own, kind, row, c):
         consumers.answer_long_polls(S, own, row)
     elif kind == tables.EXPIRE:
         messages.expire_timeouts(S, own, row)
+    elif kind == tables._RETRY_DUE:
+        messages._end_delay(S, own, row)
     elif kind == tables.RECEIVED:
         consumers.start_handler(S, own, row, c)
     else:

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from typing import Literal
+from typing import Any, Literal
 
 from sim.core.parameters import NEVER, Settings, choice_setting, setting
+from sim.model._jobs import JobRetry, retry_setting
+from sim.model.forms.base import InputProblem
 from sim.model.messaging import MOST_PREFETCH, Consuming
 
 
@@ -42,6 +45,14 @@ class SqsConsumer(Consuming):
     failed: Literal["requeue", "discard"] = choice_setting(
         "what happens to a message whose handler fails", "requeue", "discard"
     )
+    retry: JobRetry | None = retry_setting()  # noqa: RUF009
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
+        return self._prefetch_problems(given)
+
+    @property
+    def _retry(self) -> JobRetry | None:
+        return self.retry
 
     @property
     def at_once(self) -> int:

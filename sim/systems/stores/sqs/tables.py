@@ -13,6 +13,10 @@ GONE, NEW, EXPIRED, HIDDEN = range(4)
 POLL, EXPIRE, RECEIVED, DELETE, DELETE_LATE, DISCARD, RELEASE = range(7)
 """The kinds of timer. The last four end a delivery: with a delete by the latest receipt handle, by an older one, with a
 delete after a failure, or without a delete."""
+_DELAYED = 4
+"""The state of a hidden message whose consumer has set its visibility timeout to the delay of a retry."""
+_RETRY_LATER, _RETRY_DUE, _GIVE_UP = range(7, 10)
+"""Further timers: a delivery ends with such a delay; the delay is over; a delivery ends after the last attempt."""
 MESSAGES = CAPACITY["message"]
 
 SQS = row(

@@ -115,7 +115,7 @@ def _asked_indicators(results: Results, comparison: Comparison | None, sources: 
 def _unasked_indicators(results: Results, comparison: Comparison | None, sources: Sequence[str]) -> Iterator[Indicator]:
     """Yield the measures by which any scenario is judged, and those that matter in these runs, such as lost writes."""
     metrics = ["availability", "latency_p99_s", "latency_p50_s"]
-    metrics += ["done_share", "done_p99_s"] if results.has_queues else []
+    metrics += ["done_share", "done_p99_s"] if results._has_background_work else []
     extras = sorted(results.extra_measures(), key=lambda measure: measure.name != "monthly_cost")
     for metric in (*metrics, *(measure.name for measure in extras)):
         for group in _request_groups(metric, sources):

@@ -12,6 +12,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
+from sim.kernel.metrics._flows import count_read
 from sim.kernel.resources.timeouts import apply_clock_drift
 from sim.kernel.rpc import versions
 from sim.kernel.rpc.call_completion import resume_task
@@ -59,6 +60,7 @@ def record_success(S, store, r):
     elif task.source != NONE:
         first, missed_write = versions.first_counter(S, store.number, task.source), 0
         S.read_counts[first + READS] += 1
+        count_read(S, request.task, request.version < request.acknowledged)
         if request.version < request.acknowledged:
             S.read_counts[first + STALE] += 1
             S.read_counts[first + MISSED_OWN_WRITE] += request.version < request.own_version

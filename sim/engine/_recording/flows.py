@@ -1,0 +1,46 @@
+"""Read what the kernel has counted for each flow, and find the items that still wait at the end of a run."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import numpy as np
+
+from sim.engine._tables.lowered import KernelTables
+from sim.kernel.state._flow_tables import FLOW_COUNTERS
+from sim.kernel.state.codes import FREE, NONE, QUEUED
+from sim.kernel.state.tables import annex
+
+
+def work_by_flow(tables: KernelTables) -> dict[tuple[str, str], dict[str, float]]:
+    """Return `Scope.work` by the kind and the name of each scope that is a flow."""
+    flows = annex(tables.state)["flow"][: len(tables.edges)]
+    longest_s = flows["wait_max"].copy()
+    for edges, since_s in _waiting_items(tables):
+        np.maximum.at(longest_s, edges, tables.state["now"] - since_s)
+    columns = {name: flows[name].tolist() for name in FLOW_COUNTERS} | {"wait_total_s": flows["wait_total"].tolist()}
+    found = {}
+    for row, edge in enumerate(tables.edges):
+        if edge.is_root or edge.flow:
+            counted = {name: values[row] for name, values in columns.items() if values[row]}
+            key = ("flow", edge.flow) if edge.flow else ("request", edge.name)
+            found[key] = {"backlog_s": float(longest_s[row]), **counted}
+    return found
+
+
+def _waiting_items(tables: KernelTables) -> Iterator[tuple[np.ndarray, np.ndarray]]:
+    """Yield the edges of the measured items whose work has not begun, and the times since which they wait."""
+    state = tables.state
+    if state["tasks"]["used"]:
+        tasks = state["task"][: state["tasks"]["length"]]
+        is_measured = (tasks["state"] != FREE) & (tasks["measured"] == 1)
+        queued = tasks[is_measured & (tasks["state"] == QUEUED)]
+        yield queued["edge"], queued["arrived"]
+        jobs = annex(state)["job"][np.flatnonzero(is_measured & (tasks["edge"] == NONE) & (tasks["holds_worker"] > 0))]
+        jobs = jobs[(jobs["flow"] != NONE) & (jobs["since"] >= 0.0)]
+        yield jobs["flow"], jobs["since"]
+    if state["messages"]["used"]:
+        deliveries = annex(state)["delivery"][: state["messages"]["length"]]
+        is_open = (deliveries["stat"] != NONE) & (state["message"]["measured"][: len(deliveries)] == 1)
+        waiting = deliveries[is_open & (deliveries["has_started"] == 0)]
+        yield waiting["flow"], waiting["entered"]
