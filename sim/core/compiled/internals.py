@@ -247,9 +247,12 @@ def arrays() -> Any:
     return write
 
 
+_CACHE_LINE_BYTES = 64
+
+
 @register_optimization
 def prefetch() -> Any:
-    """Return a function that emits a prefetch instruction for an array element."""
+    """Return a function that emits a prefetch instruction for each cache line of an array element."""
     from numba.core.cgutils import get_or_insert_function
 
     def generate(target, builder, signature, arguments):
@@ -257,9 +260,11 @@ def prefetch() -> Any:
         int32 = llvm_ir.IntType(32)
         pointer = builder.bitcast(builder.gep(view.data, [arguments[1]]), llvm_ir.IntType(8).as_pointer())
         kind = llvm_ir.FunctionType(llvm_ir.VoidType(), [pointer.type, int32, int32, int32])
-        builder.call(
-            get_or_insert_function(builder.module, kind, "llvm.prefetch.p0"), [pointer, *map(int32, (1, 3, 1))]
-        )
+        instruction = get_or_insert_function(builder.module, kind, "llvm.prefetch.p0")
+        size = target.get_abi_sizeof(view.data.type.pointee)
+        offsets = [*range(0, size, _CACHE_LINE_BYTES), *([size - 1] if size > _CACHE_LINE_BYTES else [])]
+        for offset in offsets:
+            builder.call(instruction, [builder.gep(pointer, [int32(offset)]), *map(int32, (1, 3, 1))])
 
     return generate
 

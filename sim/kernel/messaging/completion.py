@@ -45,6 +45,7 @@ def _new_origin(S, source, index, measured, started_s):
     row = allocate_row(S.origins, S.origin)
     origin, bucket = S.origin[row], completion_hash_bucket(source, index)
     prefetch(S.bucket, bucket + 32)
+    prefetch(S.origin, S.origins.free)
     origin.source = source
     origin.index = index
     origin.open = 1

@@ -26,6 +26,7 @@ immediately, send it as the broker's client library would, and answer the reques
 
 from __future__ import annotations
 
+from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.jit import CompilationUnit, f8, i8, kernel, void
 from sim.kernel.messaging._deliveries import count_delivery, flow_of
 from sim.kernel.messaging.completion import (
@@ -78,6 +79,8 @@ def new_message(S, q, origin_row):
     """Allocate a message for a queue without enqueuing it. The request that caused it, if any, is not complete until
     the message is handled."""
     m = allocate_row(S.messages, S.message)
+    prefetch(S.message, S.messages.free)  # rows are freed long after their last use, so the next one is not cached
+    prefetch(annex(S).delivery, S.messages.free)
     message = S.message[m]
     message.queue = q
     message.present = 0

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.draws import derive
-from sim.core.compiled.jit import b1, i8, kernel, void
+from sim.core.compiled.jit import b1, i8, kernel, u8, void
 from sim.kernel.messaging._deliveries import count_delivery, expect_delivery
 from sim.kernel.messaging.completion import free_message, release_message_from_request
 from sim.kernel.messaging.queues import DUPLICATE_SEARCH_LIMIT, copy_message
@@ -57,6 +58,7 @@ def add_record(S, K, original, c, offset):
     cursor = K.cursor[c]
     q = K.first_queue + cursor.group
     m = copy_message(S, original, q)
+    prefetch(K.record, S.messages.free)
     message, record = S.message[m], K.record[m]
     message.kept = derive(message.kept, np.uint64(cursor.group))  # what another group does is not done twice
     message.present, message.command, message.since = 1, 0, S.now
@@ -178,6 +180,18 @@ def drop_expired(S, K, c):
     drop_records_before(S, K, c, start)
 
 
+@kernel(u8, STATE, KAFKA, i8, inline=True)
+def _order_key(S, K, m):
+    return derive(derive(K.key, S.message[m].key), np.uint64(S.message[m].queue - K.first_queue))
+
+
+@kernel(void, STATE, KAFKA, i8, inline=True)
+def _prefetch_order(S, K, m):
+    """Fetch the entry that `observe_order` will read when a record's handler ends."""
+    if _has_shared_key(S, S.message[m]):
+        prefetch(K.seen, _order_key(S, K, m) % np.uint64(KEYS))
+
+
 @kernel(void, STATE, KAFKA, i8)
 def observe_order(S, K, m):
     """Count a handled record as out of order if a later record with the same key was handled before it."""
@@ -185,7 +199,7 @@ def observe_order(S, K, m):
     if not _has_shared_key(S, message):
         return
     g = message.queue - K.first_queue
-    key = derive(derive(K.key, message.key), np.uint64(g))
+    key = _order_key(S, K, m)
     seen = K.seen[key % np.uint64(KEYS)]
     if seen.key == key and seen.published > K.record[m].published:
         K.group[g].out_of_order += 1

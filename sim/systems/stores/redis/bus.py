@@ -17,6 +17,7 @@ from sim.systems.registries.redis.server import NAME
 from sim.systems.stores.redis.server import RedisStoreServer
 
 if TYPE_CHECKING:
+    from sim.engine._control.timers import PeriodicTimer
     from sim.systems.stores.redis.deployment import RedisStoreDeployment
 
 CRON_S = 0.1
@@ -60,6 +61,7 @@ class ClusterServer(RedisStoreServer):
         self.peers = [other for other in hosts if other != host]
         self.kept |= {"primaries": tuple((0, name) for name in hosts[:shards]), "epoch": 0, "voted": 0}
         self._is_down = False
+        self._cron_timer: PeriodicTimer | None = None
 
     @property
     def is_serving(self) -> bool:
@@ -85,7 +87,8 @@ class ClusterServer(RedisStoreServer):
         self._serves_from_s, self._is_down = now_s + WRITABLE_DELAY_S * (not self.is_old), not self.is_old
         for peer in self.peers if self.is_old else ():
             self._open_link(peer)
-        self.every(CRON_S, self._cron, CRON_S * self.uniform())
+        self._next_tick, self._cron_timer = 0, None
+        self._cron_timer = self.every(CRON_S, self._cron, CRON_S * self.uniform(), self._cron_due_s)
 
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         match message:
@@ -106,9 +109,25 @@ class ClusterServer(RedisStoreServer):
 
     # Pings
 
+    def _cron_due_s(self) -> float:
+        """Return the time on the node's clock before which `_cron` would do nothing."""
+        timer, has_all_links = self._cron_timer, len(self._held) == len(self.peers)
+        if timer is None or self._ping_s or self._suspected or self._failed or self._is_down or not has_all_links:
+            return -inf
+        random_ping_s = timer.tick_clock_s(self._next_tick + 9 - self._ticks % 10)
+        return min(random_ping_s, min(self._pong_s.values()) + self.timeout_s / 2.0 - CRON_S)
+
+    def _wake_cron(self) -> None:
+        """Stop skipping ticks. A tick that a pause has held back must still fire."""
+        if (timer := self._cron_timer) and timer.tick > timer.next_tick():
+            timer.reschedule()
+
     def _cron(self) -> None:
         """Ping all overdue peers and, once a second, the longest silent of five random ones (`clusterCron`)."""
-        now_s, self._ticks = self.clock_s, self._ticks + 1
+        now_s, timer = self.clock_s, self._cron_timer
+        assert timer is not None
+        self._ticks += 1 + timer.tick - self._next_tick  # idle ticks count, but not those that a pause has swallowed
+        self._next_tick = max(timer.tick + 1, timer.next_tick())
         if self._ticks % 10 == 0:
             drawn = [self.peers[int(self.uniform() * len(self.peers))] for _ in range(5)]
             for peer in sorted(
@@ -127,7 +146,11 @@ class ClusterServer(RedisStoreServer):
     def _open_link(self, peer: str) -> None:
         """Open a link to a peer. Its loss is noticed immediately if the peer's process dies but its host stays up."""
         self._held.add(peer)
-        self.ask(f"{peer}/{NAME}", "hold", lambda _: self._held.discard(peer), FOREVER_S)
+        self.ask(f"{peer}/{NAME}", "hold", lambda _: self._lose_link(peer), FOREVER_S)
+
+    def _lose_link(self, peer: str) -> None:
+        self._held.discard(peer)
+        self._wake_cron()
 
     def _build_gossip(self) -> Gossip:
         return Gossip(
@@ -192,6 +215,7 @@ class ClusterServer(RedisStoreServer):
         if (is_down := is_uncovered or self.clock_s < self._serves_from_s) != self._is_down:
             self._is_down = is_down
             self.reconcile()
+        self._wake_cron()
 
     # Elections
 
