@@ -7,6 +7,7 @@ report each `resource` that they find, with scenario changes built by `settings`
 
 The other modules:
 
+- `_call_costs`: The calls that state their own CPU time at the server (`server_cpu`), such as expensive queries.
 - `holders`: Who occupies a shared resource, and what for: the endpoint, its callee, and where that call's time goes.
 - `_idempotency`: Build the change that puts a service's effects under an idempotency key.
 - `phrases`: Phrases that the descriptions of several mechanisms share.

@@ -10,6 +10,7 @@ from typing import Any
 
 import numpy as np
 
+from sim.accounting._call_costs import CallCosts
 from sim.accounting.culprits import Culprit
 from sim.accounting.resource import Changes
 from sim.accounting.settings import CallSettings, Edge, WrittenStep, change_parameters, written_steps
@@ -127,6 +128,10 @@ class Account:
             found["callee", edge.to.service].append(edge)
             found[edge.section, edge.client].append(edge)
         return found
+
+    @cached_property
+    def _costs(self) -> CallCosts:
+        return CallCosts(self.model)
 
     @cached_property
     def _nodes(self) -> dict[str, Node]:

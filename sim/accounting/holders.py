@@ -45,7 +45,7 @@ def main_holder(account: Account, name: str) -> tuple[str, str]:
     held, run = defaultdict[str, dict[str, float]](dict), account.runs[0]
     for endpoint in account.services[name].endpoints:
         if (scope := run.scope_of.get(("endpoint", f"{name}.{endpoint.name}"))) and scope.total.offered:
-            held[scope.name][""] = scope.throughput_per_s * declared_time_s(endpoint.steps)
+            held[scope.name][""] = scope.throughput_per_s * declared_time_s(account._costs.mean_steps(name, endpoint))
     for scope in run.scopes:
         if scope.kind == "call" and (caller := str(scope.call.caller)) in held:
             callee = scope.call.to.service
@@ -106,13 +106,17 @@ def holder_suffix(account: Account, name: str, slots: str = "they") -> str:
 
 def cpu_holder(account: Account, name: str) -> tuple[str, str]:
     """Return the endpoint whose CPU bursts cause most of the waiting in a service, and a clause about it; "" for both
-    unless its bursts are much longer than another's. Waiting grows with the square of a burst (Pollaczek-Khinchine)."""
+    unless its bursts are much longer than another's. Waiting grows with the square of a burst (Pollaczek-Khinchine).
+
+    A caller whose calls need much of the service's CPU time by their `server_cpu` comes first."""
+    if call := account._costs.heaviest(name):
+        return call.caller, _costed_call_suffix(account, name)
     scopes = (
         (one, account.runs[0].scope_of.get(("endpoint", f"{name}.{one.name}")))
         for one in account.services[name].endpoints
     )
     used = {
-        scope.name: (scope.total.offered, declared_time_s(one.steps, (Cpu,)))
+        scope.name: (scope.total.offered, declared_time_s(account._costs.mean_steps(name, one), (Cpu,)))
         for one, scope in scopes
         if scope and scope.total.offered and one.name != "health"
     }
@@ -120,6 +124,13 @@ def cpu_holder(account: Account, name: str) -> tuple[str, str]:
     if not holder or used[holder][1] < 3 * min(cpu_s for _, cpu_s in used.values()):
         return "", ""
     return holder, f"; each request to {holder} holds a core for {duration(used[holder][1])}"
+
+
+def _costed_call_suffix(account: Account, name: str) -> str:
+    """Return `; each call from web.search to db.read needs 62 ms of CPU`, if calls with `server_cpu` need much of a
+    service's CPU time."""
+    call = account._costs.heaviest(name)
+    return f"; each call from {call.caller} to {call.callee} needs {duration(call.cpu_s)} of CPU" if call else ""
 
 
 def link_holder(account: Account, sender: str, receiver: str) -> tuple[str, str]:

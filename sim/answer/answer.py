@@ -8,6 +8,8 @@ from dataclasses import dataclass, replace
 from heapq import nlargest
 from typing import TYPE_CHECKING
 
+from sim.answer._filling_caches import FILLING, filling_sentence
+from sim.answer._jobs import JOBS, jobs_sentence
 from sim.answer._violations import timeline_sentence
 from sim.answer.bimodal import bimodal_sentence
 from sim.answer.cause import RootCause
@@ -160,6 +162,10 @@ class Answer:
     """The events of the first request that violates a rule for its business effects; empty if none does."""
     window_s: tuple[float, float] | None = None
     """The start and end of the measured interval. It applies to every figure that has no window of its own."""
+    jobs: str = ""
+    """How long the jobs that run once or on a schedule took, or how else they ended; empty if there are none."""
+    filling_caches: str = ""
+    """The caches that were still filling when the measurement started, and what to do; empty if there are none."""
 
     @property
     def uncertainty_lines(self) -> dict[str, str]:
@@ -201,6 +207,8 @@ class Answer:
             "Why": self.why,
             "Fix": self.fix,
             **({"Locks": ""} if self.are_locks_harmful else {}),
+            FILLING: self.filling_caches,
+            JOBS: self.jobs,
             "Effects": ". ".join(effect.sentence for effect in self.effects),
             "Released": ". ".join(release.sentence for release in self.releases),
             **({"Queues": ""} if any(queue.has_backlog for queue in self.queues) else {}),
@@ -210,7 +218,9 @@ class Answer:
         }
         if traffic.name == _NO_TRAFFIC:
             found |= dict.fromkeys(("Load", "Latency", "Availability"), "")
-        if self.done:
+        if traffic._duration_text:  # all traffic is jobs
+            found |= dict.fromkeys(("Load", "Latency"), "")
+        elif self.done:
             found["All work done"] = async_completion_sentence(self.done)
         found["Queues"] = "; ".join(queue.sentence for queue in self.queues)
         for name, extra in self.extras.items():
@@ -288,6 +298,8 @@ def brief_answer(results: Results, variant: str) -> Answer:
         locks=lock_sentence(results.of(variant)),
         are_locks_harmful=has_harmful_contention(results.of(variant)),
         window_s=(runs[0].warmup_s, max(run.end_s for run in runs)),
+        jobs=jobs_sentence(results.models[variant], runs),
+        filling_caches=filling_sentence(runs),
     )
 
 
@@ -297,7 +309,7 @@ def _completion_estimates(results: Results, variant: str) -> dict[str, Estimate]
     if not results.has_queues:
         return {}
     found = results.measured(variant)
-    finished = Estimates(found.seen.all_work, results.caveat)
+    finished = Estimates(found.seen._without_jobs.all_work, results.caveat)
     return found.estimates_for_tables("done") | {f"done_{p}_ok_s": finished[f"latency_{p}_ok_s"] for p in PERCENTILES}
 
 

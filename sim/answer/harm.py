@@ -265,7 +265,8 @@ def _other_harm(outline: Outline, runs: Sequence[Run]) -> _ListedHarm | None:
     """Return the most serious harm that has no class of its own, preferring the one that `judge_by` names."""
     found = [concern for concern, _ in harms(_all_traffic(runs, outline)) if concern.is_explained]
     asked = [concern for concern in found if concern.metric == outline.run.judged_by]
-    found = [one for one in found if not (outline.caches and one.metric == "stale_read_share")]  # stale by design
+    is_stale_by_design = any(cache._can_be_stale for cache in outline.caches)
+    found = [one for one in found if not (is_stale_by_design and one.metric == "stale_read_share")]
     return _ListedHarm(concern=(asked or found)[0]) if asked or found else None
 
 

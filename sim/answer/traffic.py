@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
+from sim.answer._jobs import duration_text, jobs_sentence
 from sim.core.numbers import format_configured_duration, format_estimate
 from sim.core.statistics import Estimate
 from sim.core.words import listed
@@ -29,6 +30,8 @@ class TrafficSummary:
     """The latency objective in seconds, or None if there is none or it differs between classes."""
     has_slo: bool
     estimates: Mapping[str, Estimate]
+    _duration_text: str = field(default="", kw_only=True)
+    """For scheduled jobs, the text that replaces the percentiles; empty for other traffic."""
 
     @property
     def success_criterion_text(self) -> str:
@@ -47,8 +50,10 @@ class TrafficSummary:
         """Return `p50 22.3 ms, p99 313 ±9 ms`.
 
         If so many requests fail that a percentile is infinite, both cover only successful requests, and the text says
-        so.
+        so. Scheduled jobs have their duration instead: `took 31.2 s`.
         """
+        if self._duration_text:
+            return self._duration_text
         if not self._has_infinite_percentile:
             return _format_percentiles(self.estimates, "latency_{}_s")
         if not math.isnan(self.estimates["latency_p50_ok_s"].value):
@@ -65,6 +70,8 @@ class TrafficSummary:
     @property
     def notes(self) -> tuple[str, ...]:
         """Return sentences that explain why estimates or their confidence intervals are missing."""
+        if self._duration_text:
+            return ()
         reasons: dict[str, list[str]] = {}
         for name, metric in {"p50": "latency_p50_s", "p99": "latency_p99_s", "availability": "availability"}.items():
             estimate = self.estimates[metric]
@@ -119,16 +126,25 @@ def traffic_classes(results: Results, variant: str) -> tuple[TrafficSummary, ...
     """Return the summary of each traffic class."""
     slos = {source.name: source.slo_latency_s for source in results.models[variant].sources}
     rows = {name: with_claimed_percentiles(results, variant, name, results.estimates(variant, name)) for name in slos}
-    return tuple(TrafficSummary(name, slo_s, slo_s is not None, rows[name]) for name, slo_s in slos.items())
+    durations = {name: duration_text(results.of(variant), name) for name in results.models[variant]._scheduled}
+    return tuple(
+        TrafficSummary(name, slo_s, slo_s is not None, rows[name], _duration_text=durations.get(name, ""))
+        for name, slo_s in slos.items()
+    )
 
 
 def total_traffic(results: Results, variant: str) -> TrafficSummary:
     """Return the summary of all traffic classes together."""
     sources = results.models[variant].sources
     name = sources[0].name if len(sources) == 1 else ALL
-    slos = [source.slo_latency_s for source in sources]
+    requests = [source for source in sources if not source._is_scheduled]
+    slos = [one.slo_latency_s for one in sources if one.slo_latency_s or not (requests and one._is_scheduled)]
     return TrafficSummary(
-        name if slos else _NO_TRAFFIC, slos[0] if len(set(slos)) == 1 else None, any(slos), results.measured(variant)
+        name if slos else _NO_TRAFFIC,
+        slos[0] if len(set(slos)) == 1 else None,
+        any(slos),
+        results.measured(variant),
+        _duration_text="" if requests else jobs_sentence(results.models[variant], results.of(variant)),
     )
 
 

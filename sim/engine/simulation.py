@@ -25,6 +25,7 @@ from sim.engine._lifecycle.episodes import fault_episodes
 from sim.engine._locks.deadlocks import find_deadlock
 from sim.engine._lowering.lower import build_kernel_tables
 from sim.engine._recording import collect
+from sim.engine._recording.cache_periods import CachePeriodRecorder
 from sim.engine._recording.filter_log import record_filter_events
 from sim.engine._recording.limit_log import record_adaptive_limits
 from sim.engine._recording.observe import MetricsObserver
@@ -179,6 +180,8 @@ class Simulation:
             record_adaptive_limits(self.cluster)
             measure_at(plan.warmup_s, observer.end_warmup)
             self._spans = TimeSpanRecorder(env, observer, measure_at)
+            if not self._sampler:
+                CachePeriodRecorder(self.cluster)
             for fault in self.model.faults:
                 env.process(self._inject_fault(fault))
             for source in range(len(self.model.sources)):

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from sim.core.traffic import Arrivals, Keys, Trace
+from sim.core.traffic import Arrivals, Cron, Keys, Trace
+from sim.core.traffic._once import OneJob
 from sim.model._long_lived import LongLived
 from sim.model.calls import (
     CallPolicy,
@@ -90,6 +91,11 @@ class Source:
         """Whether several requests can have the same key."""
         is_recorded = isinstance(self.arrivals, Trace) and self.arrivals.keys is not None
         return self.keys is not None or is_recorded or self._has_workload
+
+    @property
+    def _is_scheduled(self) -> bool:
+        """Whether each request is a job that starts alone, `once` or by `cron`, and is judged by its duration."""
+        return isinstance(self.arrivals, OneJob) or (isinstance(self.arrivals, Cron) and self.arrivals.requests == 1)
 
     @property
     def client_groups(self) -> tuple[ClientGroup, ...]:

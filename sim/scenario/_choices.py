@@ -36,7 +36,9 @@ FACTS = {
 """The facts in an entry of each section; its other keys are design choices. Sections that are not listed, such as
 `failures` and `run`, are facts as a whole."""
 NETWORK_CHOICES = frozenset({"transport", "bandwidth", "sharing"})
-STEP_FACTS = frozenset({"cpu", "io", "disk", "fail", "crash", "weight", "effect", "resource", "request", "response"})
+STEP_FACTS = frozenset(
+    {"cpu", "server_cpu", "io", "disk", "fail", "crash", "weight", "hits", "effect", "resource", "request", "response"}
+)
 """The work of a handler, including its writes to a guarded resource. A fix may move it, but not change it."""
 HANDLER_KEYS = ("steps", "endpoints", "workers")
 _FORMS: dict[str, Any] = {"services": ServiceForm, "traffic": TrafficForm, "nodes": PoolForm}

@@ -17,6 +17,7 @@ from sim.engine._recording.tracer import Tracer
 from sim.engine.observed.traces import Tracing
 from sim.experiment import run_scenario
 from sim.model.steps import KINDS
+from sim.model.steps._cached_block import CachedBlock, MergeVersions
 from sim.model.steps._commands import ServeCommand
 from sim.model.steps._crash import Crash
 from sim.model.steps._effects.base import EffectStep
@@ -82,6 +83,8 @@ def all_in(thing: Any) -> Iterator[Any]:
         yield from all_in(part)
 
 
+BLOCKS = CachedBlock, MergeVersions
+"""A cached block needs a store, and has no instructions of its own."""
 EFFECT_STEPS = [kind for kind in KINDS if issubclass(kind, EffectStep)]
 """`tests/validation/effects` compares their compiled and interpreted runs."""
 
@@ -92,8 +95,9 @@ def test_the_everything_scenario_uses_every_feature() -> None:
     process run in Python, like the scenario's behaviour."""
     found = list(all_in([model_of(name) for name in (*NAMES[:2], *AT_SCALE)]))
     classes = {type(thing) for thing in found}
-    written = [kind for kind in KINDS if kind not in (*NEED_A_STORE, Mutex, RunProcess, Crash, *EFFECT_STEPS)]
-    unused = [cls.__name__ for cls in (*written, *ARRIVALS.values(), *DISTRIBUTIONS.values()) if cls not in classes]
+    written = [kind for kind in KINDS if kind not in (*NEED_A_STORE, Mutex, RunProcess, Crash, *BLOCKS, *EFFECT_STEPS)]
+    arrivals = [kind for name, kind in ARRIVALS.items() if name != "once"]  # the kernel runs that as a trace
+    unused = [cls.__name__ for cls in (*written, *arrivals, *DISTRIBUTIONS.values()) if cls not in classes]
     assert not unused
 
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from sim.accounting.account import Account
 from sim.accounting.mechanisms._placement import colocations
-from sim.accounting.mechanisms.caches import _cached_calls
+from sim.accounting.mechanisms.caches import _cached_blocks, _cached_calls
 from sim.accounting.mechanisms.network import DISTANT_S, _delayed_services
 from sim.accounting.phrases import calls, duration, names, percent
 from sim.accounting.registry import mechanism
@@ -68,15 +68,22 @@ def purges(account: Account) -> Iterator[Resource]:
 @mechanism("stale cache entries")
 def stale_entries(account: Account) -> Iterator[Resource]:
     """Report all caches together, because an outdated entry in any tier keeps the others outdated."""
-    if not account.share(None, "stale_read_share") or not (caches := list(_cached_calls(account))):
+    if not account.share(None, "stale_read_share"):
         return
-    longest_s, changes = max(cache.ttl_s for cache, _, _ in caches), dict[str, Any]()
+    calls = list(_cached_calls(account))
+    blocks = [(step, one) for step, own in _cached_blocks(account) for one in own if one._can_be_stale]
+    if not (caches := [*(cache for cache, _, _ in calls), *(cache for _, cache in blocks)]):
+        return
+    longest_s, changes = max(cache.ttl_s for cache in caches), dict[str, Any]()
     shorter_s = min(longest_s, account.outline.run.duration_s) / 20
-    for cache, edges, _ in caches:
+    for step, block in blocks:
+        if block.ttl_s > shorter_s:
+            changes[f"{step.key}.cached.ttl"] = ascii_duration(shorter_s, 2)
+    for cache, edges, _ in calls:
         if cache.ttl_s > shorter_s:
             changes |= account.calls.change_parameters(edges, "cache", {"ttl": ascii_duration(shorter_s, 2)})
-    clients = tuple(dict.fromkeys(cache.client for cache, _, _ in caches))
+    clients = tuple(dict.fromkeys(cache.client for cache in caches))
     life = f"for up to {duration(longest_s)}" if math.isfinite(longest_s) else "without a ttl"
     text = f"the caches of {names(clients)} keep entries {life}, also after their data has changed"
     shorter = Relaxation(f"a ttl of {ascii_duration(shorter_s, 2)} (more calls miss the cache)", changes)
-    yield Resource(tuple(dict.fromkeys(cache.service for cache, _, _ in caches)), text, [shorter], SOURCE_OF_LOAD)
+    yield Resource(tuple(dict.fromkeys(cache.service for cache in caches)), text, [shorter], SOURCE_OF_LOAD)

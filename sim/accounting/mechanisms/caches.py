@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Mapping
 from typing import Any
 
@@ -18,23 +19,24 @@ from sim.accounting.resource import (
     Resource,
     pressure,
 )
-from sim.accounting.settings import Edge, with_parameters
+from sim.accounting.settings import Edge, WrittenStep, with_parameters
 from sim.core.numbers import format_configured_duration
-from sim.core.units import ascii_duration, format_size, parse_size
-from sim.engine.observed.amplifiers import CacheOutline
+from sim.core.units import ascii_duration, format_size, parse_duration, parse_size
+from sim.engine.observed.amplifiers import CacheOutline, _BlockOutline
 from sim.model.forms.scalar import to_inline_yaml
 
 
 def _cached_calls(account: Account) -> Iterator[tuple[CacheOutline, list[Edge], tuple[str, ...]]]:
     """Yield each cache with its calls and the services that it shields."""
-    for cache in account.outline.caches:
+    for cache in (one for one in account.outline.caches if not isinstance(one, _BlockOutline)):
         edges = account._edges_between(cache.client, cache.service)
         if edges := [edge for edge in edges if isinstance(account.calls.written(edge, "cache"), Mapping)]:
             yield cache, edges, (cache.service, *sorted(account.downstream(cache.service) - {cache.service}))
 
 
-@mechanism("cache misses", keys="call.cache store.memory store.evict store.growth store.largest_item")
+@mechanism("cache misses", keys="call.cache step.cached store.memory store.evict store.growth store.largest_item")
 def misses(account: Account) -> Iterator[Resource]:
+    yield from _block_misses(account)
     for cache, edges, shielded in _cached_calls(account):
         lookups, missed = cache.lookup_and_miss_rates(account.runs[0])
         if not lookups:
@@ -88,6 +90,53 @@ def misses(account: Account) -> Iterator[Resource]:
                 name,
                 remedies=smaller if limit == "size" else (),
             )
+
+
+def _cached_blocks(account: Account) -> Iterator[tuple[WrittenStep, list[_BlockOutline]]]:
+    """Yield each `cached` step with its outlines: one for each handler, shard of the cache and called service."""
+    blocks = [cache for cache in account.outline.caches if isinstance(cache, _BlockOutline)]
+    for client, step in account.steps("cached"):
+        section, handler = step.key.split(".")[2:4]
+        ttl = step.body.get("ttl", "none")
+        settings = client, math.inf if ttl in (None, "none") else parse_duration(ttl), "hits" in step.body
+        alike = (one for one in blocks if (one.client, one.ttl_s, one.has_known_hits) == settings)
+        if own := [one for one in alike if section == "steps" or one.handler == handler]:
+            yield step, own
+
+
+def _block_misses(account: Account) -> Iterator[Resource]:
+    """Yield what limits the hit ratio of each cached block: its stated hits, its TTL, or the memory of its store."""
+    for step, caches in _cached_blocks(account):
+        rates = {(one.handler, one.store): one.lookup_and_miss_rates(account.runs[0]) for one in caches}
+        lookups, missed = map(sum, zip(*rates.values(), strict=True))
+        if not lookups:
+            continue
+        shielded = tuple(sorted({name for one in caches for name in account.downstream(one.service)}))
+        priority = max(SOURCE_OF_LOAD * pressure(account.saturation(*shielded)), STRUCTURAL)
+        priority *= min(4 * missed / lookups, 1.0)
+        place = f"{caches[0].client}.{caches[0].handler}".removesuffix(".main")
+        for limit, fact, relaxation in _block_limits(account, step, caches[0], missed):
+            text = f"{percent(missed / lookups)} of the reads of a cached block in {place} miss, and {fact}"
+            text += overload_suffix(account, shielded)
+            yield Resource(shielded, text, [relaxation], priority, f"{limit} of {place}")
+
+
+def _block_limits(
+    account: Account, step: WrittenStep, cache: _BlockOutline, misses_per_s: float
+) -> Iterator[tuple[str, str, Relaxation]]:
+    """Yield the name, the fact and the relaxation of each limit on the hit ratio of a block."""
+    key, store, duration_s = f"{step.key}.cached", step.body["in"], account.outline.run.duration_s
+    if cache.has_known_hits:
+        yield "hits", "the scenario states that hit ratio", Relaxation("no misses", {f"{key}.hits": "100%"})
+        return
+    if cache.ttl_s < duration_s:
+        ttl = ascii_duration(max(20 * cache.ttl_s, 60.0))
+        longer = Relaxation(f"a ttl of {ttl}", {f"{key}.ttl": ttl})
+        yield "ttl", f"entries expire after {format_configured_duration(cache.ttl_s)}", longer
+    size = getattr(account.form.stores.get(store), "memory_bytes", None)
+    if size and misses_per_s * duration_s * cache.entry_bytes > size / 10:
+        larger = Relaxation("a larger cache", account.change_store(store, {"memory": format_size(10 * size, 3)}))
+        yield "size", f"{store} has {format_size(size)} of memory", larger
 
 
 @mechanism("cache eviction", "condition")

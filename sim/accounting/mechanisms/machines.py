@@ -27,6 +27,7 @@ from sim.accounting.resource import (
     pressure,
 )
 from sim.accounting.settings import Edge, change_parameters, scaled_time, unused_name, with_parameters
+from sim.core.names import Endpoint, _ShardName
 from sim.core.units import ascii_duration, format_size, plain_number
 from sim.engine.observed.recovery import OUT_OF_MEMORY
 from sim.model import EventLoop, Threads
@@ -57,7 +58,20 @@ def faster_store(account: Account, name: str, keys: Sequence[str], noun: str) ->
         if value := getattr(store, store.parameters[key].attribute or key):
             default = ascii_duration(value if isinstance(value, float) else value.mean())
             times[key] = scaled_time(written.get(key, default), 0.25)
-    return [Relaxation(f"less {noun} in {name}", account.change_store(name, times))] if times else []
+    changes = {**(account.change_store(name, times) if times else {})}
+    if not set(keys).isdisjoint(DEMAND_KEYS):
+        changes |= _cheaper_calls(account, name)
+    return [Relaxation(f"less {noun} in {name}", changes)] if changes else []
+
+
+def _cheaper_calls(account: Account, store: str) -> dict[str, Any]:
+    """Return the changes that cut the `server_cpu` of all calls to a store, or to its shards, to a quarter."""
+    callees = {store, shard.group} if (shard := _ShardName.parse(store)) else {store}
+    return {
+        f"{step.key}.server_cpu": scaled_time(step.step["server_cpu"], 0.25)
+        for _, step in account.steps("call", "scatter")
+        if step.step.get("server_cpu") and Endpoint.parse(str(step.body)).service in callees
+    }
 
 
 def _more_cpu(account: Account, name: str) -> Iterator[Relaxation]:

@@ -11,7 +11,7 @@ from typing import Any
 
 from sim.accounting._timers import round_duration
 from sim.accounting.account import Account
-from sim.accounting.holders import declared_time_s
+from sim.accounting.holders import _costed_call_suffix, declared_time_s
 from sim.accounting.mechanisms.machines import DEMAND_KEYS, faster_store
 from sim.accounting.phrases import duration, names, percent
 from sim.accounting.registry import mechanism
@@ -128,10 +128,12 @@ def service_times(account: Account) -> Iterator[Resource]:
             if (scope := account.runs[0].scope_of.get(("endpoint", f"{name}.{one.name}"))) and scope.total.offered
         ]
         routines: list[Any] = [*handlers, *service.workers]
-        slowest = max(routines, key=lambda one: declared_time_s(one.steps), default=None)
-        if slowest is None or not (total_s := declared_time_s(slowest.steps)):
+        steps = {one.name: account._costs.mean_steps(name, one) for one in routines}
+        slowest = max(routines, key=lambda one: declared_time_s(steps[one.name]), default=None)
+        if slowest is None or not (total_s := declared_time_s(steps[slowest.name])):
             continue
-        kind, noun = ("cpu", "CPU time") if declared_time_s(slowest.steps, (Cpu,)) > total_s / 2 else ("io", "I/O time")
+        is_cpu_bound = declared_time_s(steps[slowest.name], (Cpu,)) > total_s / 2
+        kind, noun = ("cpu", "CPU time") if is_cpu_bound else ("io", "I/O time")
         label = f"{name}.{slowest.name}" if len(handlers) > 1 else name
         text = f"{label} needs {duration(total_s)} per request on average, mostly {noun}"
         if waiting_s := account.waiting_s([name], "work"):
@@ -149,7 +151,7 @@ def service_times(account: Account) -> Iterator[Resource]:
             relaxations = faster_store(account, name, (*DEMAND_KEYS, "read_io", "write_io"), "service time")
             yield Resource(
                 (name,),
-                f"slow requests spend {duration(waiting_s)} in {name}",
+                f"slow requests spend {duration(waiting_s)} in {name}{_costed_call_suffix(account, name)}",
                 relaxations,
                 POSSIBLE,
                 waiting_s=waiting_s,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from sim.core.traffic import _once  # noqa: F401 (registers itself)
 from sim.core.traffic.base import ARRIVAL, ARRIVALS, Arrivals, lower_arrivals
 from sim.core.traffic.cron import Cron
 from sim.core.traffic.every import Every

@@ -32,6 +32,7 @@ from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import set_arrays
 from sim.kernel.state.tables import annex
 from sim.model import BalancerChoice, CallPolicy, Model
+from sim.model.steps._server_cpu import cost_key, emit_entry, stated_costs
 
 RESERVED_PREFETCH = 8192
 """Deliveries for which rows are always kept free. Further prefetch needs rows only while that many messages exist."""
@@ -142,9 +143,20 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             self.entries |= {(service.name, part.name): entry for part, entry in zip(parts, entries, strict=True)}
             for version, instance in service.versioned_instances if service.version else ():
                 set_handlers(self.state, self.instance_row[instance.name], self.version_entries[id(version)])
+        self._emit_costed_entries()
         _check("step", len(self.program.rows))
         for row, fields in enumerate(self.program.rows):
             fill_row(self.state.step[row], **fields)
+
+    def _emit_costed_entries(self) -> None:
+        """Emit the rows by which calls with `server_cpu` enter their callee's handler."""
+        for (service, name), costs in stated_costs(self.model).items():
+            steps = next(
+                one.steps for one in self.model.services[self.service_row[service]].endpoints if one.name == name
+            )
+            for key, work in costs.items():
+                entry = emit_entry(self.program, f"{service}.{name}", steps, self.entries[service, name], work)
+                self.costed_entries[service, name, key] = entry
 
     def _emit_handlers(self, service: str, parts: Sequence[Any]) -> list[int]:
         return [self.program.emit_handler(f"{service}.{part.name}", part.steps) for part in parts]
@@ -184,6 +196,8 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             to.service = self.service_row[edge.service]
             to.endpoint, called = endpoints[edge.service, edge.endpoint]
             to.entry = self.entries[edge.service, edge.endpoint]
+            if cost := cost_key(edge.policy):
+                to.entry = self.costed_entries[edge.service, edge.endpoint, cost]
             to.hooks = HIDES if service._has_canaries else 0
             to.channel, to.slo = edge.channel, edge.slo_s
             to.request_bytes, to.response_bytes = called.request_bytes, called.response_bytes
@@ -193,7 +207,10 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
                 to.jitter, to.retention = protection.jitter, protection.retention_s
                 to.stale_while_revalidate = protection.stale_while_revalidate_s
                 to.stale_if_error = protection.stale_if_error_s
-            if edge.about != NONE:
+            if edge.block_bytes:
+                to.about = edge.about if edge.asks else row
+                to["response_bytes" if edge.asks else "request_bytes"] = edge.block_bytes
+            elif edge.about != NONE:
                 to["response_bytes" if edge.asks else "request_bytes"] = S.edge[edge.about].response_bytes
             to.stat, to.other_bins = len(self.endpoint_rows) + row, NONE
             if edge.is_root:

@@ -39,6 +39,8 @@ class TableBuilderState:
         self.limits = 0
         self.limit_cells: dict[str, int] = {}
         self.entries: dict[tuple[str, str], int] = {}
+        self.costed_entries: dict[tuple[str, str, int], int] = {}
+        """The first program row of the calls with `server_cpu`, by service, endpoint and `cost_key`."""
         self.version_entries: dict[int, list[int]] = {}
         self.zone = {name: row for row, name in enumerate(self._site_names())}
         self.node_row = {node.name: row for row, node in enumerate(model.nodes)}
@@ -115,13 +117,16 @@ class TableBuilderState:
         return len(self.behaviours) - 1
 
     def _edge_row(self, edge: CallEdge, client: str) -> int:
-        call = CallName(
-            edge.caller, edge.callee_endpoint, None if edge.about == NONE else self.edges[edge.about].callee_endpoint
-        )
+        about = None if edge.about == NONE else self.edges[edge.about].callee_endpoint
+        if edge.block_bytes:
+            about = Endpoint(edge.caller.client, edge.caller.handler)
+        call = CallName(edge.caller, edge.callee_endpoint, about)
         twins = self.edge_rows.setdefault(str(call), {})
         if id(edge.policy) not in self._policy_texts:
             self._policy_texts[id(edge.policy)] = edge.policy, repr(edge.policy)
-        policy = self._policy_texts[id(edge.policy)][1] + repr((edge.about, edge.ttl_s, edge.protection))
+        policy = self._policy_texts[id(edge.policy)][1] + repr(
+            (edge.about, edge.ttl_s, edge.protection, edge.block_bytes)
+        )
         if policy in twins:
             return twins[policy]
         edge.name = str(call._replace(twin=len(twins) + 1))

@@ -52,6 +52,8 @@ class CallEdge:
     """The time to live of a cached response."""
     protection: CacheProtection | None = None
     """For a call to a shared cache: the protection against stampedes."""
+    block_bytes: float = 0.0
+    """For a call of a cached block: the size of an entry. The block's read and write are both about the write."""
 
     @property
     def callee_endpoint(self) -> Endpoint:

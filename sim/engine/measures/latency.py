@@ -10,8 +10,15 @@ from sim.engine.observed.run import Run
 QUANTILES = {"p50": 0.5, "p95": 0.95, "p99": 0.99, "p999": 0.999}
 
 
+class _Latency(Measure):
+    """A measure of latency. That of all traffic leaves out scheduled jobs, which are judged by their duration."""
+
+    def looks_at(self, seen: MeasureInput) -> MeasureInput:
+        return super().looks_at(seen._without_jobs)
+
+
 @register
-class MeanLatency(Measure):
+class MeanLatency(_Latency):
     name, claim, label = "latency_mean_s", "mean", "mean latency"
     unit, better, place = "time", "less", 20
     table: Table = "traffic"
@@ -25,7 +32,7 @@ class MeanLatency(Measure):
         return (latency.mean_s / limit * latency.count if latency.count else 0.0), float(latency.count)
 
 
-class LatencyQuantile(Measure):
+class LatencyQuantile(_Latency):
     unit, better, place = "time", "less", 21
     table: Table = "traffic"
     limits_load = True

@@ -4,7 +4,7 @@ claims, verdicts, sweeps, capacity searches, JSON and the web page read its fiel
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, Literal, TypeVar
 
@@ -74,6 +74,13 @@ class MeasureInput:
     def all_work(self) -> MeasureInput:
         """The same requests, measured until all their work is done, including queued messages."""
         return MeasureInput(self.runs, self.names, self.runs[0].all_work)
+
+    @cached_property
+    def _without_jobs(self) -> MeasureInput:
+        """These traffic classes without the scheduled jobs, unless there are no others."""
+        scheduled = self.outline._scheduled if self.outline and self.kind == "source" else ()
+        others = [name for name in self.names if name not in scheduled]
+        return replace(self, names=others) if 0 < len(others) < len(self.names) else self
 
 
 class Measure:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from sim.core.names import CallName
+from sim.core.names import CallName, Endpoint
 from sim.core.traffic.keys import KEYS
 from sim.engine.observed.run import Run, Scope
 from sim.model.balancing import POLICIES
@@ -33,6 +33,11 @@ class CacheOutline:
     is_protected: bool = False
     """Whether a lock or a background refresh lets only one request refill an expired entry of a shared cache."""
 
+    @property
+    def _can_be_stale(self) -> bool:
+        """Whether the cache's hits can be found to be stale."""
+        return True
+
     def can_stampede(self, run: Run) -> bool:
         """Return whether entries expire within the run, and concurrent misses of one key each go to the service."""
         if self.is_protected:
@@ -50,6 +55,26 @@ class CacheOutline:
             return sum(scope.cohort.offered for scope in gets) / run.measured_s, offered / run.measured_s
         saved = sum(sum(scope.cached.values()) for scope in own)
         return offered / run.measured_s, (offered - saved) / run.measured_s
+
+
+@dataclass(frozen=True, slots=True)
+class _BlockOutline(CacheOutline):
+    """A cached block in a handler of the client. `service` is a callee of its steps, or else the client."""
+
+    handler: str = ""
+    has_known_hits: bool = False
+    entry_bytes: float = 0.0
+
+    @property
+    def _can_be_stale(self) -> bool:
+        return not self.has_known_hits
+
+    def lookup_and_miss_rates(self, run: Run) -> tuple[float, float]:
+        own = Endpoint(self.client, self.handler)
+        calls = run._calls_from.get(self.client, ())
+        reads = [one for one in calls if one.cached and one.call.about == own and one.call.to.service == self.store]
+        lookups, hits = sum(one.cohort.offered for one in reads), sum(one.cached["hits"] for one in reads)
+        return lookups / run.measured_s, (lookups - hits) / run.measured_s
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,6 +98,7 @@ def outline_caches(model: Mapping[str, Any], calls: ClientCalls) -> tuple[CacheO
     ]
     stores = {call["service"] for _, _, _, call in calls if call["endpoint"] == "get"}
     for service in model["services"] if stores else ():
+        found += _block_outlines(service)
         for step in _shared_cache_steps(service["endpoints"]):
             store, backend = (step[part].get("call", {}).get("service") for part in ("ask", "call"))
             if store and backend:
@@ -82,8 +108,26 @@ def outline_caches(model: Mapping[str, Any], calls: ClientCalls) -> tuple[CacheO
     return tuple(dict.fromkeys(found))
 
 
+def _block_outlines(service: Mapping[str, Any]) -> Iterator[_BlockOutline]:
+    for handler in (*service["endpoints"], *service["workers"]):
+        for block in _parts_with(handler, "ask", "hits"):
+            store, ttl_s = block["ask"]["call"]["service"], block["ttl_s"] or math.inf
+            callees = [call["service"] for call in _parts_with(block["steps"], "service", "endpoint", "policy")]
+            own = {"store": store, "handler": handler["name"], "has_known_hits": block["hits"] is not None}
+            for callee in callees or [service["name"]]:
+                yield _BlockOutline(service["name"], callee, ttl_s, entry_bytes=block["size_bytes"], **own)
+
+
+def _parts_with(part: Any, *keys: str) -> Iterator[Mapping[str, Any]]:
+    """Yield the mappings in plain data that have all these keys, including nested ones."""
+    if isinstance(part, dict) and all(key in part for key in keys):
+        yield part
+    for below in part.values() if isinstance(part, dict) else part if isinstance(part, list) else ():
+        yield from _parts_with(below, *keys)
+
+
 def _shared_cache_steps(part: Any) -> Iterator[Mapping[str, Any]]:
-    if isinstance(part, dict) and "ask" in part and "ttl_s" in part:
+    if isinstance(part, dict) and "ask" in part and "call" in part:
         yield part
     elif isinstance(part, dict | list):
         for below in part.values() if isinstance(part, dict) else part:

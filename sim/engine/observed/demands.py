@@ -7,7 +7,7 @@ The declared demand then gives the capacity that the measurement cannot.
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from sim.core.distributions.base import DISTRIBUTIONS
@@ -27,6 +27,16 @@ def cpu_demands(service: Mapping[str, Any], speeds: Mapping[str, float]) -> dict
         f"{service['name']}.{endpoint['name']}": sum(map(_step_cpu_s, endpoint["steps"])) / min(speed)
         for endpoint in service["endpoints"]
     }
+
+
+def _costed_endpoints(calls: Iterable[tuple[str, Mapping[str, Any]]]) -> set[str]:
+    """Return the endpoints whose CPU time depends on the call (`server_cpu`), given (caller, call) as plain data."""
+    found = set()
+    for call in (call for _, call in calls if "server_cpu" in call["policy"]):
+        for target in filter(None, (call, call["policy"]["mirror"])):
+            services = dict(target.get("_shards", ())) or [target["service"]]
+            found |= {f"{service}.{target['endpoint']}" for service in services}
+    return found
 
 
 def _step_cpu_s(step: Mapping[str, Any]) -> float:

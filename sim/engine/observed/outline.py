@@ -23,7 +23,7 @@ from sim.engine.observed.amplifiers import (
     outline_caches,
     outline_retries,
 )
-from sim.engine.observed.demands import cpu_demands
+from sim.engine.observed.demands import _costed_endpoints, cpu_demands
 from sim.engine.observed.hazards import ConnectionHazard, find_connection_hazards
 from sim.engine.observed.pools import (
     ClientLimit,
@@ -128,7 +128,7 @@ class ServiceOutline:
         return self.is_elastic or bool(self.new) or self.standby is not None
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class SourceOutline:
     """A summary of a traffic class. `slo_latency_s` and `slo_availability` are its objectives, or None."""
 
@@ -149,6 +149,13 @@ class SourceOutline:
     """The start and the end of each load spike, in seconds."""
     users: int = 0
     """The number of closed-loop users."""
+    _is_scheduled: bool = field(default=False, kw_only=True)
+    """Whether each request is a job that starts alone, and is judged by its duration (`Source._is_scheduled`)."""
+
+    def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
+        """Restore a pickle. Up to 0.5.0 this class had slots, so its pickles list the values of the fields."""
+        values = state if isinstance(state, Mapping) else dict(zip(self.__dataclass_fields__, state, strict=False))
+        vars(self).update(values)
 
     def burst_start_times(self, time_s: float) -> Iterator[float]:
         """Yield the start time of the first batch of periodic (`every`) arrivals at or after `time_s`; nothing for
@@ -219,6 +226,11 @@ class Outline:
     def _sources_by_name(self) -> dict[str, SourceOutline]:
         return {source.name: source for source in self.sources}
 
+    @cached_property
+    def _scheduled(self) -> frozenset[str]:
+        """The names of the traffic classes that are scheduled jobs."""
+        return frozenset(source.name for source in self.sources if source._is_scheduled)
+
     def consumers_of(self, backlog: str) -> list[ServiceOutline]:
         """Return the services that consume a backlog such as `jobs.mail` or `log.orders/billing`."""
         return list(self._consumers_by_backlog.get(backlog, ()))
@@ -258,6 +270,13 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
     churn = reconnecting_services(model, calls)  # their handlers declare only a part of their CPU time
     services = (
         replace(one, cpu_s={}, has_connection_churn=churn[one.name]) if one.name in churn else one for one in services
+    )
+    costed = _costed_endpoints(calls)
+    services = (
+        replace(one, cpu_s={name: math.nan if name in costed else cpu_s for name, cpu_s in one.cpu_s.items()})
+        if costed
+        else one
+        for one in services
     )
     return Outline(
         model["scenario"],
@@ -334,6 +353,7 @@ def _source_outline(fields: Mapping[str, Any]) -> SourceOutline:
         max(map(hottest_key_share, [fields.get("keys"), *dict(fields.get("_named_keys", ())).values()])),
         tuple(_load_spikes(kind, arrivals)),
         arrivals["users"] if kind == "closed" else 0,
+        _is_scheduled=kind == "once" or (kind == "cron" and arrivals["requests"] == 1),
     )
 
 

@@ -167,6 +167,7 @@ def _outlier_group(
         return OutlierGroup(name, source.name, traffic_share, *shares)
     if (
         source.slo_latency_s is None
+        and not source._is_scheduled
         and traffic_share < 0.5
         and own.latency.count >= LEAST_REQUESTS
         and own.latency.max_s >= LEAST_SLOW_S

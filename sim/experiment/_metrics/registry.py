@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate, mean_estimate, ratio_estimate
 from sim.core.statistics.estimate import withheld_estimate
-from sim.engine.observed import _processes
+from sim.engine.observed import _cache_periods, _processes
 from sim.engine.observed.control_plane import Journal, read_journal
 from sim.engine.observed.journal import TRUTH
 from sim.engine.observed.outline import Outline
@@ -66,7 +66,9 @@ def has_discovery(results: Replications) -> bool:
 def has_control_plane_events(results: Replications) -> bool:
     """Return whether the results have control-plane events to report, from registries, stores or locks."""
     return has_discovery(results) or any(
-        line.component not in (TRUTH, _processes.COMPONENT) for run in results.runs for line in run.journal
+        line.component not in (TRUTH, _processes.COMPONENT, _cache_periods.COMPONENT)
+        for run in results.runs
+        for line in run.journal
     )
 
 

@@ -13,7 +13,13 @@ import numpy as np
 
 from sim.core.numbers import format_quantity
 from sim.core.station_kinds import resource_kind
-from sim.engine.observed.amplifiers import CacheOutline, RetryOutline, _upstream_services, downstream_services
+from sim.engine.observed.amplifiers import (
+    CacheOutline,
+    RetryOutline,
+    _BlockOutline,
+    _upstream_services,
+    downstream_services,
+)
 from sim.engine.observed.backlog_growth import growing_backlogs
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Run
@@ -126,6 +132,8 @@ def _nested_call_reasons(run: Run, bottleneck: MeasuredStation) -> Iterator[str]
 def _cache_reasons(
     runs: Sequence[Run], outline: Outline, cache: CacheOutline, ranked: Sequence[MeasuredStation]
 ) -> Iterator[str]:
+    if isinstance(cache, _BlockOutline) and cache.has_known_hits:
+        return
     lookups, misses = (fmean(rates) for rates in zip(*map(cache.lookup_and_miss_rates, runs), strict=True))
     behind = downstream_services(runs[0], cache.service)
     backend = next((station for station in ranked if not behind.isdisjoint(station.services)), None)

@@ -9,6 +9,7 @@ from dataclasses import replace
 from sim.core.distributions.plain import Constant, Uniform
 from sim.core.errors import DsimError
 from sim.core.traffic import Arrivals, Closed, ConstantRate, Cron, Every, Poisson
+from sim.core.traffic._once import OneJob
 from sim.engine import simulate
 from sim.engine.observed.run import Run, Scope, combine_scopes
 from sim.importers.calibration.evidence import StageObservation, StageStatistics
@@ -34,7 +35,7 @@ class ReplayWorkload:
 
     def __init__(self, model: Model) -> None:
         rates = dict(zip((source.name for source in model.sources), analyse_model(model).wanted.tolist(), strict=True))
-        users = [source for source in model.sources if not isinstance(source.arrivals, Cron | Every)] or model.sources
+        users = [one for one in model.sources if not isinstance(one.arrivals, Cron | Every | OneJob)] or model.sources
         weights = {source.name: rates[source.name] for source in users}
         if not 0.0 < sum(weights.values()) < math.inf:
             weights = dict.fromkeys(weights, 1.0)

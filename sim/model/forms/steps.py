@@ -11,6 +11,7 @@ from typing import Annotated, Any, ClassVar, Protocol
 
 from pydantic import ValidationInfo
 
+from sim.core.distributions import Distribution
 from sim.core.words import listed
 from sim.model import CallPolicy
 from sim.model.forms.base import Form, MistakeError, example_value, read_each, rename_keys, show, unknown, validate_form
@@ -42,6 +43,9 @@ class StepScope(Protocol):
     def policy(self, service: str, endpoint: str, inline: CallPolicyForm) -> CallPolicy:
         """Return the caller's merged policy for an endpoint. Raise MistakesError if it is invalid."""
 
+    def _with_server_cpu(self, call: Any, work: Distribution, form: Form) -> Any:
+        """Return a `Call` that needs `work` at its server, as the key `server_cpu` of `form` says."""
+
     def direct_policy(self, store: str, endpoint: str) -> CallPolicy:
         """Return the caller's policy for an endpoint of a store, without a cache in front of it."""
 
@@ -50,6 +54,9 @@ class StepScope(Protocol):
 
     def check_store(self, store: str) -> None:
         """Raise MistakesError unless the scenario has a store, or a registry with a key-value store, of this name."""
+
+    def _cached_block(self, form: Any) -> Any:
+        """Resolve the settings of a `cached` step."""
 
     def has_transactions(self, store: str) -> bool:
         """Return whether a store is a database, whose locks belong to transactions."""

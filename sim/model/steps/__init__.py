@@ -16,6 +16,7 @@ from sim.kernel.state._effect_tables import RUN_STEP
 from sim.kernel.state.tables import STATE
 from sim.model.forms import STEP_FORMS
 from sim.model.steps import (
+    _cached_block,  # noqa: F401 — registers its form
     _crash,
     _process,
     _purge,

@@ -12,9 +12,10 @@ from sim.kernel.rpc.calls import new_call_for_step, start_call
 from sim.kernel.state.codes import IN_CALL
 from sim.kernel.state.tables import STATE
 from sim.model import CallPolicy
-from sim.model.forms import CallPolicyForm, Reference, StepForm, StepScope, inside
+from sim.model.forms import CallPolicyForm, DistributionField, Reference, StepForm, StepScope, inside
 from sim.model.forms.fields import REFERENCE_SCHEMA, Flag, Identifier
 from sim.model.steps._keys import by_field, table_field
+from sim.model.steps._server_cpu import server_cpu_field
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import (
     NEVER_FAILS,
@@ -90,11 +91,15 @@ class CallForm(StepForm, CallPolicyForm):
     optional: Flag = Field(False, examples=["true"])
     by: Identifier | None = by_field()
     table: Identifier | None = table_field()
+    server_cpu: DistributionField | None = server_cpu_field()
 
     def resolve(self, scope: StepScope) -> Call:
         with inside("call"):
             service, endpoint = scope.callee(self.call)
-        return Call(service, endpoint, scope.policy(service, endpoint, self), self.optional)
+        call = Call(service, endpoint, scope.policy(service, endpoint, self), self.optional)
+        if self.server_cpu is not None:
+            call = scope._with_server_cpu(call, self.server_cpu, self)
+        return call
 
 
 CODE = 4

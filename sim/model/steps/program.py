@@ -85,10 +85,11 @@ class StepProgramBuilder:
         """Defer `work` until the current sequence of steps has been emitted completely."""
         self._later.append(work)
 
-    def emit_handler(self, endpoint: str, steps: Sequence[Any]) -> int:
-        """Emit the instruction rows of an endpoint's handler, and return the index of the first row."""
+    def emit_handler(self, endpoint: str, steps: Sequence[Any], *, _back_to: int | None = None) -> int:
+        """Emit the instruction rows of an endpoint's handler, and return the index of the first row. With `_back_to`,
+        the handler continues at that row instead of ending."""
         self.endpoint = endpoint
-        entry = self.emit_terminated_sequence(steps, endpoint, 0)
+        entry = self.emit_terminated_sequence(steps, endpoint, 0, _back_to)
         while self._later:
             self._later.pop(0)()
         return entry

@@ -3,6 +3,7 @@
 - `endpoints`: The endpoints that services declare, and the references to them.
 - `calls`: Resolve the policy of each call from the layers that apply to it, by precedence.
 - `caller_scope`: Resolve the steps of one caller: its calls, with their endpoints and policies.
+- `cached_blocks`: Resolve the step `cached`.
 - `channels`: Resolve Go-style channels inside the instances of a service, and the workers that range over them.
 - `queues`: Resolve the `consume` key of services, and connect brokers to their consumers.
 - `elections`: Resolve leader election for services with `leader_elected`.
@@ -10,5 +11,6 @@
 - `localities`: Check whether locality policies and reserve nodes have any effect.
 - `keys`: Resolve the keys `by` and `table` of steps.
 - `processes`: Resolve the steps that run the code of a `process`, and the calls that this code may make.
+- `server_cpu`: Resolve the key `server_cpu` of calls, and check that each callee has one CPU time that it can replace.
 - `shards`: Resolve the steps that name a sharded service or store, once for each shard.
 """

@@ -16,8 +16,9 @@ from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
 from sim.core.words import listed
 from sim.model import CallPolicy, EventLoop, Ideal, Instance, Node, Threads
 from sim.model.cache_protection import CacheProtection
-from sim.model.forms import CallPolicyForm, MistakeError, MistakesError, StepForm
+from sim.model.forms import CallPolicyForm, Form, MistakeError, MistakesError, StepForm
 from sim.model.forms.base import InputProblem, suggestion, unknown
+from sim.model.steps._cached_block import CachedSettingsForm
 from sim.model.steps._effects.base import store_call
 from sim.model.steps.cached import Cached
 from sim.model.steps.call import Call
@@ -25,11 +26,13 @@ from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io, IoRemainder
 from sim.model.steps.protected_cache import ProtectedCached
 from sim.model.steps.step import Step
+from sim.scenario._calls.cached_blocks import CachedBlockResolver
 from sim.scenario._calls.calls import CallPolicyResolver, shared_caches, without_cache
 from sim.scenario._calls.channels import ChannelResolver
 from sim.scenario._calls.endpoints import EndpointDirectory
 from sim.scenario._calls.keys import KeyResolver
 from sim.scenario._calls.processes import ProcessResolver
+from sim.scenario._calls.server_cpu import ServerCpuResolver
 from sim.scenario._calls.shards import ShardResolver
 from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
 from sim.scenario.findings import Findings
@@ -50,7 +53,10 @@ class CallerScope:
         databases: Sequence[str] = (),
         contention: float = 1.0,
         cpu_wait: float = 0.0,
+        *,
+        costs: ServerCpuResolver,
     ) -> None:
+        self._costs = costs
         self._contention, self._cpu_wait = contention, cpu_wait
         self.name = name
         self._databases = databases
@@ -64,6 +70,7 @@ class CallerScope:
         self._shards = ShardResolver(self, callees, findings)
         self._keys = KeyResolver(self, callees, self._shards)
         self._processes = ProcessResolver(self)
+        self._blocks = CachedBlockResolver(name, self, callees, policies.caches)
         self._check_calls()
 
     def steps(self, forms: Sequence[StepForm]) -> tuple[Any, ...]:
@@ -94,6 +101,12 @@ class CallerScope:
         parts = ask, replace(step, policy=policy), keep, params["ttl"] or None
         protection = CacheProtection.from_parameters(params)
         return Cached(*parts) if protection is None else ProtectedCached(*parts, protection)
+
+    def _cached_block(self, form: CachedSettingsForm) -> Step:
+        return self._blocks.resolve(form)
+
+    def _with_server_cpu(self, call: Call, work: Distribution, form: Form) -> Call:
+        return self._costs.resolve(call, work, form)
 
     def direct_policy(self, store: str, endpoint: str) -> CallPolicy:
         policy = self.policy(store, endpoint, CallPolicyForm())

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from sim.core.words import listed
 from sim.model.forms import STEP_FORMS, MistakeError, MistakesError
 from sim.model.forms.base import InputProblem, suggestion, unknown
+from sim.model.steps._cached_block import CachedBlock, CachedSettingsForm
 from sim.scenario._sections.service_parts import EndpointParts
 from sim.scenario._sections.services import INLINE, ServiceForm
 from sim.scenario.findings import Findings
@@ -40,6 +41,8 @@ class EndpointDirectory:
         """The names under `keys` of all traffic classes."""
         self.processes = [name for name, form in services.items() if form.process]
         self.effect_names: tuple[str, ...] = ()
+        self.cached_blocks: list[tuple[CachedSettingsForm, CachedBlock]] = []
+        """The cached blocks that have been resolved, each with its form."""
         self._consumed = {reference for form in services.values() for reference in form.consume}
         self._endpoints = {name: dict.fromkeys(names, EndpointParts(())) for name, (names, _) in answering.items()}
         self._endpoints |= {name: declared_endpoints(form) for name, form in services.items()}

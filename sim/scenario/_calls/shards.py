@@ -123,7 +123,10 @@ class ShardResolver:
     def _call(self, form: FanOutForm) -> Call:
         with inside(form.kind):
             callee = self._scope.callee(form.callee)
-        return Call(*callee, self._without(self._scope.policy(*callee, form), form, "cache"))
+        call = Call(*callee, self._without(self._scope.policy(*callee, form), form, "cache"))
+        if form.server_cpu is not None:
+            call = self._scope._with_server_cpu(call, form.server_cpu, form)
+        return call
 
     def _broadcast(self, form: FanOutForm, call: Call, width: int) -> Broadcast:
         policy = self._without(call.policy, form, "balance", "balance_by", *SELECTING_FILTERS)

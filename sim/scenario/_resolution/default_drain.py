@@ -8,7 +8,9 @@ from dataclasses import replace
 import numpy as np
 
 from sim.core.traffic import Closed
-from sim.model import Model
+from sim.core.traffic._once import OneJob
+from sim.model import Model, Source
+from sim.model.steps._server_cpu import stated_costs
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
 from sim.model.steps.step import walk_steps
@@ -18,13 +20,17 @@ QUEUEING_FACTOR = 20.0
 response times of an M/M/1 or M/D/1 queue at 90 % utilization."""
 MOST_STEPS = 20
 """The latency analysis is skipped if this many of the longest step in sequence would not lengthen the drain."""
+JOB_FACTOR = 4.0
+"""A scheduled job gets this many times as long as all its work would take in sequence on an idle system."""
 
 
 def with_default_drain(model: Model) -> Model:
-    """Return the model with a drain in which a stable system finishes its requests; it grows to at most the duration.
+    """Return the model with a drain in which a stable system finishes its requests; it grows to at most the duration,
+    unless a scheduled job needs more.
 
     A run ends as soon as its measured requests have, so a long drain costs time only if some of them hang.
     """
+    model = _with_time_for_jobs(model)
     plan = model.run
     users = {source.name: source.arrivals.users for source in model.sources if isinstance(source.arrivals, Closed)}
     bound_s = MOST_STEPS * _longest_step_s(model) * max(QUEUEING_FACTOR, sum(users.values()))
@@ -34,10 +40,45 @@ def with_default_drain(model: Model) -> Model:
     return replace(model, run=replace(plan, drain_s=max(plan.drain_s, float(needed_s))))
 
 
+def _with_time_for_jobs(model: Model) -> Model:
+    """Return the model with a drain in which its scheduled jobs finish, including their queued work."""
+    plan, needed_s = model.run, 0.0
+    for source in (source for source in model.sources if source._is_scheduled):
+        start_s = source.arrivals.at_s if isinstance(source.arrivals, OneJob) else plan.duration_s
+        if start_s <= plan.duration_s:
+            needed_s = max(needed_s, start_s + JOB_FACTOR * _job_work_s(model, source) - plan.duration_s)
+    return replace(model, run=replace(plan, drain_s=float(math.ceil(needed_s)))) if needed_s > plan.drain_s else model
+
+
+def _job_work_s(model: Model, source: Source) -> float:
+    """Return the summed mean time of all handlers and channel work that one job causes, without infinite means."""
+    from sim.scenario.analysis.handlers import failing_endpoints, handler_demands, source_edges
+    from sim.scenario.analysis.latency import UncontendedLatency
+    from sim.scenario.analysis.traffic import TrafficFlows
+
+    failing = failing_endpoints(model)
+    handlers = handler_demands(model, failing, {})
+    every_target = {(target.service, target.endpoint): 1.0 for target in source.targets}
+    traffic = TrafficFlows(
+        handlers, [source_edges(source.name, every_target, source.policy, failing, {})], [source.name]
+    )
+    parts_s = []
+    with np.errstate(invalid="ignore", over="ignore"):
+        times = UncontendedLatency(model, failing)
+        for number, edge in enumerate(traffic.edges):
+            own_s = times._residence_of(edge.callee, edge.policy).mean.max(initial=0.0)
+            sent = handlers[edge.callee].work
+            queued_s = sum(count * times.mean_steps_duration_s(edge.service, case.work) for count, case in sent)
+            parts_s.append(float(traffic.attempts_per_request(number)[0] * (own_s + queued_s)))
+    return sum(filter(math.isfinite, parts_s))
+
+
 def _longest_step_s(model: Model) -> float:
-    """Return the largest mean of any `cpu` or `io` step."""
+    """Return the largest mean of any `cpu` or `io` step, or of any `server_cpu`."""
     steps = [step for service in model.services for step in walk_steps(service.steps) if isinstance(step, Cpu | Io)]
-    return max(((step.work if isinstance(step, Cpu) else step.wait).mean() for step in steps), default=0.0)
+    times = [step.work if isinstance(step, Cpu) else step.wait for step in steps]
+    times += [work for costs in stated_costs(model).values() for work in costs.values()]
+    return max((time.mean() for time in times), default=0.0)
 
 
 def _longest_response_s(model: Model, users: dict[str, int]) -> float:

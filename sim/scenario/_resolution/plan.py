@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from sim.core.traffic import Arrivals, Closed, Diurnal, Steps, Trace
+from sim.core.traffic._once import OneJob
 from sim.core.traffic.varying import PiecewiseLinearRate
 from sim.core.units import format_count, format_duration
 from sim.core.words import listed
@@ -97,4 +98,4 @@ def _is_time_varying(arrivals: Arrivals) -> bool:
     """Return whether an arrival rate changes over time. A recorded trace may."""
     if isinstance(arrivals, Steps):
         return len({rate for _, rate, _ in arrivals.segments()}) > 1
-    return isinstance(arrivals, PiecewiseLinearRate | Diurnal | Trace)
+    return isinstance(arrivals, PiecewiseLinearRate | Diurnal | Trace | OneJob)

@@ -10,6 +10,7 @@ from sim.model import Component, Directory, Endpoint, Goroutines, HealthCheck, I
 from sim.model.forms import MistakeError, MistakesError
 from sim.model.forms.base import Location
 from sim.model.machines import ReadinessProbe
+from sim.model.steps._cached_block import CachedBlock
 from sim.model.steps._process import BACKGROUND
 from sim.model.steps.cached import Cached
 from sim.model.steps.guard import Guard
@@ -360,7 +361,11 @@ def find_cached_endpoints(services: Sequence[Service], sources: Sequence[Source]
     """Return the endpoints that are called through a cache, and all that they call, directly or not."""
     calls = iter_calls_with_policies(services, sources)
     pending = [callee for _, callee, policy in calls if "cache" in policy.filters]
-    pending += [step.call.callee for one in services for step in walk_steps(one.steps) if isinstance(step, Cached)]
+    for step in (step for service in services for step in walk_steps(service.steps)):
+        if isinstance(step, Cached):
+            pending.append(step.call.callee)
+        elif isinstance(step, CachedBlock) and step.hits is None:
+            pending += [call.callee for call in calls_in(step.steps)]
     callees: dict[EndpointName, list[EndpointName]] = {}
     for service in services if pending else ():
         for endpoint in (endpoint for version in service._versions for endpoint in version.endpoints):

@@ -14,6 +14,7 @@ from sim.model.forms import MistakeError, MistakesError, shares
 from sim.model.limits import bounded
 from sim.model.steps._process import BACKGROUND
 from sim.model.steps.step import Step, max_loop_depth
+from sim.scenario._calls.cached_blocks import check_cached_blocks
 from sim.scenario._calls.caller_scope import CallerScope, contention_factor, cpu_wait_factor
 from sim.scenario._calls.calls import CallPolicyResolver, shared_caches
 from sim.scenario._calls.channels import channel_programs, report_deadlock
@@ -22,6 +23,7 @@ from sim.scenario._calls.elections import leadership_steps, resolve_elections
 from sim.scenario._calls.endpoints import EndpointDirectory
 from sim.scenario._calls.localities import check_localities
 from sim.scenario._calls.queues import connect_consumers, resolve_consumed_queues
+from sim.scenario._calls.server_cpu import ServerCpuResolver
 from sim.scenario._infrastructure.billing import check_prices, with_billing
 from sim.scenario._infrastructure.network import ZoneSites
 from sim.scenario._infrastructure.placement import Placement
@@ -98,11 +100,14 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
         required_balancers_by_store(form),
     )
     stores, sessions, databases = lock_stores(form), session_stores(form), database_stores(form)
+    costs = ServerCpuResolver(
+        form.services, lambda name: contention_factor(form.services[name], placement.instances[name], placement.nodes)
+    )
 
     def scope_of(name: str, service: ServiceForm) -> CallerScope:
         contention = contention_factor(service, placement.instances[name], placement.nodes)
         wait = cpu_wait_factor(service, placement.instances[name], placement.nodes)
-        return CallerScope(name, service, callees, policies, stores, findings, databases, contention, wait)
+        return CallerScope(name, service, callees, policies, stores, findings, databases, contention, wait, costs=costs)
 
     services = [
         _resolve_service(name, scope_of(name, service), placement, sessions) for name, service in form.services.items()
@@ -147,6 +152,8 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     check_memory(form, services, placement.nodes, findings)
     check_clocks(form, services, placement, findings)
     check_prices(form, findings)
+    costs.check(everything, findings)
+    check_cached_blocks(callees, everything, sources, findings)
     check_purges(form, services, findings)
     check_named_keys(form, everything, sources, findings)
     read_models = resolve_read_models(form, services, findings)

@@ -10,6 +10,7 @@ from typing import Any
 
 from sim.core.names import _ShardName
 from sim.core.traffic import Cron, Every, Ramp, Spike, Steps, Trace
+from sim.core.traffic._once import OneJob
 from sim.core.traffic.varying import PiecewiseLinearRate
 from sim.core.units import format_duration
 from sim.core.words import listed
@@ -334,6 +335,9 @@ def _check_arrivals(form: ScenarioForm, sources: Sequence[Source], findings: Fin
         if isinstance(source.arrivals, PiecewiseLinearRate | Trace | Every | Cron):
             text = f"no request is sent before the run ends at {format_duration(end_s)}; remove it, or give it a rate"
             findings.record_setting_effect(form, place, source.arrivals.mean_rate(end_s) > 0, text)
+        if isinstance(source.arrivals, OneJob):
+            text = f"the run ends at {format_duration(end_s)}; write an earlier time, or a longer run"
+            findings.record_setting_effect(form, place, source.arrivals.at_s <= end_s, text)
         for below, at_s in _rate_changes(source):
             text = f"the run ends at {format_duration(end_s)}; write an earlier time, or a longer run"
             findings.record_setting_effect(form, (*place, *below), at_s < end_s, text)

@@ -11,6 +11,7 @@ from sim.core._user_files import user_error
 from sim.core.errors import DsimError
 from sim.core.words import listed
 from sim.model import Model, PluginChoice, Service, Source, Target
+from sim.model.steps._cached_block import CachedBlock
 from sim.model.steps._effects.reach import Handlers, handlers_of, reachable_steps
 from sim.model.steps._process import RunProcess
 from sim.model.steps.cached import Cached
@@ -100,7 +101,9 @@ def _check_routes(source: Source, services: Sequence[Service]) -> None:
         if not reaches_code(steps := handlers[target.service, target.endpoint]):
             raise DsimError(f"{target.service}.{target.endpoint} has no data; it must run or call a `process`")
         for step in reachable_steps(steps, handlers, through_code=False):
-            is_cached = isinstance(step, Cached) or (isinstance(step, Call) and step.policy.filters.get("cache"))
+            is_cached = isinstance(step, Cached | CachedBlock) or (
+                isinstance(step, Call) and step.policy.filters.get("cache")
+            )
             if is_cached and reaches_code([step]):
                 raise DsimError(
                     f"{target.service}.{target.endpoint} uses a cache, which keeps no data; write cache: none"

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import Annotated, Any
 
 from sim.core.parameters import Parameter
-from sim.model.forms import CallPolicyForm, MistakeError, Reference, StepForm, Steps, StepScope, show
+from sim.model.forms import CallPolicyForm, DistributionField, MistakeError, Reference, StepForm, Steps, StepScope, show
 from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import (
     Flag,
@@ -21,6 +21,7 @@ from sim.model.forms.fields import (
 from sim.model.forms.parameters import read_value, value_schema
 from sim.model.forms.schemas import any_of
 from sim.model.steps._keys import by_field, table_field
+from sim.model.steps._server_cpu import server_cpu_field
 
 SHARE = Parameter("percentage", above=0.0, at_most=1.0)
 NUMBER = Parameter("integer", at_least=1, at_most=100_000, words={"all": 1.0})
@@ -47,6 +48,7 @@ class FanOutForm(StepForm, CallPolicyForm):
     )
     optional: Flag = declare_optional("the handler goes on even with too few replies", "true", False)
     by: Identifier | None = by_field()
+    server_cpu: DistributionField | None = server_cpu_field()
 
     @property
     @abstractmethod
@@ -81,7 +83,7 @@ class ScatterForm(FanOutForm):
             name = self.scatter.partition(".")[0]
             yield InputProblem(("scatter",), f"got an endpoint, but the steps make the calls; write scatter: {name}")
         for key in self.given:
-            if key in CallPolicyForm.model_fields:
+            if key in CallPolicyForm.model_fields or key == "server_cpu":
                 yield InputProblem((key,), "the steps make the calls; put it into one of them")
 
 

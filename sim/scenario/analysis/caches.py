@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from typing import NamedTuple
 
 import numpy as np
 
 from sim.core.traffic import Keys
 from sim.model import Model
+from sim.model.steps._cached_block import CachedBlock, entries_name
 from sim.model.steps._effects.reach import KeysInUse
 from sim.model.steps.cached import Cached
 from sim.model.steps.step import EndpointName, walk_steps
-from sim.scenario.analysis.handlers import Hits
+from sim.scenario.analysis.handlers import AnalysedCallEdge, Hits
 from sim.scenario.analysis.traffic import TrafficFlows
 from sim.systems._sharding.maps import ShardMap
 from sim.systems._sharding.router import maps_by_shard
@@ -37,9 +38,12 @@ def cache_hit_ratios(model: Model, traffic: TrafficFlows, rates_per_s: np.ndarra
     `rates_per_s` holds the request rate of each traffic source."""
     instances = {service.name: len(service.instances) for service in model.services}
     shared, maps = _shared_caches(model), maps_by_shard(model)
-    found, in_use = {}, KeysInUse(model)
+    found, in_use, blocks = {}, KeysInUse(model), _blocks(model)
     for number, edge in enumerate(traffic.edges):
-        cache = shared.get((edge.caller, edge.callee))
+        name = _cache_name(edge, blocks)
+        cache = shared.get(name)
+        if (block := blocks.get(name[1])) and block.hits is None:
+            cache = CacheSize(_entry_count(model, edge.service, block.size_bytes), block.ttl_s or 0.0, 1)
         for use in edge.policy.filters.get("cache", ()):
             if use.params.get("entries"):
                 cache = CacheSize(use.params["entries"], use.params["ttl"], instances.get(edge.client, 1))
@@ -56,10 +60,27 @@ def cache_hit_ratios(model: Model, traffic: TrafficFlows, rates_per_s: np.ndarra
             ranges, entries = _mixed_ranges(keyed), cache.entries
             if shard_map := maps.get(edge.service):
                 ranges = _ranges_of_shard(ranges, shard_map, edge.service)
-                entries /= shard_map.stages[0].count if (edge.caller, edge.callee) in shared else 1
+                entries /= shard_map.stages[0].count if block or name in shared else 1
             share = min(_che_hit_ratio(ranges, entries, cache.ttl_s * per_s / cache.owners or FOREVER), 1.0)
-            found[edge.caller, edge.callee] = share * per_s / asked.sum()
+            found[name] = share * per_s / asked.sum()
     return found
+
+
+def _blocks(model: Model) -> dict[EndpointName, CachedBlock]:
+    """Return the cached blocks by the name of their entries."""
+    steps = (step for service in model.services for step in walk_steps(service.steps))
+    return {step.entries: step for step in steps if isinstance(step, CachedBlock)}
+
+
+def _cache_name(edge: AnalysedCallEdge, known: Container[EndpointName]) -> tuple[str, EndpointName]:
+    """Return the key of an edge in `Hits`: the caller and the callee, or the entries if it reads a `known` block's."""
+    entries = entries_name(edge.service, edge.policy._table)
+    return edge.caller, entries if edge.endpoint == "get" and entries in known else edge.callee
+
+
+def _hit_ratio_of(edge: AnalysedCallEdge, hits: Hits) -> float:
+    """Return the share of an edge's calls that hit: in the cache in front of them, or as the reads of a block."""
+    return hits.get(_cache_name(edge, {callee for _, callee in hits}), 0.0)
 
 
 def _ranges_of_shard(ranges: np.ndarray, shard_map: ShardMap, shard: str) -> np.ndarray:
@@ -78,7 +99,7 @@ def _behind_other_caches(alone: Hits, uncached: TrafficFlows, cached: TrafficFlo
     """
 
     def lookups_per_s(flows: TrafficFlows, call: tuple[str, EndpointName]) -> float:
-        numbers = [number for number, edge in enumerate(flows.edges) if (edge.caller, edge.callee) == call]
+        numbers = [number for number, edge in enumerate(flows.edges) if _cache_name(edge, call[1:]) == call]
         return float(sum(np.nan_to_num(flows.calls_per_request(n) * rates_per_s, posinf=0.0).sum() for n in numbers))
 
     hits = dict(alone)
@@ -92,28 +113,25 @@ def _behind_other_caches(alone: Hits, uncached: TrafficFlows, cached: TrafficFlo
 def _shared_caches(model: Model) -> dict[tuple[str, EndpointName], CacheSize]:
     """Return the sizes of the shared caches, by caller and called endpoint. If several callers share a cache, each is
     assumed to have its full capacity."""
-    room = {service.name: service.cache_bytes for service in model.services if service.cache_bytes is not None}
-    stores = {
-        directory.name: directory.settings
-        for directory in model.directories
-        if isinstance(directory.settings, CacheStore)
-    }
-    maps = maps_by_shard(model)
     sizes = {(s.name, e.name): e.response_bytes for s in model.services for e in s.endpoints}
-
-    def entries(store: str, size_bytes: float) -> float:
-        shards = maps[store].stages[0].count if store in maps else 1
-        return shards * stores[store].answers(size_bytes) if store in stores else room[store] / size_bytes
-
     return {
         (f"{service.name}.{endpoint.name}", step.call.callee): CacheSize(
-            entries(step.ask.service, sizes[step.call.callee]), 0.0 if step.ttl_s is None else step.ttl_s, 1
+            _entry_count(model, step.ask.service, sizes[step.call.callee]), 0.0 if step.ttl_s is None else step.ttl_s, 1
         )
         for service in model.services
         for endpoint in service.endpoints
         for step in walk_steps(endpoint.steps)
         if isinstance(step, Cached)
     }
+
+
+def _entry_count(model: Model, store: str, size_bytes: float) -> float:
+    """Return how many values of one size fit into a shared cache, with all its shards."""
+    settings = next((one.settings for one in model.directories if one.name == store), None)
+    if not isinstance(settings, CacheStore):
+        return next(one.cache_bytes or 0.0 for one in model.services if one.name == store) / size_bytes
+    shard_map = maps_by_shard(model).get(store)
+    return (shard_map.stages[0].count if shard_map else 1) * settings.answers(size_bytes)
 
 
 def lru_hit_ratio(keys: Keys, entries: float, life: float) -> float:

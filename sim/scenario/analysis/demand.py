@@ -12,9 +12,10 @@ import numpy as np
 from sim.core.traffic import Closed, Keys
 from sim.model import Model
 from sim.model.messaging import BrokerRules
+from sim.model.steps._cached_block import CachedBlock
 from sim.model.steps._effects.reach import KeysInUse
 from sim.model.steps.cached import Cached
-from sim.model.steps.step import EndpointName, Step
+from sim.model.steps.step import EndpointName, Step, calls_in
 from sim.model.steps.transaction import Transaction
 from sim.scenario.analysis.explanation import StationKind
 from sim.scenario.analysis.handlers import AnalysedCallEdge, HandlerDemand
@@ -92,10 +93,13 @@ class ModelFlows:
 
     @cached_property
     def _shared_cache_calls(self) -> set[tuple[str, EndpointName]]:
-        steps = ((handler.text, step) for handler in self.handlers.values() for _, step in handler.executions)
-        return {
-            (name, call.callee) for name, step in steps if isinstance(step, Cached) for call in (step.call, step.keep)
-        }
+        found = set()
+        for name, step in ((one.text, step) for one in self.handlers.values() for _, step in one.executions):
+            if isinstance(step, Cached):
+                found |= {(name, call.callee) for call in (step.call, step.keep)}
+            elif isinstance(step, CachedBlock) and step.hits is None:
+                found |= {(name, call.callee) for call in calls_in((*step.steps, step.keep))}
+        return found
 
     def is_cached(self, edge: AnalysedCallEdge) -> bool:
         """Return whether the number of calls along an edge depends on the hit ratio of a cache."""

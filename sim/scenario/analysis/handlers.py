@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 
 from sim.core.distributions import Distribution
 from sim.model import CallPolicy, Model
+from sim.model.steps._server_cpu import cost_key, stated_costs, steps_with_cpu
 from sim.model.steps.call import Call, analyse_call_with_retries
 from sim.model.steps.disk import DiskOperation
 from sim.model.steps.send import SendCase
@@ -68,6 +69,12 @@ class HandlerDemand:
     """Distinct caveats that the handler's steps report about the accuracy of the computed demand."""
     executions: list[tuple[float, Step]] = field(default_factory=list)
     """Each step that the handler can reach, including nested steps, as (expected number of executions, step)."""
+    _cpu_s_by_cost: dict[int, float] = field(default_factory=dict)
+    """The CPU demand of a call by its `cost_key`; empty unless some call has `server_cpu`."""
+
+    def _cpu_s_of(self, policy: CallPolicy) -> float:
+        """Return the CPU demand of one attempt of a call with this policy."""
+        return self._cpu_s_by_cost[cost_key(policy)] if self._cpu_s_by_cost else self.cpu_s
 
     @property
     def text(self) -> str:
@@ -100,12 +107,17 @@ def handler_demands(
 ) -> dict[EndpointName, HandlerDemand]:
     """Return the mean resource demand of every endpoint. Parallel branches that may be cancelled count in full if
     `counts_cancelled` is set, and otherwise not at all."""
-    found = {}
+    found, costs = {}, stated_costs(model)
     for service in model.services:
         for endpoint in service.endpoints:
             name = (service.name, endpoint.name)
             handler = HandlerDemand(name, failing[name])
             _DemandAccumulator(handler, failing, hits, counts_cancelled).add_steps(endpoint.steps, 1.0)
+            for key, work in costs.get(name, {}).items():
+                costed = HandlerDemand(name, failing[name], notes=handler.notes)
+                steps = steps_with_cpu(endpoint.steps, work)
+                _DemandAccumulator(costed, failing, hits, counts_cancelled).add_steps(steps, 1.0)
+                handler._cpu_s_by_cost |= {0: handler.cpu_s, key: costed.cpu_s}
             found[name] = handler
     return found
 

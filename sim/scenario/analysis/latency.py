@@ -18,6 +18,7 @@ import numpy as np
 
 from sim.core.distributions import Distribution
 from sim.model import CallPolicy, Disk, EventLoop, Model, Node, Retry, Service, Source
+from sim.model.steps._server_cpu import cost_key, stated_costs, steps_with_cpu
 from sim.model.steps.call import Call
 from sim.model.steps.disk import DiskOperation
 from sim.model.steps.step import EndpointName, FailureRates, Step, sequence_failure_rate, walk_steps
@@ -56,7 +57,16 @@ class UncontendedLatency:
         self.residence = {name: Moments.zero(len(self.locations[name[0]].site)) for name in programs}
         self._logs = {service.name: service.log for service in model.services if service.log is not None}
         self._asked: set[EndpointName] = set()
+        self._costed_programs = {
+            name: {0: programs[name]} | {key: steps_with_cpu(programs[name], work) for key, work in costs.items()}
+            for name, costs in stated_costs(model).items()
+        }
+        self._residence_by_cost: dict[tuple[EndpointName, int], Moments] = {}
         self._solve_residence_times(programs)
+
+    def _residence_of(self, callee: EndpointName, policy: CallPolicy) -> Moments:
+        """Return the residence time of the calls with this policy, which may state their own CPU time."""
+        return self._residence_by_cost.get((callee, cost_key(policy)), self.residence[callee])
 
     def source_latency(self, source: Source, mix: Mapping[EndpointName, float]) -> Moments:
         """Return the latency of a source's requests, with shape (1,)."""
@@ -93,7 +103,7 @@ class UncontendedLatency:
         weights = self.routing.instance_shares(caller, callee, to, policy)
         request_bytes, response_bytes = self.sizes[callee]
         away, back = self._transit_moments(caller, to, request_bytes), self._transit_moments(to, caller, response_bytes)
-        residence = self.residence[callee]
+        residence = self._residence_of(callee, policy)
         self._asked.add(callee)
         mean = away[0] + residence.mean + back[0].T
         variance = away[1] + residence.variance + back[1].T
@@ -109,7 +119,10 @@ class UncontendedLatency:
             self._asked.clear()
             for name in order:
                 before[name] = self.residence[name].mean
-                self.residence[name] = _StepTimer(self, self.locations[name[0]], name[0]).sequence_time(programs[name])
+                timer = _StepTimer(self, self.locations[name[0]], name[0])
+                self.residence[name] = timer.sequence_time(programs[name])
+                for key, steps in self._costed_programs.get(name, {}).items():
+                    self._residence_by_cost[name, key] = timer.sequence_time(steps)
                 if name in self._asked:
                     too_early.append(name)
             if all(

@@ -14,9 +14,10 @@ from sim.core.traffic import Closed
 from sim.model import CallPolicy, Model, Service
 from sim.model.filters import FILTERS
 from sim.scenario.analysis import words
+from sim.scenario.analysis._call_costs import average_over_calls
 from sim.scenario.analysis._churn import solve_with_churn
 from sim.scenario.analysis._python_work import describe_python_code
-from sim.scenario.analysis.caches import _behind_other_caches, cache_hit_ratios
+from sim.scenario.analysis.caches import _behind_other_caches, _hit_ratio_of, cache_hit_ratios
 from sim.scenario.analysis.connections import connection_warnings
 from sim.scenario.analysis.demand import ModelFlows
 from sim.scenario.analysis.discovery_text import describe_discovery
@@ -115,10 +116,11 @@ class OperationalAnalysis:
         ]
         self.traffic = TrafficFlows(self.handlers, self.roots, [source.name for source in model.sources])
         self.times = UncontendedLatency(model, self.failing)
-        self.stations = build_stations(model, self.handlers, self.traffic, self.times)
         self.latencies = [self._mean_latency(number) for number in range(len(model.sources))]
         self.asked = [self._offered_rate(number) for number in range(len(model.sources))]
         self.wanted = np.array([rate.mean_per_s for rate in self.asked])
+        average_over_calls(self.handlers, self.traffic, self.times, self.wanted)
+        self.stations = build_stations(model, self.handlers, self.traffic, self.times)
         flows = ModelFlows(model, self.handlers, self.traffic, self.times)
         self.stations, saturation = solve_with_churn(flows, self.stations, self.wanted)
         self.saturation: Saturation = saturation
@@ -292,7 +294,7 @@ class OperationalAnalysis:
             attempts_per_s=_weighted_load(self.traffic.attempts_per_request(number), self.rates),
             attempt_s=float(callers @ self.times.attempt_latency(locations, edge.callee, edge.policy).mean),
             timeout_s=edge.policy.timeout_s,
-            hits=self.hits.get((edge.caller, edge.callee), 0.0),
+            hits=_hit_ratio_of(edge, self.hits),
         )
 
     def _instance_placements(self) -> tuple[InstancePlacement, ...]:

@@ -332,9 +332,9 @@ def _balancer_channels(
             nothing = np.zeros(sources), np.zeros(sources), np.zeros(each), np.zeros(each)
             found[key] = BalancerFlow(edge.service, edge.policy.balance, *nothing, reach(number))
         found[key].attempts += flow
-        found[key].core_s += _safe_product(flow, handlers[edge.callee].cpu_s)
+        found[key].core_s += _safe_product(flow, handlers[edge.callee]._cpu_s_of(edge.policy))
         if not edge.policy.in_transaction:  # else it uses the worker of its transaction
-            found[key].held_s += _safe_product(flow[:, None], times.residence[edge.callee].mean)
+            found[key].held_s += _safe_product(flow[:, None], times._residence_of(edge.callee, edge.policy).mean)
         for reached, operation in handlers[edge.callee].disk:
             once = disk_service_time(operation, times.locations[edge.service].disks)
             found[key].disk_s += _safe_product(flow[:, None], reached * once.mean)

@@ -95,6 +95,12 @@ def _cache_series(run: Run) -> Iterator[CacheSeries]:
 def _calls_to_origin(run: Run, cached: Sequence[Scope], origin: str) -> np.ndarray:
     calls = [scope for scope in run.scopes if scope.kind in KINDS and scope.call.to.service == origin]
     if cached[0].call.about:
+        blocks = {scope.call.about for scope in cached if str(scope.call.about) == str(scope.call.caller)}
+        if blocks:  # each miss of a cached block ends in a write
+            store = Endpoint(cached[0].call.to.service, "set")
+            return _offered(
+                run, [one for one in run._calls_to[store.service] if one.call.to == store and one.call.about in blocks]
+            )
         misses = {(scope.call.caller, scope.call.about) for scope in cached}
         return _offered(run, [scope for scope in calls if (scope.call.caller, scope.call.to) in misses])
     arrivals = _offered(run, [scope for scope in run.scopes if (scope.kind, scope.name) == ("service", origin)])

@@ -19,7 +19,7 @@ from sim.search.linting.proof import LintFinding
 from sim.search.linting.suspects import format_set_options
 from sim.ui.report.comparison import comparison_headline, key_change_lines, values_grid
 from sim.ui.report.lint import evidence_rows, lint_summary_sentence, outlook_sentences, untried_and_unexplained_notes
-from sim.ui.report.summary import outlier_lines, simplified_lines
+from sim.ui.report.summary import _filling_and_job_lines, outlier_lines, simplified_lines
 
 MOST_ITEMS = 12
 MOST_FINDINGS = 5
@@ -52,6 +52,7 @@ def comparison_comment(results: Results, comparison: Comparison) -> str:
 def _comparison_caveats(comparison: Comparison, found: Sequence[Answer]) -> list[str]:
     outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
     labelled = [*comparison_lines(comparison, outlooks), *outlier_lines(found), *simplified_lines(found)]
+    labelled += _filling_and_job_lines(found)
     texts = [f"{label}: {text}" if label else text for label, text in labelled]
     return [*comparison.notes, *not_compared(comparison), *texts]
 

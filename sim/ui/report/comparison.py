@@ -23,6 +23,7 @@ from sim.experiment._verdicts.robustness import overall_verdict
 from sim.scenario._editing.pairing import ScenarioPair
 from sim.ui.report.screen import print_fitting_columns, print_heading, print_paragraph, print_parts
 from sim.ui.report.summary import (
+    _filling_and_job_lines,
     done_cells,
     first_lines_html,
     measure_and_bottleneck_cells,
@@ -66,9 +67,8 @@ def print_comparison(
         _print_key_changes(results.scenario, console, full)
     print_heading(console, results.title, runs_sentence(results))
     outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
-    print_first_lines(
-        [*worst_period_lines(found), *comparison_lines(comparison, outlooks), *outlier_lines(found)], console
-    )
+    lines = [*worst_period_lines(found), *comparison_lines(comparison, outlooks), *outlier_lines(found)]
+    print_first_lines([*lines, *_filling_and_job_lines(found)], console)
     console.print()
     if many:
         print_fitting_columns(console, variants_grid(found, comparison))

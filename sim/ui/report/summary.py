@@ -13,6 +13,8 @@ from rich.console import Console
 from rich.text import Text
 
 from sim.answer import Answer, answers, runs_sentence
+from sim.answer._filling_caches import FILLING
+from sim.answer._jobs import JOBS
 from sim.answer._outcome import outcome_sentence, plain_lines
 from sim.answer.cause import RootCause
 from sim.answer.claims import claim_lines
@@ -201,7 +203,18 @@ def first_lines_html(lines: Sequence[LabelledLine]) -> str:
 def _first_lines(found: Sequence[Answer]) -> list[LabelledLine]:
     outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
     offered = {answer.variant: answer.all_traffic.estimates["offered_per_s"].value for answer in found}
-    return [*worst_period_lines(found), *variant_lines(outlooks, offered), *outlier_lines(found)]
+    lines = [*worst_period_lines(found), *variant_lines(outlooks, offered), *outlier_lines(found)]
+    return [*lines, *_filling_and_job_lines(found)]
+
+
+def _filling_and_job_lines(found: Sequence[Answer]) -> list[LabelledLine]:
+    """Return a line about the first variant whose caches were still filling, and one for each variant with jobs."""
+    cold = [answer for answer in found if answer.filling_caches]
+    filling = [f"In {answer.variant}, {answer.filling_caches}" for answer in cold[:1]]
+    if rest := [answer.variant for answer in cold[1:]]:
+        filling.append(f"Also in {listed(truncate_names(rest, MOST_BLOCKS))}")
+    jobs = [f"In {answer.variant}, {answer.jobs}" for answer in found if answer.jobs]
+    return [*_labelled_lines(FILLING, filling), *_labelled_lines(JOBS, jobs)]
 
 
 def worst_period_lines(found: Sequence[Answer]) -> list[LabelledLine]:
@@ -346,7 +359,8 @@ def _detail_tables(answer: Answer) -> list[TextTable]:
     """Return the tables of traffic classes (if there are several), services and channel workers."""
     grids = [services_grid(answer)] if answer.services else []
     grids += [workers_grid(answer)] if answer.workers else []
-    return [classes_grid(answer), *grids] if len(answer.classes) > 1 else grids
+    requests = tuple(traffic for traffic in answer.classes if not traffic._duration_text)  # jobs have their own line
+    return [classes_grid(replace(answer, classes=requests)), *grids] if len(requests) > 1 else grids
 
 
 def classes_grid(answer: Answer) -> TextTable:

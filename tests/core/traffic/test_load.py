@@ -48,7 +48,7 @@ def test_load_multiplies_the_number_of_requests(arrivals: Arrivals) -> None:
 
 
 def test_every_arrival_process_is_covered() -> None:
-    assert {arrivals.name for arrivals in ALL} | {"closed"} == set(ARRIVALS)
+    assert {arrivals.name for arrivals in ALL} | {"closed", "once"} == set(ARRIVALS)
 
 
 def test_the_draws_are_the_same() -> None:

@@ -26,7 +26,7 @@ def counts(times: np.ndarray, width_s: float) -> np.ndarray:
 
 
 def test_every_open_process_has_a_case() -> None:
-    assert {type(arrivals) for arrivals in CASES.values()} == set(ARRIVALS.values()) - {Closed}
+    assert {type(arrivals) for arrivals in CASES.values()} == set(ARRIVALS.values()) - {Closed, ARRIVALS["once"]}
 
 
 @pytest.mark.parametrize("name", CASES)

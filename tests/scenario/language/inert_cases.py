@@ -777,6 +777,7 @@ ARRIVALS: dict[str, tuple[tuple[dict[str, str], dict[str, str]], ...]] = {
             {"period": "400ms", "requests": "6", "within": "200ms", "at": "100ms"},
         ),
     ),
+    "once": (({"at": "500ms"}, {"at": "700ms"}),),
     "cron": (
         (
             {"schedule": '"* * * * *"', "requests": "5", "within": "100ms", "clock": "119500ms"},

@@ -25,6 +25,7 @@ step:
     effect: {effect: charge}
   features:
     crash: {api: {endpoints: {poison: [{crash: 100%}]}}, traffic: {poison: {to: api.poison, timeout: 1s, arrivals: {every: {period: 1h, at: 7s}}}}}
+    server_cpu: {steps: [{call: s.read, server_cpu: 3ms}], needs: [store=postgres]}
     undo: {steps: [{effect: hold}, {undo: hold}]}
     purge: {steps: [{purge: self}], api: {calls: {back: {cache: {local: {entries: 100}}}}}}
     read_model: {steps: [{read_model: {read: index}}, {read_model: {outdate: index}}, {io: 5ms}, {read_model: {update: index}}]}
@@ -42,6 +43,8 @@ block:
     parallel: {around: {parallel: [$steps, {io: 30ms}]}}
     race: {around: {parallel: {of: [$steps, {io: 15ms}], need: 1, rest: cancel}}}
     repeat: {around: {repeat: {times: 2, steps: $steps}}}
+    cached: {around: {cached: {in: pages, ttl: 2s, steps: $steps}}, stores: {pages: {redis: {nodes: app}}}}
+    known hits: {around: {cached: {in: pages, hits: 30%, steps: $steps}}, stores: {pages: {memcached: {nodes: app, shards: 2}}}}
     mutex: {around: {mutex: {key: index, wait: 1s, steps: $steps}}}
     lock: {around: {lock: {store: s, key: stock, by: item, wait: 1s, steps: $steps}}, needs: [store=postgres]}
     transaction: {around: {transaction: {store: s, steps: $steps}}, needs: [store=postgres]}
@@ -249,6 +252,7 @@ arrivals:
     closed: &closed {users: 8, think: exponential(2s)}
     trace: {file: arrivals.csv, repeat: 1s}
   features:
+    once: {traffic: {job: {to: front.main, from: {zone: a}, timeout: 3s, arrivals: {once: 9s}}}}
     long_lived: {users: {arrivals: {closed: *closed}, long_lived: {}}}
 
 key:

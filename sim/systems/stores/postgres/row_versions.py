@@ -7,7 +7,6 @@ checks are compiled steps that take no simulated time. `sim.kernel.rpc.versions`
 from __future__ import annotations
 
 from dataclasses import dataclass
-from itertools import count
 from typing import TYPE_CHECKING
 
 from sim.core.compiled.jit import kernel
@@ -23,7 +22,7 @@ from sim.kernel.state.tables import annex
 from sim.kernel.state.version_tables import MISSED_OWN_WRITE, READS, STALE
 from sim.model.steps import hooked
 from sim.model.steps.draws import sample_step_distribution
-from sim.model.steps.program import END_CODE, KINDS, StepProgramBuilder
+from sim.model.steps.program import END_CODE, JUMP_CODE, KINDS, StepProgramBuilder
 from sim.model.steps.step import Step
 
 if TYPE_CHECKING:
@@ -120,8 +119,8 @@ def count_stale_reads(cluster: Cluster, store: str) -> None:
         return
     log, steps = StaleReadLog(cluster, store), tables.state["step"]
     for number, edge in enumerate(tables.edges):
-        for row in count(int(tables.state["edge"]["entry"][number])) if edge.service == store else ():
-            if steps["kind"][row] == END_CODE:
-                break
+        row = int(tables.state["edge"]["entry"][number])
+        while edge.service == store and steps["kind"][row] != END_CODE:
             if steps["kind"][row] == hooked.CODE:
                 steps["d"][row] = 1 + log.number
+            row = int(steps["a"][row]) if steps["kind"][row] == JUMP_CODE else row + 1  # a call with `server_cpu` jumps

@@ -14,6 +14,7 @@ traffic:
   spike: {to: api, arrivals: {spike: {base: 1/s, peak: 9/s, at: 1s, for: 9s}}}
   diurnal: {to: api, arrivals: {diurnal: {mean: 9/s, amplitude: 50%, period: 1min, phase: 25%}}}
   cron: {to: api, arrivals: {cron: "* * * * *"}}
+  once: {to: api, arrivals: {once: 30s}}
   every: {to: api, arrivals: every(10s)}
   closed: {to: api, arrivals: {closed: {users: 3, think: 1s}}}
   trace:

@@ -1,0 +1,101 @@
+"""A job that runs once or on a schedule is judged by its duration, apart from the other traffic."""
+
+from __future__ import annotations
+
+import pickle
+
+import pytest
+
+import sim
+from sim.answer import Answer, answer
+from sim.engine.observed.outline import SourceOutline, build_outline
+from sim.scenario.resolved import model_to_plain_data
+
+USERS = "users: {to: api, arrivals: constant(2/s), slo: {latency: 1s}}"
+
+
+def scenario(job: str = "io: 20s", arrivals: str = "{once: 30s}", run: str = "", users: str = USERS) -> sim.Scenario:
+    return sim.load_text(
+        f"""
+scenario: s
+run: {{duration: 150s, replications: 2, {run}}}
+stores: {{jobs: {{rabbitmq: {{queues: {{rows: {{}}}}}}}}}}
+services:
+  api: {{io: 10ms}}
+  report: {{{job}}}
+  worker: {{consume: {{jobs.rows: {{prefetch: 1}}}}, io: 10s}}
+traffic: {{nightly: {{to: report, arrivals: {arrivals}}}, {users}}}
+""",
+        "s.yaml",
+    )
+
+
+def answer_of(given: sim.Scenario) -> Answer:
+    return answer(sim.run(given, workers=1), "baseline")
+
+
+@pytest.mark.parametrize(
+    "arrivals, is_scheduled",
+    [
+        ("{once: 30s}", True),
+        ("once(30s)", True),
+        ('{cron: "* * * * *"}', True),
+        ('{cron: {schedule: "* * * * *", requests: 2}}', False),
+        ("every(10s)", False),
+        ("poisson(1/s)", False),
+    ],
+)
+def test_the_model_and_its_outline_agree(arrivals: str, is_scheduled: bool) -> None:
+    model = scenario(arrivals=arrivals).resolve("baseline")
+    outline = pickle.loads(pickle.dumps(build_outline(model_to_plain_data(model))))
+    assert model.sources[0]._is_scheduled == outline.sources[0]._is_scheduled == is_scheduled
+
+
+def test_an_outline_from_an_earlier_pickle_has_no_jobs() -> None:
+    outline = SourceOutline.__new__(SourceOutline)
+    outline.__setstate__(["users", 0.3, None, False, False, None, None, 0.0, (), 0])
+    assert outline == SourceOutline("users", 0.3)
+
+
+QUEUED = "steps: [{repeat: {times: 50, steps: [{publish: jobs.rows}]}}]"
+LATE = "it ended after run.duration"
+
+
+@pytest.mark.parametrize(
+    "job, arrivals, run, said",
+    [
+        ("io: 20s", "{once: 30s}", "", ["nightly took 20.0 s"]),
+        ("io: 20s", "{once: 30s}", "load: 300%", ["nightly took 20.0 s"]),
+        ("io: 20s", "{once: 0s}", "warmup: 0s", ["nightly took 20.0 s"]),
+        ("io: 20s", '{cron: "* * * * *"}', "", ["nightly took 20.0 s"]),
+        ("io: 2h", "{once: 30s}", "", ["nightly took 7,200 s", LATE]),
+        ("io: 2h", '{cron: "* * * * *"}', "", ["nightly took 7,200 s", LATE]),
+        (QUEUED, "{once: 30s}", "", ["nightly took 5.00 ms", "with its queued work, it took 500 s", LATE]),
+        ("io: 2h", "{once: 30s}", "drain: 10s", ["nightly was unfinished", "the simulation ended at"]),
+        (QUEUED, "{once: 30s}", "drain: 10s", ["nightly took", "with its queued work, it was unfinished", "the sim"]),
+        ("io: 20s", "{once: 30s}, timeout: 5s", "", ["nightly failed (timeout)"]),
+        ("io: 20s", "{once: 1s}", "", ["nightly started during the warm-up", "start it later"]),
+        ("io: 20s", "{once: 1h}", "", ["nightly did not start"]),
+    ],
+)
+def test_the_answer_says_how_the_job_ended(job: str, arrivals: str, run: str, said: list[str]) -> None:
+    clauses = answer_of(scenario(job, arrivals, run)).lines["Jobs"].split("; ")
+    assert [clause[: len(start)] for clause, start in zip(clauses, said, strict=True)] == said
+
+
+def test_a_long_job_leaves_the_headline_alone() -> None:
+    found = answer_of(scenario("io: 100s", run="warmup: 20s", users=USERS.replace("2/s", "0.3/s")))
+    assert found.all_traffic.estimates["latency_mean_s"].value == pytest.approx(0.010)
+    assert found.all_traffic.estimates["latency_p50_s"] == found.classes[1].estimates["latency_p50_s"]
+    assert "answered within 1 s" in found.lines["Availability"]
+    assert found.classes[0].latency_text == "took 100 s" and not found.classes[0].notes
+
+
+def test_a_job_alone_has_no_percentiles() -> None:
+    found = answer_of(scenario(users=""))
+    assert found.lines["Jobs"] == "nightly took 20.0 s"
+    assert not any("p99" in text or "p50" in text for text in (*found.lines.values(), *found.all_traffic.notes))
+
+
+def test_a_short_job_leaves_the_drain_alone() -> None:
+    assert scenario("io: 1s").resolve("baseline").run == scenario("io: 1s", "poisson(1/s)").resolve("baseline").run
