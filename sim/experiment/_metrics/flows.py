@@ -54,7 +54,7 @@ class FlowSummary:
 
 def summarize_flows(runs: Sequence[Run], outline: Outline) -> tuple[FlowSummary, ...]:
     by_run = [flows_of_run(run) for run in runs]
-    scheduled = {source.name for source in outline.sources if getattr(source, "_is_scheduled", False)}
+    scheduled = {source.name for source in outline.sources if source._is_scheduled}
     return tuple(
         _summary(name, combine_flow([flows[name] for flows in by_run]), len(runs), name.origin in scheduled)
         for name in by_run[0]
