@@ -44,6 +44,7 @@ Structured = Literal[
     "pods",
     "shards",
     "columns",
+    "fields",
     "strings",
     "collections",
     "table_values",
@@ -76,6 +77,7 @@ Kind = Literal[Measured, Plain, Structured]
 - `settings`: a mapping for the class `of`. `named`: one such mapping per name. `list[settings]`: a list of them.
 - `shards`: a number of shards, or a mapping with their settings.
 - `list[record]`: a list of mappings whose keys are the parameter's `item`.
+- `fields`: the column of a trace for each field of its requests.
 - `buckets`: ascending pairs of (upper bound, cumulative count).
 """
 
@@ -179,6 +181,8 @@ class Parameter:
                 return _check_type(where, value, Parameterized, "a distribution")
             case "buckets":
                 return tuple(value)
+            case "fields":
+                return dict(_check_type(where, value, Mapping, "a mapping of names to columns"))
             case "flag":
                 return _check_type(where, value, bool, "true or false")
             case "text":

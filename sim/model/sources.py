@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from sim.core.traffic import Arrivals, Keys, Trace
+from sim.core.traffic._fields import DrawnField
 from sim.model._long_lived import LongLived
 from sim.model.calls import (
     CallPolicy,
@@ -84,6 +85,8 @@ class Source:
     _main_key: str = ""
     """The named key that `keys` repeats, if any."""
     _has_workload: bool = False
+    _fields: tuple[tuple[str, DrawnField], ...] = ()
+    """The drawn fields of each request. A trace may bring others."""
 
     @property
     def _has_keys(self) -> bool:

@@ -23,7 +23,7 @@ from sim.scenario._yaml.tree import YamlMapping, locate_mark
 
 KeyPath = tuple[str, ...]
 FACTS = {
-    "traffic": "to arrivals key keys workload labels from slo tenants over long_lived.backend",
+    "traffic": "to arrivals key keys fields workload labels from slo tenants over long_lived.backend",
     "services": "cpu io fail cpu_scale io_scale cpu_share cpu_wait core_contention speed_variation slowdown "
     "slowdown_counts request response accept_cpu start memory.base memory.per_request batch.takes batch.each process "
     "message_cpu registry.*.*_cpu registry.*.operator registry.*.data",

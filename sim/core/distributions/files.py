@@ -1,4 +1,4 @@
-"""Read columns of numbers from CSV and Parquet files. All table readers use this module."""
+"""Read columns of numbers from CSV, JSON Lines and Parquet files. All table readers use this module."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from sim.core.distributions import _json_lines
 from sim.core.distributions.cells import CellError, header_unit, read_cells
 from sim.core.distributions.layouts import TableLayout, detect_layout, row_line_numbers
 from sim.core.errors import DsimError
@@ -35,30 +36,46 @@ def load_column(path: str | Path, column: str | None = None, unit_scale: float |
 
 
 def load_table(path: Path) -> pd.DataFrame:
-    """Load a text table or Parquet file as a data frame. A text table needs a header, unless it has a single column.
+    """Load a text table, JSON Lines or Parquet file as a data frame.
 
-    Titles above the header and empty rows are skipped. The frame's index counts the rows of the file.
+    A text table needs a header, unless it has a single column. Titles above the header and empty rows are skipped. The
+    frame's index counts the rows of the file.
     """
     import pandas as pd
 
     if not os.path.isfile(path):  # False for a name that is too long, too
-        raise DsimError(f"{path}: there is no such file; give the path of a CSV or Parquet file")
+        raise DsimError(f"{path}: there is no such file; give the path of a CSV, JSON Lines or Parquet file")
     suffix = path.suffix.lower()
-    if suffix not in PARQUET_SUFFIXES + TEXT_SUFFIXES:
-        raise DsimError(f"{path}: got a name ending in {path.suffix!r}; must be .csv, .txt or .parquet")
+    if suffix not in PARQUET_SUFFIXES + TEXT_SUFFIXES + _json_lines.SUFFIXES:
+        raise DsimError(f"{path}: got a name ending in {path.suffix!r}; must be .csv, .txt, .jsonl or .parquet")
+    is_json = suffix in _json_lines.SUFFIXES
+    read = _json_lines.read_json_lines if is_json else pd.read_parquet if suffix in PARQUET_SUFFIXES else _read_text
     try:
-        frame = pd.read_parquet(path) if suffix in PARQUET_SUFFIXES else _read_text(path)
+        frame = read(path)
     except (ValueError, OSError) as error:
         raise DsimError(f"{path}: cannot be read as a table: {str(error).splitlines()[0]}") from error
     if frame.empty:
         raise DsimError(f"{path}: has no rows; at least one is needed")
     frame = frame.rename(columns=str)
-    _check_last_row(frame, path)
+    if not is_json:
+        _check_last_row(frame, path)
     return frame
 
 
 def pick_column(frame: pd.DataFrame, path: Path, column: str | None) -> str:
-    """Return the name of the requested column, or of the only one. Matching ignores case, spaces and unit suffixes."""
+    """Return the name of the requested column, or of the only one. Matching ignores case, spaces and unit suffixes.
+
+    Raises: DsimError if there is no such column, or if a cell of it holds several values.
+    """
+    column = _find_column(frame, path, column)
+    if frame[column].dtype == object:
+        nested = frame[column].map(type).isin((list, dict, np.ndarray)).to_numpy()
+        if nested.any():
+            raise cell_error(frame, path, column, int(nested.argmax()), "must be a single value")
+    return column
+
+
+def _find_column(frame: pd.DataFrame, path: Path, column: str | None) -> str:
     names = ", ".join(frame.columns)
     if column is None:
         if len(frame.columns) > 1:
@@ -102,7 +119,7 @@ def read_quantities(
         values = read_cells([str(cell) for cell in cells], kind, scale, layout.separator if layout else "")
     except CellError as error:
         at = int(np.argmax(codes == error.cell))
-        limit = f" of at least {at_least:g}" if str(error) == "must be a number" else ""
+        limit = _limit_text(at_least) if str(error) == "must be a number" else ""
         raise cell_error(frame, path, column, at, f"{error}{limit}") from None
     return _check_range(np.append(values, np.nan)[codes], frame, path, column, at_least)
 
@@ -117,8 +134,7 @@ def read_numbers(frame: pd.DataFrame, path: Path, column: str, at_least: float =
 
 def cell_error(frame: pd.DataFrame, path: Path, column: str, at: int, text: str) -> DsimError:
     """Return the error for an invalid cell in row position `at` of the frame."""
-    cell = frame[column].iloc[at]
-    given = "nothing" if cell is None or cell != cell else cell
+    given = "nothing" if frame[column].isna().iloc[at] else frame[column].iloc[at]
     return DsimError(
         f"{path}: column {column!r}, value number {at + 1}: got {given}; {text}{line_hint(frame, path, at)}"
     )
@@ -126,6 +142,8 @@ def cell_error(frame: pd.DataFrame, path: Path, column: str, at: int, text: str)
 
 def line_hint(frame: pd.DataFrame, path: Path, at: int) -> str:
     """Return `; see line 7` for a row of a text file, or an empty string if the line is unknown."""
+    if frame.attrs.get(_json_lines.INDEX_IS_LINE):
+        return f"; see line {frame.index[at]}"
     layout: TableLayout | None = frame.attrs.get("layout")
     lines = row_line_numbers(path, layout) if layout else []
     row = int(frame.index[at]) if layout else 0
@@ -136,8 +154,12 @@ def _check_range(values: np.ndarray, frame: pd.DataFrame, path: Path, column: st
     wrong = np.flatnonzero(~(np.isfinite(values) & (values >= at_least)))
     if wrong.size:
         more = f" ({wrong.size} values are not)" if wrong.size > 1 else ""
-        raise cell_error(frame, path, column, int(wrong[0]), f"must be a number of at least {at_least:g}{more}")
+        raise cell_error(frame, path, column, int(wrong[0]), f"must be a number{_limit_text(at_least)}{more}")
     return values
+
+
+def _limit_text(at_least: float) -> str:
+    return f" of at least {at_least:g}" if np.isfinite(at_least) else ""
 
 
 def _read_text(path: Path) -> pd.DataFrame:

@@ -20,7 +20,7 @@ class RecordedDistribution(Distribution):
     hash."""
 
     parameters: ClassVar[Parameters] = {
-        "file": Parameter("file", "CSV or Parquet file with one value per row"),
+        "file": Parameter("file", "CSV, JSON Lines or Parquet file with one value per row"),
         "column": Parameter("text", "the column's name; not needed where the file has one column"),
         "unit": Parameter(
             "unit", "unit of the file's numbers; by default the column's own unit, or seconds", above=0.0

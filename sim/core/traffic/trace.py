@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import hashlib
+import json
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar
@@ -13,6 +15,7 @@ from sim.core.distributions import Parameter
 from sim.core.distributions.files import cell_error, line_hint, load_table, pick_column, read_quantities
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameters, Signature
+from sim.core.traffic._fields import read_field
 from sim.core.traffic.base import TRACE, Arrivals, CompiledArrivals
 from sim.core.traffic.clocks import read_timestamps
 
@@ -25,13 +28,13 @@ class Trace(Arrivals):
     """One request for each row of a file, in the file's order.
 
     The optional columns say more about each request: its endpoint (`service.endpoint`), its key (a number, or text that
-    is hashed) and its size in bytes. Compared by the contents' hash.
+    is hashed), its size in bytes and its fields. Compared by the contents' hash.
     """
 
     name = "trace"
     code = TRACE
     parameters: ClassVar[Parameters] = {
-        "file": Parameter("file", "CSV or Parquet file with one request a row"),
+        "file": Parameter("file", "CSV, JSON Lines or Parquet file with one request a row"),
         "column": Parameter("text", "column with the arrival times; optional if the file has one column"),
         "unit": Parameter("unit", "unit of the times; by default the column's own unit, or seconds", above=0.0),
         "from_zero": Parameter("flag", "count times from the first request, which then arrives at 0", default=True),
@@ -39,8 +42,9 @@ class Trace(Arrivals):
         "key": Parameter("text", "column of the requests' keys"),
         "size": Parameter("text", "column of the requests' sizes in bytes"),
         "repeat": Parameter("duration", "the period after which the trace starts again", above=0.0),
+        "fields": Parameter("fields", "columns that a process gets as arguments: a list, or the column of each name"),
     }
-    forms = (Signature(("file",), ("column", "unit", "from_zero", "endpoint", "key", "size", "repeat")),)
+    forms = (Signature(("file",), ("column", "unit", "from_zero", "endpoint", "key", "size", "repeat", "fields")),)
     single = "file"
 
     times_s: np.ndarray = field(repr=False, compare=False)
@@ -57,6 +61,9 @@ class Trace(Arrivals):
     """Playback speed relative to the recording."""
     repeat_s: float | None = field(default=None, compare=False)
     """The period after which the trace starts again, or None if it is played once."""
+    _field_names: tuple[str, ...] = ()
+    _field_values: np.ndarray | None = field(default=None, repr=False, compare=False)
+    """The fields of the requests as Python objects; shape (requests, fields)."""
     digest: str = field(init=False, repr=False)
 
     @classmethod
@@ -74,6 +81,8 @@ class Trace(Arrivals):
             sizes_bytes=_read_sizes(frame, path, values["size"]),
             origin=str(path),
             repeat_s=values.get("repeat"),
+            _field_names=tuple(values.get("fields") or ()),
+            _field_values=_read_fields(frame, path, values.get("fields")),
         )
 
     def __post_init__(self) -> None:
@@ -98,6 +107,8 @@ class Trace(Arrivals):
             digest.update(b"|" if column is None else column.tobytes())
         if self.repeat_s:
             digest.update(np.float64(self.repeat_s).tobytes())
+        if self._field_values is not None:
+            digest.update(json.dumps(self._field_values.tolist()).encode())
         object.__setattr__(self, "digest", digest.hexdigest())
 
     def scaled(self, load: float) -> Trace:
@@ -118,6 +129,12 @@ class Trace(Arrivals):
 
     def lower(self) -> CompiledArrivals:
         return CompiledArrivals(TRACE, self.repeat_s or 0.0, data=self.times_s, length=self.times_s.size)
+
+
+def _read_fields(frame: pd.DataFrame, path: Path, columns: Mapping[str, str] | None) -> np.ndarray | None:
+    if not columns:
+        return None
+    return np.column_stack([np.fromiter(read_field(frame, path, column), object) for column in columns.values()])
 
 
 def _read_sizes(frame: pd.DataFrame, path: Path, column: str | None) -> np.ndarray | None:

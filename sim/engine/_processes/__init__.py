@@ -12,5 +12,6 @@
 - `commands`: Carry the commands of processes to the data of stores (`sim.systems._data`), and their replies back.
 - `deliveries`: A queue's message, as the process that consumes it sees it.
 - `interception`: Hold, drop or repeat single messages of processes, for the fault `intercept`.
+- `fields`: Look up or draw the fields of a request.
 - `keys`: Find the key of a call that Python makes, and the shard that has it.
 """

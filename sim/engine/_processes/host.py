@@ -14,12 +14,14 @@ from typing import Any
 from sim.core._user_random import seeded_random
 from sim.core.errors import DsimError
 from sim.core.names import Endpoint
+from sim.core.traffic._fields import FieldValue
 from sim.engine import loop as kernel
 from sim.engine._processes.clocks import ProcessClock
 from sim.engine._processes.commands import Command
 from sim.engine._processes.deliveries import received_message
 from sim.engine._processes.disk import Disk
 from sim.engine._processes.event_loop import ACTIVITY, ProcessLoop, drive, is_call_failure
+from sim.engine._processes.fields import Origin
 from sim.engine._processes.interception import Envelope
 from sim.engine._processes.messages import CallError, Message, Then, thaw
 from sim.engine._processes.network import MessageNetwork, Routes, in_kernel
@@ -37,6 +39,7 @@ class Activity:
         "key",
         "message",
         "operations",
+        "origin",
         "record",
         "request",
         "routes",
@@ -66,6 +69,8 @@ class Activity:
         """Whether built-in steps have passed the message on from another endpoint."""
         self.request: tuple[int, int, int] | None = None
         """The kernel's `given_request`, with which later work still counts towards the request's effects."""
+        self.origin: Origin | None = None
+        """The request whose fields it has, in a scenario with fields."""
 
 
 class Life:
@@ -138,14 +143,22 @@ class Life:
             return method(**self._plain_arguments(method, activity))
         args, kwargs = thaw(message.arguments)
         message.served += 1
+        fields = self._fields(method, activity, len(args)) if activity.origin else {}
         if activity.is_forwarded and not (args or kwargs):
             kwargs = self._plain_arguments(method, activity)
-        elif activity.is_forwarded and not _accepts(method, args, kwargs):  # such as a gateway's call to authenticate
+        elif activity.is_forwarded and not _accepts(method, args, fields | kwargs):  # such as a call to authenticate
             activity.message = None
             return method(**self._plain_arguments(method, activity))
         if message.operation:
             message.operation.instance = self.name
-        return method(*args, **kwargs)
+        return method(*args, **fields | kwargs)
+
+    def _fields(self, method: Callable[..., object], activity: Activity, positional: int = 0) -> dict[str, FieldValue]:
+        """Return the request's fields for the parameters of an endpoint that so many positional arguments leave."""
+        parameters = self._signature(method).parameters
+        taken = [name for name, one in parameters.items() if one.kind < Parameter.VAR_POSITIONAL][:positional]
+        fields = self.network.fields.arguments(activity.origin, parameters)
+        return {name: value for name, value in fields.items() if name not in taken}
 
     def _respond(self, activity: Activity, result: Any, error: CallError | None) -> None:
         network, row, message, step = self.network, activity.row, activity.message, activity.routes.step
@@ -179,7 +192,10 @@ class Life:
     def _plain_arguments(self, method: Any, activity: Activity) -> dict[str, Any]:
         parameters = self._signature(method)
         given: dict[str, Any] = {"key": activity.key} if "key" in parameters.parameters else {}
-        first = next((one for one in parameters.parameters.values() if one.name != "key"), None)
+        if activity.origin:
+            given |= self._fields(method, activity)
+        fields = self.network.fields.names
+        first = next((one for name, one in parameters.parameters.items() if name != "key" and name not in fields), None)
         if (
             first
             and _takes_message(first)
@@ -192,6 +208,7 @@ class Life:
             parameters.bind(**given)
         except TypeError as error:
             advice = "built-in callers pass only `key` or their own arguments; give it a default, or use a workload"
+            advice += ", or add it to the traffic's `fields` (a batch and background work have none)"
             raise DsimError(f"{method.__name__}: {error}; {advice}") from None
         return given
 
@@ -290,7 +307,7 @@ class Life:
         if (key := command.key if command else network.keys.of_call(to, endpoint, *arguments)) is None:
             key = activity.key
         message = network.new_message(self.name, arguments, then)
-        number = network.add(message)
+        number, message.origin = network.add(message), activity.origin
         network.on_sent(message, to, command.name if command else endpoint)
         edge = network.columns.step_a[step]
         message.command, message.is_published = command, edge in network.broker_edges
@@ -334,6 +351,7 @@ class Life:
         def transmit_copy() -> None:
             copy = Message(message.sender, message.arguments, None)
             copy.record, copy.size_bytes, copy.is_published = message.record, message.size_bytes, message.is_published
+            copy.origin = message.origin
             transmit(self.network.add(copy))
 
         delay_s = 0.0

@@ -11,6 +11,7 @@ from typing import Any
 
 from sim.core.errors import DsimError
 from sim.engine._control.control_messages import MessageRecord
+from sim.engine._processes.fields import Origin
 from sim.engine._processes.interception import Envelope
 
 NOT_DELIVERED = frozenset({"refused", "shed", "unavailable", "too_deep"})
@@ -92,6 +93,7 @@ class Message:
         "is_duplicated",
         "is_published",
         "operation",
+        "origin",
         "record",
         "responses",
         "sender",
@@ -114,6 +116,8 @@ class Message:
         """What it asks of a store's data (`sim.engine._processes.commands`)."""
         self.operation: Any = None
         """The operation of a workload that it carries."""
+        self.origin: Origin | None = None
+        """The request whose fields it carries."""
 
     def trace_interception(self, fate: str, reply: int = 0) -> None:
         """Note the fate of a reply, or else of the request, if messages are traced."""

@@ -17,6 +17,7 @@ from sim.engine import loop as kernel
 from sim.engine._control.control_messages import MessageRecord
 from sim.engine._processes.commands import IN_TRANSACTION, StoreCommands
 from sim.engine._processes.event_loop import Scheduler
+from sim.engine._processes.fields import RequestFields
 from sim.engine._processes.interception import Interceptor
 from sim.engine._processes.keys import CallKeys
 from sim.engine._processes.messages import CallError, Message, Then, freeze, size_of, thaw
@@ -144,7 +145,7 @@ class MessageNetwork:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.env, self.scheduler = cluster, cluster.env, Scheduler(cluster.env)
         self.keys, self.columns = CallKeys(cluster), cluster.env.tables._columns
-        self.reports = Reports(cluster, self.keys)
+        self.reports, self.fields = Reports(cluster, self.keys), RequestFields(cluster.env.tables)
         self._new_bytes = 0
         cluster.env.tables.state["has_payloads"] = 1
         self.commands = StoreCommands(self)

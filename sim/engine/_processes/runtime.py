@@ -145,6 +145,7 @@ class ProcessRuntime:
     def _serve(self, endpoint: str, routes: Routes, row: int, generation: int) -> None:
         network, name = self.network, self._names[self._columns.task_instance[row]]
         life, message = self.hosts[name].life, network.messages.get(self._columns.task_message[row])
+        origin = network.fields.origin_of(row, message.origin if message else None) if network.fields.names else None
         if message and (message.is_published or not life):  # nobody awaits a consumer's result
             network.on_arrival(message, name)
             message = None
@@ -154,6 +155,7 @@ class ProcessRuntime:
             self._completed.add(routes)
             routes.include(life.background.routes)
         activity = self._activity(routes, row, generation, message)
+        activity.origin = origin
         interceptor = network.interceptor if activity.sender in self.hosts else None
         if message and interceptor and (caught := interceptor.match(Envelope(message.sender, name, endpoint))):
             self._intercept(caught, message, activity)
@@ -164,7 +166,7 @@ class ProcessRuntime:
         network, row, generation = self.network, activity.row, activity.generation
         host, endpoint = self.hosts[caught.envelope.receiver], caught.envelope.endpoint
         late = self._activity(activity.routes, row, generation, message)
-        late.record = network.attempt_record(message, host.host, caught.fate)
+        late.record, late.origin = network.attempt_record(message, host.host, caught.fate), activity.origin
 
         def deliver() -> None:
             self.env._apply_deferred()

@@ -2,6 +2,7 @@
 messages."""
 
 from sim.core.words import listed
+from sim.model.forms import _request_fields  # noqa: F401  (registers the reader of a trace's fields)
 from sim.model.forms.base import Form, MistakeError, MistakesError, inside, mistakes_in, show, suggestion, unknown
 from sim.model.forms.declared import ArrivalsField, DistributionField, KeysField
 from sim.model.forms.fields import Reference

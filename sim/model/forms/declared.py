@@ -36,6 +36,7 @@ from sim.model.forms.base import (
 from sim.model.forms.fields import custom_parser_metadata, parameter_field, scenario_folder
 from sim.model.forms.number_schemas import MEASURED, pattern_schema, quantity_pattern
 from sim.model.forms.parameters import (
+    _ARE_PLAIN,
     READERS,
     ValueReader,
     can_read,
@@ -125,8 +126,9 @@ def _convert_sd_to_cv(cls: type[Parameterized], given: Mapping[str, Any]) -> Map
     spread = next((key for key in given if normalize_name(str(key)) in ("sd", "std", "stddev")), None)
     if spread is None or set(cls.parameters) != {"mean", "cv"} or set(given) != {"mean", spread}:
         return given
+    rule = Parameter("quantity", above=0.0) if _ARE_PLAIN.get() else _TIME_ABOVE_0
     mean, deviation = read_parameters(
-        dict.fromkeys(("mean", spread), _TIME_ABOVE_0), {key: given[key] for key in ("mean", spread)}, None
+        dict.fromkeys(("mean", spread), rule), {key: given[key] for key in ("mean", spread)}, None
     ).values()
     return {"mean": given["mean"], "cv": deviation / mean}
 
@@ -256,7 +258,7 @@ def _build(cls: type[Parameterized], given: Mapping[str, Any], folder: Path | No
         return cls.build(**values)
     except DsimError as error:
         problem = _locate_error(cls, str(error))
-        unit = " (the numbers are seconds)" if problem.text.startswith("got ") else ""
+        unit = " (the numbers are seconds)" if problem.text.startswith("got ") and not _ARE_PLAIN.get() else ""
         raise MistakesError([problem._replace(text=problem.text + unit)]) from None
 
 
@@ -350,7 +352,7 @@ READERS["buckets"] = ValueReader(
     _read_buckets,
     lambda rule: {"type": "object", "additionalProperties": {"type": "number", "minimum": 0}, "minProperties": 2},
 )
-READERS["distribution"] = ValueReader(
+READERS["distribution"] = _DISTRIBUTION_READER = ValueReader(
     DISTRIBUTION.example,
     _read_distribution,
     lambda rule: shared_schema("Distribution", lambda: _family_schema(DISTRIBUTION)),

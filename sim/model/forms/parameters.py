@@ -7,7 +7,9 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable, Iterable, Mapping, MutableMapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, MutableMapping
+from contextlib import contextmanager
+from contextvars import ContextVar
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -221,6 +223,29 @@ def _quantity_reader(kind: str, most: float = math.inf) -> ValueReader:
     return ValueReader(measure.example, read, schema, measure.show)
 
 
+_ARE_PLAIN = ContextVar("quantities are plain numbers", default=False)
+_DURATION_READER = _quantity_reader("duration", LONGEST_TIME_S)
+_ENDS_IN_UNIT = re.compile(r"\d\s*(?![kMG]\s*$)[^\W\d]+\s*$")
+"""Matches `5ms`, but not the count `5k`."""
+
+
+@contextmanager
+def _plain_numbers() -> Iterator[None]:
+    """Let the distributions that are read within the `with` block have plain numbers, besides durations."""
+    token = _ARE_PLAIN.set(True)
+    try:
+        yield
+    finally:
+        _ARE_PLAIN.reset(token)
+
+
+def _read_quantity(rule: Parameter, value: Any, folder: Path | None) -> float:
+    if not _ARE_PLAIN.get() or _ENDS_IN_UNIT.search(str(value)):
+        return float(_DURATION_READER.read(rule, value, folder))
+    is_count = isinstance(value, str) and value.rstrip().endswith(("k", "M", "G"))
+    return float((_read_integer if is_count else _read_number)(rule, value, folder))
+
+
 def _format_size_default(size_bytes: float) -> str:
     return f"{size_bytes / 2**20:g}MiB" if size_bytes and size_bytes % 2**20 == 0 else format_size(size_bytes)
 
@@ -377,8 +402,8 @@ IDENTIFIER_SCHEMA = {"type": "string", "pattern": f"^{IDENTIFIER.pattern}$", "ma
 TEXT_SCHEMA = {"type": ["string", "array"], "items": {"type": "string"}, "minLength": 1, "minItems": 1}
 READERS: dict[str, ValueReader] = {
     **{kind: _quantity_reader(kind) for kind in MEASURES},
-    "duration": _quantity_reader("duration", LONGEST_TIME_S)._replace(example="1s"),
-    "quantity": _quantity_reader("duration", LONGEST_TIME_S)._replace(example="8ms"),
+    "duration": _DURATION_READER._replace(example="1s"),
+    "quantity": _DURATION_READER._replace(example="8ms", read=_read_quantity),
     "size": _quantity_reader("size")._replace(show=_format_size_default),
     "offset": ValueReader("-500ms", _read_offset, lambda _: value_schema(_OFFSET)),
     "ratio": ValueReader("0.3", _read_number, ratio_schema, "{:g}".format),

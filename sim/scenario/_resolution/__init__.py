@@ -8,6 +8,7 @@
   failures.
 - `registries`: Resolve service discovery and built-in stores: `registry`, `stores`, `invariants` and `health`.
 - `store_users`: Index the users of all stores in one pass, so that resolving a store does not search every service.
+- `fields`: Note the fields of requests that no process takes.
 - `faults`: Resolve `failures` and `chaos` into injected faults with their times and targets.
 - `versions`: Resolve the new versions of services that rollouts release: their behaviour, and the placement of their
   instances.

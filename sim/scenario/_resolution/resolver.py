@@ -36,6 +36,7 @@ from sim.scenario._resolution.default_drain import with_default_drain
 from sim.scenario._resolution.effects import RELAYS, effects_in_rules, resolve_effects, with_commit_steps
 from sim.scenario._resolution.estimates import check_route_factor
 from sim.scenario._resolution.faults import fault_targets, resolve_faults
+from sim.scenario._resolution.fields import check_fields
 from sim.scenario._resolution.freshness import check_named_keys, check_purges, resolve_read_models
 from sim.scenario._resolution.plan import check_auto_warmup, check_closed_users, run_plan
 from sim.scenario._resolution.registries import (
@@ -149,6 +150,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     check_prices(form, findings)
     check_purges(form, services, findings)
     check_named_keys(form, everything, sources, findings)
+    check_fields(form, everything, findings)
     read_models = resolve_read_models(form, services, findings)
     effects = resolve_effects(form, everything, sources, findings)
     workloads = resolve_workloads(form, everything, sources, run.duration_s, findings)
@@ -375,6 +377,7 @@ def _resolve_source(
         _named_keys=tuple(form.keys.items()),
         _main_key=form.main_key_name,
         _has_workload=form.workload is not None,
+        _fields=tuple(form.fields.items()),
         has_tenants=form.tenants is not None,
         long_lived=form.long_lived.resolve() if form.long_lived else None,
         over=form.over,

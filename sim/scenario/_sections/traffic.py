@@ -9,6 +9,7 @@ from sim.core.traffic import Keys, Trace
 from sim.core.words import listed
 from sim.model import PluginChoice
 from sim.model.forms import ArrivalsField, CallPolicyForm, Form, KeysField, MistakeError, shares, show
+from sim.model.forms._request_fields import DrawnFields
 from sim.model.forms.base import InputProblem, read_each
 from sim.model.forms.fields import (
     REFERENCE_SCHEMA,
@@ -122,6 +123,9 @@ class TrafficForm(CallPolicyForm):
         "{user: uniform(100000), product: zipf(2000)}",
         {},
     )
+    fields: DrawnFields = declare_optional(
+        "values that are drawn for each request, which a process gets as arguments", "{tokens: exponential(200)}", {}
+    )
     workload: Annotated[PluginChoice | None, *plugin_choice_field(WORKLOADS, "workload")] = declare_optional(
         "operations with data for a service with a `process`, and checks of their results", "none"
     )
@@ -145,7 +149,13 @@ class TrafficForm(CallPolicyForm):
     def main_keys(self) -> Keys | None:
         return self.key or self.tenants or self.keys.get(self.main_key_name)
 
+    @property
+    def recorded_fields(self) -> tuple[str, ...]:
+        return self.arrivals._field_names if isinstance(self.arrivals, Trace) else ()
+
     def problems(self) -> Iterator[InputProblem]:
+        for name in (name for name in self.recorded_fields if name in self.fields):
+            yield InputProblem(("fields", name), f"the trace has a field {name} too; remove one of the two")
         if self.key and self.tenants:
             yield InputProblem(("tenants",), "a request's tenant is its key; remove key or tenants")
         if self.tenants and self.tenants.name == "sequential":

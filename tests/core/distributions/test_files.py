@@ -45,7 +45,7 @@ def test_the_only_column_needs_no_name_and_no_header(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     "text, column, sentence",
     [
-        (None, "latency", "there is no such file; give the path of a CSV or Parquet file"),
+        (None, "latency", "there is no such file; give the path of a CSV, JSON Lines or Parquet file"),
         ("a,b\n1,2\n", None, "has the columns a, b; name one of them as column"),
         ("a,b\n1,2\n", "c", "has no column 'c'; it has a, b"),
         ("a,b\n", "a", "has no rows; at least one is needed"),
@@ -71,7 +71,9 @@ def test_error_messages(text: str | None, column: str | None, sentence: str, tmp
 def test_other_formats_are_refused_by_name(tmp_path: Path) -> None:
     path = tmp_path / "times.xlsx"
     path.write_bytes(b"PK")
-    with pytest.raises(DsimError, match=re.escape("got a name ending in '.xlsx'; must be .csv, .txt or .parquet")):
+    with pytest.raises(
+        DsimError, match=re.escape("got a name ending in '.xlsx'; must be .csv, .txt, .jsonl or .parquet")
+    ):
         load_column(path, "a")
 
 
