@@ -1,6 +1,7 @@
-"""The clients of stores that a `sim.Process` gets, as from `self.redis`, and their results and errors."""
+"""The clients of stores that a `sim.Process` gets, as from `self.redis`, their results and errors, and its resources."""
 
 from sim.engine._processes.deliveries import QueueMessage
+from sim.engine._processes.resources import Resource
 from sim.systems._data.queues import Producer
 from sim.systems.registries.consul._data.client import Consul, ConsulError
 from sim.systems.registries.etcd._data.client import Etcd
@@ -32,6 +33,7 @@ __all__ = [
     "Producer",
     "QueueMessage",
     "Redis",
+    "Resource",
     "ResponseError",
     "SerializationFailure",
     "Transaction",

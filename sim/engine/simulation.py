@@ -141,7 +141,7 @@ class Simulation:
         blame, sample = [], traced.fewer() if traced and is_brief else None
         if traced and traced.tracing.thins:
             blame = sampler.blame(traced) if sampler else attribute_lost_time(traced, self.model)
-        return Run(
+        run = Run(
             self.model.scenario,
             self.model.variant,
             self.replication,
@@ -165,6 +165,9 @@ class Simulation:
             tuple(sampler.sampled_periods()) if sampler else (),
             control_events=env.next_sequence_number(),
         )
+        if self.behaviours._runtime:
+            self.behaviours._runtime.network.usage.add_to(run)
+        return run
 
     def _start(self, *, may_sample: bool = False, is_brief: bool = False) -> None:
         """Start the control plane, the faults and the traffic, unless they have been started."""

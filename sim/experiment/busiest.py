@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from sim.core.station_kinds import station_label
+from sim.core.station_kinds import _PROCESS_RESOURCE, station_label
 from sim.engine.observed.outline import Outline
 from sim.experiment.bottleneck import MeasuredStation, stations
 from sim.experiment.results import Results
@@ -37,12 +37,14 @@ class BusiestStations:
 
 def busiest_stations(results: Results, variant: str, loads: Sequence[StationLoad]) -> BusiestStations | None:
     """Return the resources of the static analysis (`loads`) that correspond to the measured bottleneck, or None if no
-    resource was used, as in runs that are aborted during the warm-up."""
+    resource was used, as in runs that are aborted during the warm-up. It has no `stations` for the resource of a process."""
     by_place: dict[tuple[str, str], StationLoad] = {(load.kind, load.name): load for load in loads}
     matches = [
         (station, _matching_loads(station, results.models[variant], by_place)) for station in stations(results, variant)
     ]
     known = [(station, found) for station, found in matches if found]
+    if matches and (first := matches[0][0]).kind == _PROCESS_RESOURCE:
+        return BusiestStations((), first.busy, first)
     if not known:
         return None
     first = known[0][0]

@@ -127,8 +127,8 @@ class Results(Replications, NotebookDisplay):
         return tables.scopes_table(self.runs)
 
     def gauges(self) -> pd.DataFrame:
-        """Return time averages, such as utilization and queue length: one row per run and instance, node, disk or
-        link."""
+        """Return time averages, such as utilization and queue length: one row per run and instance, node, disk,
+        link, or resource or wait of a process."""
         return tables.concat_runs(self.runs, lambda run: tables.make_data_frame(run.gauges))
 
     def timeseries(self) -> pd.DataFrame:

@@ -51,6 +51,7 @@ PLUGIN_API = {
         "LockNotOwnedError",
         "Postgres",
         "Redis",
+        "Resource",
         "ResponseError",
         "SerializationFailure",
         "Transaction",

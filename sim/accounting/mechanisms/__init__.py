@@ -7,6 +7,7 @@ from sim.accounting.mechanisms import (  # noqa: F401
     _geography,
     _placement,
     _probes,
+    _processes,
     _retries,
     _shards,
     _traffic,

@@ -5,6 +5,7 @@
 - `operations`: what the code of a process can use.
 - `host`: one instance, with its requests and its operations. `disk`, `mutations`: its storage.
 - `reports`: what processes have measured, and warnings about them.
+- `resources`: the limited resources and waits that they name. `usage`: the gauges and time series of those.
 - `runtime`: all instances of a run, and the kernel's signals to them.
 - `sources`: the libraries' clocks and random numbers. `patches`: their replacement. `captured`: older references.
 - `isolation`: applies those while a run advances. `cleanup`: garbage collection, and the end of coroutines.

@@ -25,6 +25,7 @@ from sim.engine._processes.fields import Origin
 from sim.engine._processes.interception import Envelope
 from sim.engine._processes.messages import CallError, Message, Then, thaw
 from sim.engine._processes.network import MessageNetwork, Routes, in_kernel
+from sim.engine._processes.resources import OwnResources
 from sim.engine.daemons import Daemon
 from sim.kernel.state import codes
 from sim.model.steps._process import BACKGROUND
@@ -89,6 +90,8 @@ class Life:
         """How each of its open connections to a store is closed."""
         self._uniform, self._signature = host.uniform, cache(signature)
         self._row, self._step = tables.instance_row[self.name], host.background.routes.step
+        service = tables.model.services[tables.state["instance"]["service"][self._row]]
+        self.resources = OwnResources(self.loop, self.network.usage, service.name)
         self._slice_s = (
             float(tables.state["scheduler"]["slice"][self._row]) if self._step and self._step.tick_s else inf
         )
@@ -432,5 +435,6 @@ class ProcessHost(Daemon):
         if life:
             for close in list(life.on_crash.values()):
                 close()
+            life.resources.free_all()
             life.loop.kill()
             self.network.forget_sender(self.host)

@@ -22,6 +22,7 @@ from sim.engine._processes.interception import Interceptor
 from sim.engine._processes.keys import CallKeys
 from sim.engine._processes.messages import CallError, Message, Then, freeze, size_of, thaw
 from sim.engine._processes.reports import Reports
+from sim.engine._processes.usage import ResourceUsage
 from sim.engine._tables.lowered import KernelTables
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import BROKEN_AFTER_S
@@ -146,7 +147,7 @@ class MessageNetwork:
         self.cluster, self.env, self.scheduler = cluster, cluster.env, Scheduler(cluster.env)
         self.keys, self.columns = CallKeys(cluster), cluster.env.tables._columns
         self.reports, self.fields = Reports(cluster, self.keys), RequestFields(cluster.env.tables)
-        self._new_bytes = 0
+        self.usage, self._new_bytes = ResourceUsage(cluster), 0
         cluster.env.tables.state["has_payloads"] = 1
         self.commands = StoreCommands(self)
         self.broker_edges = {

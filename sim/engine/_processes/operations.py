@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import sys
 from collections.abc import Awaitable, Callable
+from contextlib import AbstractContextManager
 from inspect import isawaitable, isgenerator
 from random import Random
 from typing import Any
@@ -14,6 +15,7 @@ from sim.engine._control.node_clocks import NodeClock
 from sim.engine._processes.disk import Disk
 from sim.engine._processes.event_loop import ACTIVITY, drive, is_call_failure
 from sim.engine._processes.host import Activity, Life
+from sim.engine._processes.resources import Resource
 from sim.model import Service
 
 
@@ -89,6 +91,21 @@ class Operations:
         """Record a value, which a `sim.Measure` reads with `run.recorded(name)`. Only the measured interval counts."""
         if not self._life.loop.is_closed():
             self._life.network.reports.record(name, value)
+
+    def resource(self, name: str, capacity: float | str = 1) -> Resource:
+        """Return this instance's limited resource of that name, which the results show like a built-in one.
+
+        `capacity` is its number of units, or the name of a parameter of this class, which `Why` can then vary.
+        """
+        if not isinstance(capacity, str):
+            return self._life.resources.resource(name, capacity, "")
+        if not hasattr(self, capacity):
+            raise DsimError(f"resource {name}: got the unknown parameter {capacity}; define it, as in {capacity} = 4")
+        return self._life.resources.resource(name, getattr(self, capacity), capacity)
+
+    def waiting(self, name: str) -> AbstractContextManager[None]:
+        """Count the time in a `with` block as a wait of that name, which gets a gauge and a time series."""
+        return self._life.resources.waiting(name)
 
     def after(self, delay_s: float, function: Callable[..., Any], *args: Any) -> asyncio.Task[None]:
         """Call a function or coroutine function after a delay. `cancel()` on the result stops that."""

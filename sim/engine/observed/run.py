@@ -145,18 +145,20 @@ def span_name(source: str, span: tuple[float, float]) -> str:
 
 @dataclass
 class Gauge:
-    """Time averages over [warm-up, end] for an instance, node, disk, queue, link or pool of Go-channel workers."""
+    """Time averages over [warm-up, end] for an instance, node, disk, queue, link, pool of Go-channel workers, or a
+    resource or wait of a process."""
 
-    kind: Literal["instance", "node", "disk", "queue", "workers", "link"]
+    kind: Literal["instance", "node", "disk", "queue", "workers", "link", "resource", "wait"]
     name: str
-    """The name of the resource. A disk has its node's name; workers have one like `image-1 resizers`."""
+    """The name of the resource. A disk has its node's name; workers, resources and waits have one like
+    `image-1 resizers`."""
     in_system_mean: float
     """Mean number of tasks waiting or in service; for a disk, operations."""
     queue_mean: float
     """Mean number of tasks waiting for a worker, bursts waiting for a core, or operations waiting for a disk."""
     busy_cores_mean: float
     """Mean busy cores. For workers: those that are neither idle nor blocked on a channel. For a queue: the messages
-    that consumers hold."""
+    that consumers hold. For the resource of a process: the units in use."""
     utilization: float
     """`busy_cores_mean` divided by the capacity: the node's cores, the instance's usable cores, the workers, or the
     consumers' total prefetch; a disk counts as one."""

@@ -2,6 +2,7 @@
 
 `measure` lists the resources with their utilization, `imbalance` and `consumers` find the busiest member of a group,
 `ranking` orders them at the peak of the load, and `extrapolation` withholds saturation loads that would be wrong.
+`_resources` adds those that processes have named.
 """
 
 from sim.engine.observed.utilization import cores_busy, mean_utilization, utilization_by_run, workers_busy

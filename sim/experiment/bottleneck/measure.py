@@ -32,6 +32,7 @@ from sim.engine.observed.utilization import (
     worker_utilization,
     workers_busy,
 )
+from sim.experiment.bottleneck._resources import process_resource_stations
 from sim.experiment.bottleneck.consumers import consumer_station
 from sim.experiment.bottleneck.imbalance import ResourceGroup, busiest_member_utilization, saturated_s, together
 from sim.experiment.bottleneck.inputs import StationInputs
@@ -354,6 +355,7 @@ MEASUREMENTS: dict[str, Callable[[StationInputs], Iterator[MeasuredStation]]] = 
     "client limits": _pool_stations,
     "mutexes and database locks": contended_lock_stations,
     "distributed locks": distributed_lock_stations,
+    "resources of processes": process_resource_stations,
     "computed limits": _computed_stations,
 }
 """The functions that measure stations. A plugin may add its own."""

@@ -10,7 +10,7 @@ import numpy as np
 
 from sim.core.names import BacklogName
 from sim.core.numbers import format_quantity
-from sim.core.station_kinds import resource_kind
+from sim.core.station_kinds import _PROCESS_RESOURCE, resource_kind
 from sim.engine.observed.amplifiers import downstream_services
 from sim.engine.observed.flows import services_behind_queues
 from sim.engine.observed.outline import Outline
@@ -22,6 +22,7 @@ from sim.engine.observed.peaks import (
 )
 from sim.engine.observed.periods import Period, _measured_windows_s, run_during_peak, undisturbed_period
 from sim.engine.observed.run import Run
+from sim.experiment.bottleneck._resources import mark_workers_behind_resources
 from sim.experiment.bottleneck.extrapolation import (
     TOLERANCE,
     nonlinearity_reason,
@@ -58,7 +59,7 @@ def stations(results: Results, variant: str, *, whole_run: bool = False) -> list
         for one in all_stations(inputs)
         if one.busy > 0.0
     ]
-    found = mark_workers_behind_distributed_locks(runs[0], found)
+    found = mark_workers_behind_resources(runs, mark_workers_behind_distributed_locks(runs[0], found))
     if not found:
         return []
     if peak := _arrival_peak(whole, outline):
@@ -99,7 +100,7 @@ def _bottleneck_index(ranked: Sequence[MeasuredStation], run: Run) -> int:
         causes = [one for one in full if not any(_waits_for(one, other, run) for other in full)] or full
         lowest = min((one.full_at_per_s for one in causes if one.full_at_per_s > 0.0), default=0.0)
         first = next(one for one in causes if not one.full_at_per_s > (1.0 + TOLERANCE) * lowest)
-    for station in ranked if first.kind in ("workers", "lock") else ():
+    for station in ranked if first.kind in ("workers", "lock", _PROCESS_RESOURCE) else ():
         is_own = station.kind == "cpu" and station.services == first.services
         if is_own and is_cpu_bound(station.saturation_rank, first.saturation_rank):
             return ranked.index(station)
@@ -111,7 +112,8 @@ def _waits_for(holder: MeasuredStation, other: MeasuredStation, run: Run) -> boo
     if not resource_kind(holder.kind).is_held or resource_kind(other.kind).is_rate or other.kind == "queue":
         return False
     behind = {name for service in holder.services for name in downstream_services(run, service)}
-    if other.kind == holder.kind or other.kind == "pool" or (holder.kind == "lock" and other.kind == "workers"):
+    is_inside_worker = holder.kind in ("lock", _PROCESS_RESOURCE) and other.kind == "workers"
+    if other.kind in (holder.kind, "pool") or is_inside_worker:
         behind -= set(holder.services)
     return not behind.isdisjoint(other.services)
 

@@ -145,8 +145,11 @@ def _bottleneck_text(capacity: Capacity) -> str:
     busiest = capacity.at.busiest
     if busiest is None:
         return "no resource was seen to saturate"
-    stations = name_stations(busiest.stations)
-    stations = stations[0].lower() + stations[1:]
+    if busiest.measured and not busiest.stations:
+        stations = busiest.measured.what
+    else:
+        stations = name_stations(busiest.stations)
+        stations = stations[0].lower() + stations[1:]
     label = "saturates first" if busiest.share >= HALF else "busiest, but far from saturated"
     full_at = _saturation_text(capacity) if any(station.limits for station in busiest.stations) else ""
     return (
@@ -275,4 +278,6 @@ def _station_documents(capacity: Capacity) -> list[dict[str, Any]]:
     busiest = capacity.at.busiest
     if busiest is None:
         return []
+    if busiest.measured and not busiest.stations:
+        return [{"kind": busiest.measured.kind, "name": busiest.measured.what, "busy": busiest.share}]
     return [{"kind": station.kind, "name": station.name, "busy": busiest.share} for station in busiest.stations]

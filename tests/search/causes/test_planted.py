@@ -57,8 +57,9 @@ def test_every_scenario_key_is_accounted_for() -> None:
 
 
 def test_every_mechanism_has_a_plant() -> None:
-    """Those that need a plugin are tested with the command line."""
-    assert {mechanism.name for mechanism in built_in(mechanisms())} == {*MECHANISMS, "client filter", "plugin step"}
+    """Those that need a plugin are tested with the command line, and in `tests/systems/python/test_resources.py`."""
+    with_code = {"client filter", "plugin step", "resource of a process"}
+    assert {mechanism.name for mechanism in built_in(mechanisms())} == {*MECHANISMS, *with_code}
 
 
 @pytest.mark.parametrize("kind", MECHANISMS)

@@ -36,7 +36,7 @@ WITHOUT_STATION = {
 def test_no_limit_and_no_station_is_left_out() -> None:
     """A new limit fails here until it names its stations or is listed above; a new station until a limit names it."""
     limits = [one for one in built_in(registry.mechanisms()) if one.role == "limit"]
-    assert {kind for one in limits for kind in one.stations} == set(STATION_KINDS)
+    assert {kind for one in limits for kind in one.stations} == {*STATION_KINDS, "resource"}  # of a process
     assert {one.name for one in limits if not one.stations} == set(", ".join(WITHOUT_STATION.values()).split(", "))
 
 
