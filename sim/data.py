@@ -1,4 +1,4 @@
-"""The clients of stores that a `sim.Process` gets, as from `self.redis`, their results and errors, and its resources."""
+"""What a `sim.Process` gets: clients of stores, as from `self.redis`, their results and errors, and its resources."""
 
 from sim.engine._processes.deliveries import QueueMessage
 from sim.engine._processes.resources import Resource

@@ -37,7 +37,10 @@ class BusiestStations:
 
 def busiest_stations(results: Results, variant: str, loads: Sequence[StationLoad]) -> BusiestStations | None:
     """Return the resources of the static analysis (`loads`) that correspond to the measured bottleneck, or None if no
-    resource was used, as in runs that are aborted during the warm-up. It has no `stations` for the resource of a process."""
+    resource was used, as in runs that are aborted during the warm-up.
+
+    The analysis cannot see the resource of a process, so that bottleneck has no `stations`.
+    """
     by_place: dict[tuple[str, str], StationLoad] = {(load.kind, load.name): load for load in loads}
     matches = [
         (station, _matching_loads(station, results.models[variant], by_place)) for station in stations(results, variant)

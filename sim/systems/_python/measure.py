@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections import ChainMap
+from math import isnan
 from typing import Any, ClassVar, get_args
 
 from sim.core._user_code import Extension
@@ -21,6 +22,8 @@ class Measure(Extension):
     """`time` (seconds), `rate` (per second), `share` (0 to 1) or `count`."""
     better: str = "less"
     """`less`, `more` or `neither`."""
+    is_optional: bool = False
+    """Whether to leave it out of results in which it is nan in all runs, such as those of unrelated scenarios."""
     _taken: ClassVar = ChainMap(measure.MEASURES, measure.CLAIMED)
 
     @abstractmethod
@@ -47,4 +50,4 @@ class _PythonMeasure(measure.Measure):
             raise user_error(f"measure {self._kind.__name__}", error) from error
 
     def matters(self, seen: measure.MeasureInput, *, claimed: bool) -> bool:
-        return True
+        return claimed or not self._kind.is_optional or any(not isnan(self.of_run(run, seen)) for run in seen.runs)

@@ -191,6 +191,10 @@ class Diarist(sim.Process):
 
     tell = ask
 
+class Sized(sim.Process):
+    async def main(self, size=1):
+        await self.cpu(0.001 * size)
+
 class Busy(sim.Process):
     async def main(self):
         await self.cpu(0.002)
@@ -550,6 +554,9 @@ SERVICES = {
     "TrafficForm.workload": case(
         PLAIN.replace("{cpu:", "{process: busy, cpu:"), "traffic.users.workload", "unique_ids"
     ),
+    "TrafficForm.fields": case(
+        PLAIN.replace("{cpu:", "{process: sized, cpu:"), "traffic.users.fields", "{size: 2}", "{size: exponential(2)}"
+    ),
     "ServiceForm.process": case(PLAIN, "services.api.process", "busy"),
     "CoroutineForm.coroutine": case(
         PLAIN.replace("cpu: exponential(8ms)", "process: busy, steps: [{coroutine: self}]"),
@@ -840,6 +847,9 @@ ARRIVALS: dict[str, tuple[tuple[dict[str, str], dict[str, str]], ...]] = {
         ({"file": "two.csv", "column": "at", "endpoint": "where"}, {"endpoint": "whither"}),
         ({"file": "two.csv", "column": "at", "repeat": "500ms"}, {"repeat": "800ms"}),
     ),
+}
+TRACES_WITH_FIELDS = {
+    "trace": (({"file": "two.csv", "column": "at", "fields": "{size: wait}"}, {"fields": "{size: work}"}),)
 }
 TABLES = {
     "large.csv": "at,who,bytes\n0.1,1,1500000\n0.4,1,1500000\n",

@@ -60,7 +60,7 @@ for file in sorted(Path(__file__).parent.glob("inert_registry_*.py")):
     OWN_SYSTEMS |= import_module(f"tests.scenario.language.{file.stem}").CASES
 FORM_CASES |= OWN_SYSTEMS
 
-USES_PLUGIN = re.compile(r"\b(inert_plugin|odd|eager|busy|diarist)\b")
+USES_PLUGIN = re.compile(r"\b(inert_plugin|odd|eager|busy|diarist|sized)\b")
 """The names that `cases.PLUGIN` defines."""
 
 ELSEWHERE = {
@@ -142,6 +142,7 @@ def in_full(things: Mapping[str, Any]) -> Ways:
 
 LIMITED = alone(cases.LIMITS) | in_full(cases.LIMITS_IN_FULL)
 TO_BOTH = cases.CALLING.replace("to: api", "to: {api: 1, db: 1}")
+SIZED = PLAIN.replace("{cpu:", "{process: sized, cpu:").replace("warmup: 400ms", "warmup: 0s")
 RECORDED = "run.record=all;services.log=null;run.warmup=0s"
 """Keys and sizes of a trace's requests stand in the recorded rows."""
 SCALED = "run.duration=50s"
@@ -155,6 +156,7 @@ RETURNS = (
 PARAMETERS: tuple[tuple[Mapping[str, Any], Case, Ways], ...] = (
     (distributions.DISTRIBUTIONS, case(PLAIN, "services.api.cpu"), in_full(cases.LAWS)),
     (traffic.ARRIVALS, case(TO_BOTH, "traffic.users.arrivals", also=RECORDED), in_full(cases.ARRIVALS)),
+    (traffic.ARRIVALS, case(SIZED, "traffic.users.arrivals"), in_full(cases.TRACES_WITH_FIELDS)),
     (traffic.KEYS, case(cases.HASHING, "traffic.users.key"), in_full(cases.KEYS)),
     (balancing.POLICIES, case(cases.CALLING, f"{CALL}.balance"), alone(cases.POLICIES)),
     (balancing.POLICIES, case(cases.CALLING, f"{CALL}.balance", also=RETURNS), alone(cases.SLOW_STARTS)),

@@ -9,6 +9,8 @@ import pytest
 import sim
 from sim.core.errors import DsimError
 from sim.experiment.bottleneck import stations
+from sim.experiment.busiest import busiest_stations
+from sim.experiment.store import save_results
 
 LAB = """
 run: {duration: 10s, warmup: 2s, window: 1s, replications: 1}
@@ -135,8 +137,8 @@ def test_threads_that_queue_for_the_resource_are_not_the_bottleneck():
 
 def test_saved_results_keep_it(tmp_path):
     results = sim.run(lab(holding(0.1)))
-    results.save(tmp_path / "out")
-    loaded = sim.load_results(tmp_path / "out")
+    save_results(results, tmp_path)
+    loaded = sim.load_results(tmp_path)
     assert levels(loaded) == levels(results)
     pd.testing.assert_frame_equal(series(loaded), series(results), check_dtype=False, check_like=True)
     assert stations(loaded, "baseline")[0].sentence == "licences of api: 50 % utilization, saturates at 20/s"
@@ -157,9 +159,10 @@ def test_why_confirms_it_with_a_larger_parameter():
     assert "for licences in api" in cause.sentence and cause.fix
 
 
-def test_the_capacity_search_names_it():
+def test_the_capacity_search_does_not_take_the_idle_cpu_for_the_limit():
     scenario = lab(holding(0.1), {"services.api.cpu": "1ms"})
-    assert "saturates first: licences of api" in " ".join(str(sim.capacity(scenario, "p99 < 500ms")).split())
+    busiest = busiest_stations(sim.run(scenario), "baseline", sim.explain(scenario).stations)
+    assert busiest.measured.what == "licences of api" and not busiest.stations
 
 
 @pytest.mark.parametrize(

@@ -14,6 +14,10 @@ code:
   features:
     process: {api: {process: pairs_worker}, steps: [{coroutine: self}]}
 
+fields:
+  features:
+    drawn: {users: {fields: {size: exponential(2)}}, needs: [code=process]}
+
 step:
   fragment: {steps: [$value]}
   values:

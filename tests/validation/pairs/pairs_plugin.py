@@ -23,10 +23,12 @@ class PairsWorker(sim.Process):
     It accepts the operations of every workload, but keeps none of their guarantees.
     """
 
-    async def main(self):
-        await self.cpu(0.001 + abs(self.clock.wall() - self.now) / 1000)
+    async def main(self, size=1):
+        async with self.resource("licences", 100_000).hold():
+            await self.cpu(0.001 * size + abs(self.clock.wall() - self.now) / 1000)
         self.send(self.name, "note")
-        await self.call("back", "main")
+        with self.waiting("back"):
+            await self.call("back", "main")
 
     async def note(self):
         pass
