@@ -107,7 +107,7 @@ def kv_tokens_of(jobs):
 class FirstToken(sim.Measure):
     """The mean time from the arrival of a request at a server to its first token."""
 
-    unit = "time"
+    unit, is_optional = "time", True
 
     def value(self, requests, run):
         return run.recorded("ttft").mean
@@ -116,7 +116,7 @@ class FirstToken(sim.Measure):
 class PrefixHits(sim.Measure):
     """The share of the admitted requests whose prefix was cached."""
 
-    unit, better = "share", "more"
+    unit, better, is_optional = "share", "neither", True
 
     def value(self, requests, run):
         return run.recorded("prefix hit").mean
