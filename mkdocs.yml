@@ -49,6 +49,8 @@ nav:
           - guide/keys.md
           - guide/sharding.md
           - guide/ticketing.md
+          - guide/job-queues.md
+          - guide/streams.md
           - guide/sweeps.md
       - Python:
           - guide/python.md
@@ -105,6 +107,7 @@ nav:
           - reference/semantics.md
       - Methods:
           - reference/statistics.md
+          - reference/flows.md
           - reference/availability.md
           - reference/long-runs.md
           - reference/timers.md

@@ -1,6 +1,6 @@
 """Compare the speed of this checkout with an older version of dsim, side by side and with fresh seeds.
 
-    python -m benchmarks.speedup OLD [rides] [tickets] [chat] [chat-full] [idle] [loaded] [small] [day]
+    python -m benchmarks.speedup OLD [rides] [tickets] [chat] [chat-full] [CASE …]
 
 OLD is the folder of a checkout, or a commit of this repository. Each version runs in its own process with its own run
 store. The versions take turns, and the times are medians of CPU time. `day` takes the older version about 10 minutes
@@ -43,13 +43,23 @@ class Case:
     settings: dict[str, str] = field(default_factory=dict)
     rounds: int = 3
     repeats: int = 1
+    new_settings: dict[str, str] = field(default_factory=dict)
+    """Changes that only this checkout gets, because the older version lacks their keys."""
 
 
 TEN_MINUTES = {"run.duration": "10min"}
 SYSTEMS = "rides", "tickets", "chat", "chat-full"
 """The default cases, from small to large, because a process's peak memory only grows."""
+ROWS = str(HERE / "scenarios" / "rows.yaml")
+BATCHES = {"services.writer.consume.log.rows.batch": "{size: 100, wait: 200ms}"}
+MM1 = "services: {api: {concurrency: {threads: {workers: 1}}, cpu: exponential(0.8ms)}}\n"
+MM1 += "traffic: {users: {to: api, arrivals: poisson(1000/s)}}"
 CASES = {
     **{name: Case(name, str(HERE / "scenarios" / f"{name}.yaml")) for name in SYSTEMS},
+    "mm1": Case("M/M/1, two million requests", MM1, {"run.duration": "2000s"}, rounds=9),
+    "iot": Case("iot-channels", str(HERE / "scenarios" / "iot-channels.yaml"), rounds=9),
+    "batches": Case("single messages, and now batches", ROWS, rounds=5, new_settings=BATCHES),
+    "batches-long": Case("the same for ten minutes", ROWS, TEN_MINUTES, rounds=1, new_settings=BATCHES),
     "idle": Case("10 idle minutes", TICKETS, TEN_MINUTES | {"traffic.fans.arrivals": "poisson(0.1/s)"}),
     "loaded": Case("10 minutes at 400 requests/s", TICKETS, TEN_MINUTES),
     "small": Case(f"10,000 requests, {STORED_RUNS:,} stored runs", SMALL, rounds=9, repeats=20),
@@ -112,10 +122,13 @@ def compare_versions(name: str, versions: list[Version], day_replications: int) 
     rounds = []
     for _ in range(case.rounds):
         seeds = [secrets.randbelow(2**31) for _ in range(case.repeats)]
-        rounds.append([version.run_case(case, seeds, day_replications if name == "day" else 1) for version in versions])
+        replications, (older, newer) = day_replications if name == "day" else 1, versions
+        rounds.append(
+            [older.run_case(case, seeds, replications), newer.run_case(case, seeds, replications, **case.new_settings)]
+        )
     old_s, new_s = (median(result["cpu_s"] for result in results) for results in zip(*rounds, strict=True))
     memory = " → ".join(f"{result['peak_mb']:.0f} MB" for result in rounds[-1])
-    print(f"| {case.label} | {old_s:.3g} s | {new_s:.3g} s | {old_s / new_s:.1f} | {memory} |", flush=True)
+    print(f"| {case.label} | {old_s:.3g} s | {new_s:.3g} s | {old_s / new_s:.2f} | {memory} |", flush=True)
     for metric in METRICS if name == "day" else ():
         old, new = ("{:.6g} [{:.6g}, {:.6g}]".format(*result["estimates"][metric]) for result in rounds[0])
         print(f"| {metric} | {old} | {new} | | |")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from sim.core.traffic import Arrivals, Cron, Keys, Trace
+from sim.core.traffic._fields import DrawnField
 from sim.core.traffic._once import OneJob
 from sim.model._long_lived import LongLived
 from sim.model.calls import (
@@ -87,6 +88,8 @@ class Source:
     _has_workload: bool = False
     _is_keyed_by_connection: bool = False
     """Whether a request's key is the number of the client, among those of `over`, whose connection carries it."""
+    _fields: tuple[tuple[str, DrawnField], ...] = ()
+    """The drawn fields of each request. A trace may bring others."""
 
     @property
     def _has_keys(self) -> bool:

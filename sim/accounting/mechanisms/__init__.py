@@ -8,6 +8,7 @@ from sim.accounting.mechanisms import (  # noqa: F401
     _jobs,
     _placement,
     _probes,
+    _processes,
     _retries,
     _shards,
     _traffic,

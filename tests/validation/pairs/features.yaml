@@ -14,6 +14,10 @@ code:
   features:
     process: {api: {process: pairs_worker}, steps: [{coroutine: self}]}
 
+fields:
+  features:
+    drawn: {users: {fields: {size: exponential(2)}}, needs: [code=process]}
+
 step:
   fragment: {steps: [$value]}
   values:
@@ -71,6 +75,16 @@ queue:
     kafka: {kafka: {nodes: app, topics: {q: {partitions: 4}}}}
     rabbitmq: {rabbitmq: {nodes: app, queues: {q: {}}}}
     sqs: {sqs: {queues: {q: {}}}}
+
+jobs:
+  features:
+    batch: {api: {consume: {bus.q: {batch: {size: 3, wait: 100ms}}}}, steps: [{cpu: 0.1ms, each: 0.1ms}], needs: [queue=sqs]}
+    kinds: {before: [{publish: bus.q, endpoint: other}], api: {endpoints: {other: [{io: 3ms}]}}, needs: [queue=rabbitmq]}
+    retry: {api: {consume: {bus.q: {retry: {attempts: 3, backoff: {initial: 200ms}}}}}, needs: [queue=rabbitmq]}
+    concurrent: {api: {consume: {bus.q: {concurrent: 4}}}, needs: [queue=kafka]}
+    channel batch:
+      steps: [{send: rows}]
+      api: {channels: {rows: {buffer: 20}}, workers: {writers: {range: rows, batch: {size: 3, wait: 100ms}, steps: [{io: 1ms, each: 1ms}]}}}
 
 registry:
   fragment: {registry: $value, needs: [fault=rolling_restart]}
