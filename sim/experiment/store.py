@@ -40,6 +40,7 @@ TABLES = {
     "control": tidy.CONTROL,
 }
 """The tables of a results folder, with the columns that each must have."""
+_NON_FINITE = "$float"
 REPAIR = "copy the whole folder again, or run the scenario again"
 
 
@@ -59,13 +60,27 @@ def save_results(results: Results, folder: Path) -> None:
 
 def write_manifest(results: Results, folder: Path) -> None:
     """Write the manifest of a results folder, or replace it atomically."""
-    text = json.dumps(build_manifest(results), indent=2, ensure_ascii=False, allow_nan=False)
+    text = json.dumps(_with_finite_numbers(build_manifest(results)), indent=2, ensure_ascii=False, allow_nan=False)
     partial = folder / f"{MANIFEST}.partial"
     try:
         partial.write_text(text + "\n", encoding="utf-8")
         partial.replace(folder / MANIFEST)
     finally:
         partial.unlink(missing_ok=True)
+
+
+def _with_finite_numbers(value: object) -> object:
+    """Return plain data in which each infinity or NaN, which JSON lacks, is a mapping such as `{"$float": "inf"}`."""
+    if isinstance(value, Mapping):
+        return {key: _with_finite_numbers(item) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        return [_with_finite_numbers(item) for item in value]
+    return {_NON_FINITE: str(value)} if isinstance(value, float) and not math.isfinite(value) else value
+
+
+def _restore_number(mapping: dict[str, Any]) -> object:
+    """Undo `_with_finite_numbers` for one mapping."""
+    return float(mapping[_NON_FINITE]) if mapping.keys() == {_NON_FINITE} else mapping
 
 
 def build_manifest(results: Results) -> dict[str, Any]:
@@ -175,7 +190,7 @@ def _read_manifest(folder: Path) -> dict[str, Any]:
     _check_folder(folder)
     path = folder / MANIFEST
     try:
-        facts = json.loads(path.read_text(encoding="utf-8"))
+        facts = json.loads(path.read_text(encoding="utf-8"), object_hook=_restore_number)
         written, by = int(facts["format"]), facts["versions"]["dsim"]
     except OSError as error:
         raise DsimError(f"{path}: cannot be read: {error.strerror}; check its permissions") from error

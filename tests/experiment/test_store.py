@@ -15,6 +15,7 @@ import pytest
 from pandas.testing import assert_frame_equal
 
 from sim.answer import answers
+from sim.answer.diagnosis import Diagnosis
 from sim.core.errors import DsimError
 from sim.engine.observed.outline import build_outline
 from sim.experiment import Results, load_results, run_scenario
@@ -257,3 +258,27 @@ traffic:
 """
     fresh = run_scenario(load_text(text, "stream"), directory=tmp_path / "results", workers=1)
     assert answers(load_results(tmp_path / "results"))[0].lines == answers(fresh)[0].lines
+
+
+def test_results_without_a_readiness_probe_are_saved_and_explained(tmp_path: Path) -> None:
+    text = """
+scenario: no-probe
+run: {duration: 2s, replications: 1}
+registry: kubernetes
+services: {web: {cpu: 1ms, readiness_probe: none}}
+traffic: {users: {to: web, arrivals: poisson(50/s)}}
+"""
+    results = run_scenario(load_text(text, "s.yaml"), workers=1)
+    save_results(results, tmp_path)
+    loaded = load_results(tmp_path)
+    assert loaded.origin.models == results.origin.models
+    assert Diagnosis(loaded, loaded.variants[0], ()).scenario is not None
+
+
+@pytest.mark.parametrize("number", [math.inf, -math.inf, math.nan])
+def test_no_number_keeps_a_manifest_from_being_written(number: float, tmp_path: Path) -> None:
+    results = run_scenario(load_text(SCENARIO, "s.yaml", {"run.record": "none"}), variants=["plain"], workers=1)
+    results.origin.models["plain"]["setting"] = {"values": [1.0, number]}
+    save_results(results, tmp_path)
+    json.loads((tmp_path / "manifest.json").read_text(), parse_constant=pytest.fail)
+    np.testing.assert_equal(load_results(tmp_path).origin.models["plain"]["setting"], {"values": [1.0, number]})
