@@ -11,6 +11,7 @@ from sim.core.names import Endpoint, _ShardName, unique_name
 from sim.core.units import ascii_duration, parse_duration
 from sim.model import CallPolicy
 from sim.model.steps import STEP_FORMS
+from sim.model.steps.transaction import TRANSACTION_ENDPOINT
 
 _SIMPLE_TIME = re.compile(r"((?:exponential|constant)\()?([\d.]+(?:ns|us|µs|ms|s|min|h))(\)?)")
 _CALLS = ("call", "scatter", "broadcast")
@@ -104,6 +105,8 @@ class CallSettings:
         key, client = f"{edge.section}.{edge.client}", self.tree[edge.section][edge.client]
         if edge.section == "traffic":
             return [(key, client)]
+        if edge.to.name == TRANSACTION_ENDPOINT and edge.to.service not in self.tree.get("services", ()):
+            edge = edge._replace(to=edge.to._replace(name="write"))  # a transaction has the pool and limit of writes
         names = [str(edge.to), edge.to.service]
         if (shard := _ShardName.parse(edge.to.service)) and shard.group in self._callees:
             names += [f"{shard.group}.{edge.to.name}", shard.group]

@@ -27,6 +27,7 @@ from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration, format_size
 from sim.model import Tcp
 from sim.model.clients import LOCAL_PORTS
+from sim.model.steps._held_connection import HeldConnection
 from sim.model.steps.step import walk_steps
 from sim.model.steps.transaction import Transaction
 from sim.scenario._resolution.discovery import declared_registries
@@ -119,7 +120,7 @@ def _timed_out_transactions(account: Account, store: str) -> Iterator[str]:
     for name, service, _ in account.written_services():
         for step in walk_steps(service.steps):
             if (
-                isinstance(step, Transaction)
+                isinstance(step, Transaction | HeldConnection)
                 and step.store == store
                 and (account.waiting_s([name], "fails") or 0.0) >= (step.timeout_s or math.inf)
             ):

@@ -58,6 +58,10 @@ class StepScope(Protocol):
         """Resolve the steps of a transaction, whose calls to the database use its connection. Also return whether
         another transaction of that database encloses it."""
 
+    def _on_one_connection(self, store: str, resolve: Callable[[], Any]) -> Any:
+        """Resolve a step that is a transaction without locks. If the caller has a pool or a limit for the database,
+        return a step that holds it meanwhile."""
+
     def shards_of(self, name: str) -> tuple[str, ...]:
         """Return the shards of a service or store; none if it is not sharded."""
 

@@ -11,17 +11,17 @@ In a database, the same step is a transaction (`sim.model.steps.transaction`).
 from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Annotated, Any, ClassVar, get_args
 
 from pydantic import Field
 
 from sim.kernel.state.codes import BODY
-from sim.model.calls import CallPolicy
 from sim.model.forms import Form, MistakeError, StepForm, Steps, StepScope, inside
 from sim.model.forms.fields import Duration, Identifier, choice_field, count_field, declare_optional
 from sim.model.forms.policy import CallPolicyForm
 from sim.model.steps import behaviour
+from sim.model.steps._held_connection import connection_timeout_s, session_policy
 from sim.model.steps._keys import by_field, table_field
 from sim.model.steps.call import Call
 from sim.model.steps.leads import Leads
@@ -145,11 +145,10 @@ class HeldForm(Form):
         steps, is_nested = scope.transaction_steps(self.store, self.steps)
         if is_nested:
             self.reject_keys(["attempts"], "the outermost lock repeats the whole transaction")
-        session = CallPolicy(policy.balance, transport=policy.transport, by_connection=policy.by_connection)
+        session = replace(session_policy(policy), in_transaction=policy.in_transaction)  # inside a `transaction` step
         begin = None if is_nested else Call(self.store, TRANSACTION_ENDPOINT, session)
         attempts = self.attempts or (OPTIMISTIC_ATTEMPTS if self.mode == "optimistic" else 1)
-        limits_s = [limit_s for limit_s in (policy.timeout_s, policy.deadline_s) if limit_s is not None]
-        timeout_s = min(limits_s, default=None)
+        timeout_s = connection_timeout_s(policy)
         return Transaction(self.store, self.key, self.mode, self.rows, self.wait, attempts, begin, timeout_s, steps)
 
 

@@ -14,17 +14,19 @@ from sim.core.distributions import Distribution
 from sim.core.distributions.composed import Scaled
 from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
 from sim.core.words import listed
-from sim.model import CallPolicy, EventLoop, Ideal, Instance, Node, Threads
+from sim.model import CallPolicy, EventLoop, Ideal, Instance, Node, Tcp, Threads
 from sim.model.cache_protection import CacheProtection
 from sim.model.forms import CallPolicyForm, MistakeError, MistakesError, StepForm
 from sim.model.forms.base import InputProblem, suggestion, unknown
 from sim.model.steps._effects.base import store_call
+from sim.model.steps._held_connection import HeldConnection, connection_timeout_s, session_policy
 from sim.model.steps.cached import Cached
 from sim.model.steps.call import Call
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io, IoRemainder
 from sim.model.steps.protected_cache import ProtectedCached
 from sim.model.steps.step import Step
+from sim.model.steps.transaction import TRANSACTION_ENDPOINT
 from sim.scenario._calls.calls import CallPolicyResolver, shared_caches, without_cache
 from sim.scenario._calls.channels import ChannelResolver
 from sim.scenario._calls.endpoints import EndpointDirectory
@@ -55,6 +57,8 @@ class CallerScope:
         self.name = name
         self._databases = databases
         self._open_transactions: list[str] = []
+        self._held_connections: list[str] = []
+        """The databases to which an enclosing `transaction` or `idempotent` step holds a connection."""
         self.caller = caller
         self.channels = ChannelResolver(name, caller, self, findings)
         self.stores = stores
@@ -119,20 +123,44 @@ class CallerScope:
         return self.callees.resolve_queue(reference)
 
     def channel(self, name: str) -> tuple[str, str, tuple[Any, ...]]:
-        outer, self._open_transactions = self._open_transactions, []  # a channel's workers are outside transactions
+        outer = self._open_transactions, self._held_connections
+        self._open_transactions, self._held_connections = [], []  # a channel's workers are outside transactions
         try:
             with self._keys.using("", {}):
                 return self.channels.resolve_channel(name)
         finally:
-            self._open_transactions = outer
+            self._open_transactions, self._held_connections = outer
 
     def policy(self, service: str, endpoint: str, inline: CallPolicyForm) -> CallPolicy:
         policy = self.policies.for_call(self.name, self.caller, service, endpoint, inline)
         if table := self._keys.table_in(service):
             policy = replace(policy, _table=table)
-        if service in self._open_transactions and endpoint != "read_stale":
-            return replace(policy, transport=Ideal(), by_connection=False, in_transaction=True)
-        return policy
+        if service not in self._connected_stores:
+            return policy
+        held = self.policies.for_call(self.name, self.caller, service, "write", CallPolicyForm()).filters.get("limit")
+        if held and policy.filters.get("limit") == held:  # it would wait for the slot of its own transaction
+            policy = replace(policy, filters={stage: one for stage, one in policy.filters.items() if stage != "limit"})
+        has_replicas = any(one.role for one in self.callees.stores[service].endpoints())
+        if endpoint == "read_stale" and (has_replicas or not _has_pool(policy)):  # else it would wait likewise
+            return policy
+        return replace(policy, transport=Ideal(), by_connection=False, in_transaction=True)
+
+    @property
+    def _connected_stores(self) -> tuple[str, ...]:
+        """The databases to which an enclosing step holds a connection."""
+        return *self._open_transactions, *self._held_connections
+
+    def _on_one_connection(self, store: str, resolve: Callable[[], Step]) -> Step:
+        write = self.policy(store, "write", CallPolicyForm())
+        if store in self._connected_stores or not (_has_pool(write) or write.filters.get("limit")):
+            return resolve()
+        self._held_connections.append(store)
+        try:
+            step = resolve()
+        finally:
+            self._held_connections.pop()
+        begin = Call(store, TRANSACTION_ENDPOINT, session_policy(write))
+        return HeldConnection(store, begin, connection_timeout_s(write), (step,))
 
     def is_cache(self, store: str) -> bool:
         return store in self.policies.caches
@@ -196,6 +224,10 @@ class CallerScope:
                     self.callees.check_service(reference)
             except MistakesError as error:
                 self.findings.add_error(self.caller, error, "calls", reference)
+
+
+def _has_pool(policy: CallPolicy) -> bool:
+    return isinstance(policy.transport, Tcp) and policy.transport.max_connections is not None
 
 
 def scaled_steps(step: Step, service: ServiceForm, contention: float = 1.0, cpu_wait: float = 0.0) -> tuple[Step, ...]:

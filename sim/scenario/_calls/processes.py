@@ -8,6 +8,7 @@ from typing import Any
 from sim.model import CallPolicy
 from sim.model.forms import CallPolicyForm, MistakeError, StepForm, unknown
 from sim.model.steps._effects.effect import Effect, Undo
+from sim.model.steps._held_connection import session_policy
 from sim.model.steps._process import BACKGROUND, OWN_ENDPOINT, PROCESSES, RunProcess, StatementCall
 from sim.model.steps.call import Call
 from sim.model.steps.step import EndpointName, walk_steps
@@ -70,7 +71,7 @@ class ProcessResolver:
         callers = sum(len(callees.endpoints(name)) + 1 for name in callees.processes)
         if coroutine == BACKGROUND or callers * len(found) <= MOST_CALLS:
             return found
-        return [callee for callee in found if callee[0] in (*declared, *self._scope._open_transactions)]
+        return [callee for callee in found if callee[0] in (*declared, *self._scope._connected_stores)]
 
     def _call(self, callee: EndpointName, is_declared: bool) -> Call | None:
         policy = self._scope.policy(*callee, CallPolicyForm())
@@ -94,6 +95,5 @@ def _with_statement_calls(calls: Sequence[Call], stores: Mapping[str, Any]) -> t
             own = CallPolicy(policy.balance, policy.timeout_s, deadline_s=policy.deadline_s, in_transaction=True)
             added.append(StatementCall(*call.callee, own))
         if call.endpoint == "write":
-            session = CallPolicy(policy.balance, transport=policy.transport, by_connection=policy.by_connection)
-            added.append(StatementCall(call.service, TRANSACTION_ENDPOINT, session))
+            added.append(StatementCall(call.service, TRANSACTION_ENDPOINT, session_policy(policy)))
     return *calls, *added

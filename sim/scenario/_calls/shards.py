@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
-from typing import Any
+from typing import Any, cast
 
 from sim.model import BalancerChoice, CallPolicy
 from sim.model.forms import CallPolicyForm, MistakeError, StepForm, StepScope, inside
@@ -58,14 +58,20 @@ class ShardResolver:
 
     def _in_store(self, name: str, shard: str, resolve: Callable[[StepForm], Step], form: StepForm) -> Step:
         """Resolve a step whose lock, idempotency key or transaction is in a store."""
-        outer = self._transactions
-        self._transactions = [*outer, shard] if self._scope.has_transactions(shard) else outer
-        try:
+        outer, is_database = self._transactions, self._scope.has_transactions(shard)
+        moves = name in self._maps and len(self._maps[name].stages) > 1 and name not in self._scattered
+
+        def resolved() -> Step:
             step = resolve(form)
+            return replace(step, _moves_within=name) if moves and isinstance(step, Transaction | Idempotent) else step
+
+        self._transactions = [*outer, shard] if is_database else outer
+        try:
+            if is_database and form.kind != "lock":  # a lock always holds a connection
+                return cast(Step, self._scope._on_one_connection(shard, resolved))
+            return resolved()
         finally:
             self._transactions = outer
-        moves = name in self._maps and len(self._maps[name].stages) > 1 and name not in self._scattered
-        return replace(step, _moves_within=name) if moves and isinstance(step, Transaction | Idempotent) else step
 
     def by_key(self, name: str, step_for: Callable[[str], Step]) -> Step:
         if name in self.chosen or name not in self._maps:

@@ -13,6 +13,7 @@ from sim.core.traffic import Closed, Keys
 from sim.model import Model
 from sim.model.messaging import BrokerRules
 from sim.model.steps._effects.reach import KeysInUse
+from sim.model.steps._held_connection import HeldConnection
 from sim.model.steps.cached import Cached
 from sim.model.steps.step import EndpointName, Step
 from sim.model.steps.transaction import Transaction
@@ -144,7 +145,9 @@ class ModelFlows:
     def transactions(self) -> Iterator[tuple[AnalysedCallEdge, np.ndarray, float]]:
         """Yield the call that holds each transaction's connection, its number per request of each source, and the
         duration of the transaction's steps."""
-        for endpoint, step, executions in self.executions(Transaction):
+        uses: list[tuple[EndpointName, Transaction | HeldConnection, np.ndarray]]
+        uses = [*self.executions(Transaction), *self.executions(HeldConnection)]
+        for endpoint, step, executions in uses:
             if step.begin is not None:
                 edge = AnalysedCallEdge(".".join(endpoint), endpoint[0], *step.begin.callee, step.begin.policy)
                 yield edge, executions, self.times.mean_steps_duration_s(endpoint[0], step.steps)

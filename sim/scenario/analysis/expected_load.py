@@ -8,6 +8,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from sim.core.station_kinds import ComputedLimit
+from sim.model.steps._held_connection import HeldConnection
 from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.transaction import Transaction
 from sim.scenario.analysis.demand import ModelFlows
@@ -25,7 +26,7 @@ def expected_attempts(analysis: OperationalAnalysis) -> tuple[tuple[str, str, fl
             is_known = name not in unknown and not flows.is_cached(edge)
             attempts[edge.caller, ".".join(edge.callee)] += edge.attempts if is_known else math.nan
         for reached, step in handler.executions:
-            if isinstance(step, Transaction) and step.begin:
+            if isinstance(step, Transaction | HeldConnection) and step.begin:
                 attempts[handler.text, ".".join(step.begin.callee)] += reached
     return tuple((*call, count) for call, count in attempts.items() if math.isfinite(count))
 

@@ -106,6 +106,22 @@ class Transactions:
                 break
         request.fail()
 
+    def _run_on_connection(self, request: Request, timeout_s: float | None) -> Generator[simpy.Event, Any, None]:
+        """Run the steps of a `HeldConnection`. They commit by themselves, so only their outcome counts."""
+        transaction = OpenTransaction(LockOwner(""), request.env.event(), request.env.event())
+        request.set_token(self._open, transaction)
+        try:
+            session = request.run_operation("session")
+            yield _first_of(request, timeout_s, transaction.connected, session)
+            is_done = transaction.server is not None and (yield request.run_body()) == "ok"
+        finally:
+            if not request.is_run_over:
+                self._end(transaction, "")
+        if transaction.server is not None:
+            yield session
+        if not is_done:
+            request.fail()
+
     def _attempt(self, request: Request, step: Transaction, transaction: OpenTransaction) -> Steps:
         """Run a transaction once, and return whether it committed."""
         request.set_token(self._open, transaction)
