@@ -55,6 +55,11 @@ class Log(ABC):
     """Whether calls go only to the leader (initially the first instance), unless an endpoint's `role` selects
     others."""
 
+    @property
+    def _waits_for_replay(self) -> bool:
+        """Whether a commit waits until replicas have applied it."""
+        return False
+
     def commit_s(self, flushes_s: Sequence[float], round_trips_s: Sequence[float]) -> float:
         """Return the least time of a commit, given each member's flush time and its round trip from the leader, which
         is the first member."""

@@ -71,7 +71,10 @@ def faults(account: Account) -> Iterator[Resource]:
                 text += f", which hits the cache in front of {names(shielded)}"
             hit += tuple(shielded)
         removal = _without_entry(account, "failures", name) if name else [Relaxation("no chaos", {"chaos": None})]
-        yield Resource(hit, text, removal, TRIGGER * _coincidence(account, starts_s), name or "chaos")
+        evidence = _coincidence(account, starts_s)
+        if own[0].kind == "replica_lag":  # stale reads have no time series that could coincide with it
+            evidence = max(evidence, account.share(None, "stale_read_share"))
+        yield Resource(hit, text, removal, TRIGGER * evidence, name or "chaos")
 
     for name, store in account.stores("failover_at"):
         if (at_s := store.failover_at_s) is not None:

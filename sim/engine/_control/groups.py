@@ -18,6 +18,7 @@ from sim.kernel.state.codes import (
     FOLLOW,
     HAND_OVER,
     LEAD,
+    MEMBER_LOOP,
     NONE,
     OUTCOMES,
     READ,
@@ -81,6 +82,14 @@ class LogSegment(NamedTuple):
     term: int
     first: int
     last: int
+
+
+class LogPosition(NamedTuple):
+    """An entry of a log, and the size of the log up to its end."""
+
+    epoch: int
+    entry: int
+    offset_bytes: float
 
 
 class LogListener(Protocol):
@@ -268,6 +277,32 @@ class ReplicationGroups:
             if not peer["probing"]:
                 found[self._names[int(group["first"]) + ordinal]] = int(peer["match"]["index"])
         return found
+
+    def flushed_position(self, standby: str) -> LogPosition:
+        """Return the end of the log on a member's disk."""
+        return LogPosition(*self._tables.replicas["stable"].item(self._replica_row(standby)))
+
+    def limit_replay(self, standby: str, position: LogPosition | None) -> None:
+        """Suspend the replay of a standby's streamed log, and advance it to `position` if the standby has that entry.
+
+        A restart resumes the replay, and so does the end of a replay that is in progress. Call this periodically.
+        """
+        replica = self._tables.state.replica[self._replica_row(standby)]
+        if replica.leading:
+            return
+        replica.ticking = 1
+        if position is None or not replica.commit.index < position.entry <= replica.stable.index:
+            return
+        if any(one.epoch == position.epoch and position.entry <= one.last for one in self.log_segments(standby)):
+            replica.commit.epoch, replica.commit.index, replica.commit.offset = position
+            self._notify_member(MEMBER_LOOP, standby, int(replica.generation))  # acknowledges it to the primary
+
+    def resume_replay(self, standby: str) -> None:
+        """End `limit_replay`."""
+        replica = self._tables.state.replica[self._replica_row(standby)]
+        if not replica.leading:
+            replica.ticking = 0
+            self._notify_member(MEMBER_LOOP, standby, int(replica.generation))
 
     def lost_commit_count(self, service: str) -> int:
         """Return the number of committed entries that a later leader lacked: 0 under Raft, and the lost acknowledged

@@ -21,6 +21,7 @@ _USES = (
     "service",
     "rolling_restart",
     "dns_outage",
+    "replica_lag",
 )
 _REFERRING_KEYS = {
     "services": (*_CALLEES, *_TARGETS, *_USES),

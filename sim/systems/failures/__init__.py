@@ -1,6 +1,6 @@
 """Fault injection. Each kind of fault is one file, imported here, that defines its scenario keys and its effect."""
 
-from sim.systems.failures import _clock_drift, _intercept, _messages  # noqa: F401 (they register their faults)
+from sim.systems.failures import _clock_drift, _intercept, _messages, _replica_lag  # noqa: F401 (they register faults)
 from sim.systems.failures.clock_jump import ClockJump
 from sim.systems.failures.common_cause import Together
 from sim.systems.failures.crash import Crash

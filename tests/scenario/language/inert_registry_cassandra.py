@@ -1,8 +1,8 @@
-"""Cases for `cassandra`, and for the `lag` of PostgreSQL replicas."""
+"""Cases for `cassandra`, and for the `lag` and the fault `replica_lag` of PostgreSQL replicas."""
 
 from __future__ import annotations
 
-from tests.scenario.language.inert_cases import Case, case
+from tests.scenario.language.inert_cases import Case, case, entry, faults
 
 SYSTEM = """\
 scenario: s
@@ -12,6 +12,15 @@ network: {across_zones: {latency: 1ms}}
 stores: {db: {cassandra: {nodes: fast, read_io: exponential(5ms), write_io: exponential(30ms)}}}
 services: {api: {steps: [{call: db.write}, {call: db.read}]}}
 traffic: {users: {to: api, arrivals: poisson(40/s), key: uniform(4)}}
+"""
+REPLICATED = """\
+scenario: s
+run: {duration: 2s, warmup: 0s}
+stores: {db: {postgres: {synchronous: remote_apply}}, other: {postgres: {synchronous: remote_apply}}}
+services: {api: {steps: [{call: db.write}, {call: other.write}]}}
+traffic: {users: {to: api, arrivals: poisson(40/s)}}
+failures:
+  app fails: {at: 1s, crash: api-1}
 """
 STORE = "stores.db.cassandra"
 CRASH = "run.duration=5s;traffic.users.arrivals=poisson(5/s);failures.x={at: 100ms, for: 3500ms, crash: db-1}"
@@ -51,4 +60,6 @@ CASES |= {
     "PartitionCapacity.writes": case(SYSTEM, f"{STORE}.partition_capacity.writes", "1/s", also=CAPACITY),
     "PartitionCapacity.burst": case(SYSTEM, f"{STORE}.partition_capacity.burst", "300s", also=CAPACITY),
     "Postgres.lag": case(POSTGRES, "stores.db.postgres.lag", "10ms"),
+    **faults("ReplicaLagForm", "replica_lag: db, by: 50ms", "other", "[db, other]", text=REPLICATED),
+    "ReplicaLagForm.by": case(entry("replica_lag: db, by: 50ms, at: 800ms", REPLICATED), "failures.x.by", "100ms"),
 }

@@ -64,6 +64,7 @@ def test_every_fault_kind_is_covered() -> None:
         "reorder",
         "intercept",
         "clock_drift",
+        "replica_lag",
     } == set(FAULT_FORMS)
 
 

@@ -227,6 +227,7 @@ fault:
     slow_disk: {fault: {slow_disk: app-1, factor: 0.1}, steps: [{disk: sync}]}
     memory_pressure: {fault: {memory_pressure: $instance, bytes: 2GB}, api: {memory: {limit: 1GB, base: 50MB}, start: {boot: 2s}}}
     dns_outage: {fault: {dns_outage: api, at: 0s}, needs: [transport=tcp]}
+    replica_lag: {fault: {replica_lag: s, by: 500ms}, stores: {s: {postgres: {synchronous: remote_apply}}}, needs: [store=postgres]}
     clock_jump: {fault: {clock_jump: app-1, by: 5s}, needs: [code=process]}
     duplicate: {fault: {duplicate: 50%}, needs: [code=process]}
     intercept: {fault: {intercept: note, from: $instance, to: $instance}, needs: [code=process]}

@@ -82,9 +82,17 @@ def test_story(path: Path) -> None:
 
 
 def test_every_kind_of_fault_has_a_worked_example() -> None:
-    """But for those that only a user's code sees (tests/engine/machines, tests/systems/python)."""
+    """But for those that only a user's code sees (tests/engine/machines, tests/systems/python), and for
+    `replica_lag`, which shows in stale reads (tests/systems/failures)."""
     told_of = set()
     for path in STORIES:
         for fault in (read(path).get("scenario") or {}).get("failures", {}).values():
             told_of |= set(fault)
-    assert set(FAULT_FORMS) - told_of == {"clock_jump", "duplicate", "reorder", "intercept", "clock_drift"}
+    assert set(FAULT_FORMS) - told_of == {
+        "clock_jump",
+        "duplicate",
+        "reorder",
+        "intercept",
+        "clock_drift",
+        "replica_lag",
+    }

@@ -63,6 +63,10 @@ class StreamedLog(Log):
 
     has_primary = True
 
+    @property
+    def _waits_for_replay(self) -> bool:
+        return self.commit == "remote_apply"
+
     def commit_s(self, flushes_s: Sequence[float], round_trips_s: Sequence[float]) -> float:
         if self.commit in ("off", "local") or len(flushes_s) == 1:
             return 0.0 if self.commit == "off" else flushes_s[0]
