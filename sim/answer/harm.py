@@ -19,6 +19,7 @@ from sim.engine.measures import MEASURES, MeasureInput
 from sim.engine.measures._effects import ViolationCount
 from sim.engine.measures._messages import dropped_by_queue
 from sim.engine.observed._effects import RULE_VIOLATION, effect_counts, mean_count
+from sim.engine.observed._killed_jobs import KILLED_JOBS, killed_job_share, killed_jobs
 from sim.engine.observed.backlog_growth import backlog_by_window
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Blame, Run, Scope, combine_scopes
@@ -215,6 +216,38 @@ class _DroppedMessages(Backlog):
         return np.asarray(weights * dropped_by_queue(run)[self.queue] / weights.sum())
 
 
+@dataclass(frozen=True)
+class _KilledJobs(Harm):
+    """The share of a consumer's jobs that are killed when its instances are stopped."""
+
+    noun = "the killed jobs"
+
+    def amount(self, run: Run, outline: Outline) -> float:
+        return killed_job_share(run, outline.services)
+
+    def symptom(self, runs: Sequence[Run], outline: Outline) -> str:
+        found = [one for run in runs for one in killed_jobs(run, outline.services)]
+        name = max(found, key=lambda one: one.share).service
+        count = sum(one.killed for one in found if one.service == name) / len(runs)
+        return f"Instances of {name} stop with work in progress, which kills {counted(count, 'job')} per run"
+
+    def traced(self, run: Run, outline: Outline) -> list[TracedRequests]:
+        found = []
+        for one in killed_jobs(run, outline.services):
+            broker = BacklogName.parse(next(iter(outline.service(one.service).consumes))).queue.service
+            period = min(one.stops_s, default=0.0), max(one.stops_s, default=run.end_s)
+            blame = Blame(True, KILLED_JOBS, [broker, one.service], MIN_TRACED, one.killed, *period, 0, 0, 0, "", {})
+            found.append(TracedRequests(run, blame))
+        return found
+
+    def by_window(self, run: Run, outline: Outline) -> np.ndarray:
+        amounts = np.zeros(len(run.windows))
+        for one in killed_jobs(run, outline.services):
+            windows = np.searchsorted(run.windows.start_s, one.stops_s, side="right") - 1
+            np.add.at(amounts, windows, one.killed / max(len(windows), 1))
+        return amounts
+
+
 @dataclass(frozen=True, kw_only=True)
 class _ListedHarm(Harm):
     """Any other harm on the list of concerns, such as stale reads. Its `Blame.how` is the name of its metric."""
@@ -304,6 +337,8 @@ def find_harm(
         return Harm()
     if dropped := _dropped_messages(runs, queues):
         return dropped
+    if runs and fmean(killed_job_share(run, outline.services) for run in runs) > NOTABLE_SHARE:
+        return _KilledJobs()
     backlog = max((queue for queue in queues if queue.has_backlog), key=lambda queue: queue.oldest_s, default=None)
     if backlog and (backlog.oldest_s >= NOTABLE_LAG_S or backlog.prefetched >= BACKLOG):
         return Backlog(queue=backlog.name)

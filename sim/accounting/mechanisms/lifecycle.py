@@ -8,6 +8,7 @@ from typing import Any
 
 from sim.accounting._timers import round_duration
 from sim.accounting.account import Account
+from sim.accounting.holders import declared_time_s
 from sim.accounting.mechanisms.machines import more_instances
 from sim.accounting.phrases import counted, duration, names, overload_suffix, percent
 from sim.accounting.registry import mechanism
@@ -25,12 +26,16 @@ from sim.accounting.resource import (
 from sim.accounting.settings import change_parameters, scaled_time
 from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration
+from sim.engine.observed._killed_jobs import KILLED_JOBS
 from sim.engine.observed.journal import KILLED, PENDING, RESTARTED
 from sim.model import Service
 from sim.model.forms.scalar import to_inline_yaml
 from sim.model.steps._process import declared_calls_in
 from sim.systems.scaling.aws_lambda import _REQUESTS_PER_S
 from sim.systems.scaling.scaler import Autoscaling
+
+_GRACE_MARGINS = 1.25, 4.0
+"""The grace periods that are tried for a consumer, as multiples of its longest job."""
 
 
 def _boot_s(service: Service) -> float:
@@ -56,8 +61,8 @@ def _change_autoscaler(account: Account, name: str, parameters: Mapping[str, Any
 @mechanism("autoscaling lag", keys="service.autoscale service.spare")
 def slow_autoscalers(account: Account) -> Iterator[Resource]:
     for name, service, parameters, used in _autoscaled(account):
-        if (least := parameters.get("min", service.most)) >= service.most:
-            continue
+        if (least := parameters.get("min", service.most)) >= service.most or account.share([name], KILLED_JOBS):
+            continue  # a higher minimum would also spare killed jobs, but not because of any lag
         text = (
             f"the autoscaler of {name} grows from a minimum of {least} to "
             f"{counted(used, 'instance')} only after the load has arrived"
@@ -197,10 +202,37 @@ def probe_restarts(account: Account) -> Iterator[Resource]:
             )
 
 
+def _interrupted_jobs(account: Account, service: Service) -> Resource:
+    """Return the shutdown of a consumer, which needs a grace period that outlasts its jobs."""
+    name, stop, key = service.name, service.stop, f"services.{service.name}.stop"
+    latencies = [run.scope("service", name).latency for run in account.runs]
+    declared_s = max(declared_time_s(one.steps) for one in service.endpoints)  # a long job may never have finished
+    job_s = max([declared_s, *(latency.max_s for latency in latencies if latency.count)])
+    if stop and stop.on_sigterm == "finish":
+        behaviour = f"are killed after a grace period of {format_configured_duration(stop.grace_s)}"
+    elif stop and stop.on_sigterm == "ignore":
+        behaviour = "go on taking jobs until they are killed"
+    else:
+        behaviour = "exit without finishing their jobs"
+    text = f"instances of {name} that are told to stop {behaviour}; a job can take {duration(job_s)}"
+    options = []
+    for margin in _GRACE_MARGINS:
+        needed_s = (stop.pre_stop_s if stop else 0.0) + service.drain_s + margin * job_s
+        grace = round_duration(max(needed_s, stop.grace_s if stop else 0.0), math.ceil)
+        changes = {f"{key}.grace": grace}
+        if stop and stop.on_sigterm != "finish":
+            changes[f"{key}.on_sigterm"] = "finish"
+        options.append(Relaxation(f"a grace period of {grace} in which {name} finishes its jobs", changes))
+    return Resource((name,), text, options, SOURCE_OF_LOAD + POSSIBLE, rejections=account.outcomes(name, "killed"))
+
+
 @mechanism("abrupt shutdown", keys="service.stop service.drain")
 def shutdowns(account: Account) -> Iterator[Resource]:
     for name, service, _ in account.written_services():
         if account.events(name, "stopping") <= account.events(name, RESTARTED):
+            continue
+        if account.share([name], KILLED_JOBS):
+            yield _interrupted_jobs(account, service)
             continue
         exit_s = max(
             (line.time_s for run in account.runs for line in run.logged("off") if line.time_s), default=math.inf

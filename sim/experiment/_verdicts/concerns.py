@@ -13,6 +13,7 @@ from sim.core.numbers import Kind, format_quantity
 from sim.engine.measures import CLAIMED, MEASURES, Measure, MeasureInput, measures_of
 from sim.engine.measures._workloads import guarantees
 from sim.engine.measures.wording import change_clause, subject
+from sim.engine.observed._killed_jobs import KILLED_JOBS, killed_job_share
 from sim.engine.observed.backlog_growth import backlog_by_window, consumed_backlogs
 from sim.engine.observed.run import Run
 from sim.experiment._metrics.replications import Replications
@@ -123,6 +124,8 @@ def concerns() -> list[Concern]:
         _measured("late_effects", "data", "{} requests have late effects"),
         _measured("disconnected_share", "requests", "{} of the clients are disconnected on average", why=True),
         _measured("tenants_down_share", "requests", "{} of the tenants are not served"),
+        Concern(KILLED_JOBS, "killed jobs", "share", lambda run, seen: killed_job_share(run, seen.services), "delay",
+                "{} of a consumer's jobs are killed when its instances stop", NOTABLE_SHARE),
         Concern("done_share", "requests with unfinished work", "share", _unfinished_share, "delay",
                 "{} of the requests still have work queued at the end", NOTABLE_SHARE),
         Concern("backlog", "the peak backlog", "count", _peak_backlog, "delay", "the backlog reaches {} messages",
