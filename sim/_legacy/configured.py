@@ -265,7 +265,7 @@ def _rank(key: str) -> int:
 
 
 def _add_health(service: dict[str, Any]) -> None:
-    """Add an endpoint for probes, which would otherwise call a real one."""
+    """Add an endpoint for probes, so that its assumed cost is visible in the file."""
     if "steps" in service:
         service["endpoints"] = CommentedValue({"main": service.pop("steps")}, is_block=True)
     without_own_comment(service["endpoints"]).setdefault(

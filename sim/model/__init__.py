@@ -13,6 +13,7 @@ The other modules:
 - `cache_protection`: The settings that protect a shared cache against stampedes.
 - `claims`: Claims about a system's metrics, such as `shoppers.p99 < 400ms` or `p99 < 50% of no_cache`.
 - `clients`: Connection settings: client transports, client-side health checks, and the connection limits of servers.
+- `_default_health`: The endpoint that answers probes for a service that declares no endpoint `health`.
 - `_effect_rules`: The rules that the business effects of each request must follow.
 - `_long_lived`: The settings of long-lived connections.
 - `machines`: Settings of machines and processes: disks, CPU limits, memory, clocks, workers, probes, startup and

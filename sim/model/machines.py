@@ -300,7 +300,7 @@ class ContainerProbe(Settings):
         "",
         words=NEVER,
         example="health",
-        left_out="`health`, else `main`, else the first",
+        left_out="`health`, else no steps",
     )
 
 
@@ -327,7 +327,7 @@ class ReadinessProbe(Settings):
         "",
         words=NEVER,
         example="health",
-        left_out="`health`, else `main`, else the first",
+        left_out="`health`, else no steps",
     )
 
 

@@ -7,7 +7,8 @@ from dataclasses import replace
 
 from sim.core.numbers import format_configured_duration
 from sim.engine.sampling.eligibility import sampling_obstacle
-from sim.model import CallPolicy, Model
+from sim.model import CallPolicy, Model, Threads
+from sim.model._default_health import services_with_default_health
 from sim.model.steps.step import calls_in, walk_steps
 from sim.scenario import Scenario
 from sim.scenario._calls.calls import iter_calls_with_policies
@@ -93,12 +94,16 @@ def _broadcasts_to_functions(model: Model) -> Iterator[str]:
 
 def _probed_providers(model: Model) -> Iterator[str]:
     """Yield a warning for each backend that the registry probes, although it may be an outside provider: it only waits,
-    and runs on none of the declared nodes. If none are declared, several instances show that it is no provider."""
+    and runs on none of the declared nodes. If none are declared, several instances show that it is no provider.
+    A default probe notices slowness only where it waits for a worker or a limit."""
     entries = {target.service for source in model.sources for target in source.targets}
     groups = {group.name for group in model.billing.nodes}
     probes = {probe.name for probe in model.probes}
+    trivial = services_with_default_health(model)
     for service in model.services if probes else ():
         if service.name in entries or service.readiness or service.probes or not only_waits(service):
+            continue
+        if service.name in trivial and not (service.limits or isinstance(service.concurrency, Threads)):
             continue
         is_placed = any(instance.node.rpartition("-")[0] in groups for instance in service.instances)
         if is_placed or (not groups and len(service.instances) > 1):

@@ -28,7 +28,7 @@ class RegistryScope(Protocol):
     `sim.scenario._resolution.registries` implements it."""
 
     def health_endpoint(self, service: str) -> str:
-        """Return the endpoint that health checks call: `health` if the service has one, else `main`, else its first."""
+        """Return the endpoint that health checks call: `health`, which is trivial unless the service declares it."""
 
     def readiness(self, service: str) -> ReadinessProbe | None:
         """Return the readiness probe of a registered service, or None if it defines none."""

@@ -86,5 +86,6 @@ def _requests_received(env: Environment, name: str) -> int:
     """Return the number of requests that have reached an instance so far."""
     state = env.tables.state
     row = state["instance"][env.tables.instance_row[name]]
-    first, count = int(row["stats"]), len(env.tables.model.services[int(row["service"])].endpoints)
+    service = env.tables.model.services[int(row["service"])]
+    first, count = int(row["stats"]), len(service.endpoints) + (service.name in env.tables.default_health)
     return int(state["stat"]["offered"][first : first + count, 0].sum())

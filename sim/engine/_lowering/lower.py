@@ -103,6 +103,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             brokers,
         )
         lowered.version_entries = self.version_entries
+        lowered.default_health = self._default_health
         if needs_transport_model(self.model, self.transport_row):
             lowered.enable_links()
         return lowered
@@ -136,9 +137,9 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
     def _fill_handler_programs(self) -> None:
         for service in self.model.services:
             for version in service._versions:
-                self.version_entries[id(version)] = self._emit_handlers(service.name, version.endpoints)
+                self.version_entries[id(version)] = self._emit_handlers(service.name, self._served_endpoints(version))
             entries = self.version_entries[id(service)] + self._emit_handlers(service.name, service.workers)
-            parts: tuple[Any, ...] = (*service.endpoints, *service.workers)
+            parts: tuple[Any, ...] = (*self._served_endpoints(service), *service.workers)
             self.entries |= {(service.name, part.name): entry for part, entry in zip(parts, entries, strict=True)}
             for version, instance in service.versioned_instances if service.version else ():
                 set_handlers(self.state, self.instance_row[instance.name], self.version_entries[id(version)])
@@ -176,7 +177,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         endpoints = {
             (service.name, endpoint.name): (number, endpoint)
             for service in self.model.services
-            for number, endpoint in enumerate(service.endpoints)
+            for number, endpoint in enumerate(self._served_endpoints(service))
         }
         for row, edge in enumerate(self.edges):
             to = S.edge[row]

@@ -16,7 +16,8 @@ from sim.engine._tables.lowered import CallEdge
 from sim.kernel.rpc.hooked import HookPlugin
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import new_state
-from sim.model import BalancerChoice, CallPolicy, Ideal, Mirror, Model, Transport
+from sim.model import BalancerChoice, CallPolicy, Ideal, Mirror, Model, Service, Transport, services
+from sim.model._default_health import DEFAULT_HEALTH, services_with_default_health
 from sim.model.balancing.policy import POLICIES, Policy
 from sim.model.steps.program import StepProgramBuilder
 
@@ -60,6 +61,7 @@ class TableBuilderState:
         """For each client, the name of the published server list (view) that each of its balancer channels uses, or an
         empty string."""
         self.probe_row: dict[str, int] = {}
+        self._default_health = services_with_default_health(model)
         self.policy_row: dict[type[Policy], int] = {}
         self.templates: dict[tuple[str, str, str], RecordTemplate] = {}
         self._policy_texts: dict[int, tuple[CallPolicy, str]] = {}
@@ -74,6 +76,10 @@ class TableBuilderState:
         named = [node.site for node in self.model.nodes] + [site for s in self.model.sources for site in s.sites]
         named += [zone for pair in self.model.network.links for zone in pair]
         return sorted(set(named))
+
+    def _served_endpoints(self, version: Service) -> tuple[services.Endpoint, ...]:
+        """Return the endpoints of a service's version, followed by the one for default probes if it gets any."""
+        return (*version.endpoints, DEFAULT_HEALTH) if version.name in self._default_health else version.endpoints
 
     # The interface that `StepProgramBuilder` uses
 

@@ -42,9 +42,9 @@ class TopologyTableBuilder(TableBuilderState):
             if instance.cgroup or instance.scheduler:
                 phase = draw(stream_key(model.run.seed, self.replication, f"period:{instance.name}"), 0)
                 devices.add_cpu_scheduling(S, row, instance, model.nodes[self.node_row[instance.node]], phase)
-            for endpoint in service.endpoints:
+            for endpoint in self._served_endpoints(service):
                 self.endpoint_rows.append((instance.name, f"{service.name}.{endpoint.name}"))
-            stats += len(service.endpoints)
+            stats = len(self.endpoint_rows)
         for row, service in enumerate(model.services):
             S.service[row].first_instance = self.first_instance.get(service.name, 0)
             S.service[row].instance_count = len(service.all_instances)

@@ -131,7 +131,7 @@ class Life:
         )
 
     def _invoke(self, endpoint: str, activity: Activity) -> Any:
-        if endpoint == BACKGROUND:  # a health check
+        if endpoint == BACKGROUND:
             return None
         method, message = getattr(self.process, endpoint), activity.message
         if message is None:

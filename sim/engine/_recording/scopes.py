@@ -15,6 +15,7 @@ from sim.core.names import Endpoint
 from sim.engine._tables.lowered import KernelTables
 from sim.engine.observed.run import ScopeKind
 from sim.model import total_prefetch_by_backlog
+from sim.model._default_health import HEALTH
 
 
 @dataclass
@@ -99,11 +100,12 @@ def stat_groupings(tables: KernelTables) -> list[ScopeGrouping]:
     node_of = {instance.name: instance.node for service in model.services for instance in service.all_instances}
     no_server: list[Any] = [None] * len(served)
     no_edge: list[Any] = [None] * len(edges)
+    undeclared = {f"{service}.{HEALTH}" for service in tables.default_health}
     return [
         _group_by_label("source", [*no_server, *(e.caller.client if e.is_root else None for e in edges)]),
         _group_by_label("request", [*no_server, *(e.name if e.is_root else None for e in edges)]),
         _group_by_label("call", [*no_server, *(None if e.is_root or e.counts else e.name for e in edges)]),
-        _group_by_label("endpoint", [*(endpoint for _, endpoint in served), *no_edge]),
+        _group_by_label("endpoint", [*(None if name in undeclared else name for _, name in served), *no_edge]),
         _group_by_label("service", [*(Endpoint.parse(endpoint).service for _, endpoint in served), *no_edge]),
         _group_by_label("instance", [*(instance for instance, _ in served), *no_edge]),
         _group_by_label(

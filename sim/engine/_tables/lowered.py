@@ -101,6 +101,8 @@ class KernelTables:
     """Each broker's own tables, by broker name."""
     wires: LinkTables | None = None
     """The link tables, or None if messages only have a latency."""
+    default_health: set[str] = field(default_factory=set)
+    """The services whose instances have one more statistics row than endpoints, for default probes."""
     version_entries: dict[int, list[int]] = field(default_factory=dict)
     """The program row of each endpoint in a version of a service, by the `id` of that version."""
 

@@ -18,8 +18,7 @@ from sim.model.steps.step import DemandCollector, Step, walk_steps
 PROCESSES: dict[str, Any] = {}
 """The adapter of each class (`sim.systems._python.process`), by its name in scenarios."""
 BACKGROUND = "on_start"
-"""The endpoint to which the calls of `on_start` and its tasks are attributed. A request to it, such as a health check,
-does nothing."""
+"""The endpoint to which the calls of `on_start` and its tasks are attributed. A request to it does nothing."""
 OWN_ENDPOINT = "self"
 
 

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field, replace
 
 from sim.core.words import listed
 from sim.model import Component, Directory, Endpoint, Goroutines, HealthCheck, Instance, Probe, Service, Source
+from sim.model._default_health import HEALTH
 from sim.model.forms import MistakeError, MistakesError
 from sim.model.forms.base import Location
 from sim.model.machines import ReadinessProbe
-from sim.model.steps._process import BACKGROUND
 from sim.model.steps.cached import Cached
 from sim.model.steps.guard import Guard
 from sim.model.steps.leads import Leads
@@ -51,8 +51,7 @@ class RegistryContext:
     """The services that the file declares."""
 
     def health_endpoint(self, service: str) -> str:
-        names = [endpoint.name for endpoint in self.described[service].endpoints]
-        return next((name for name in ("health", BACKGROUND, "main") if name in names), names[0])
+        return HEALTH
 
     def readiness(self, service: str) -> ReadinessProbe | None:
         return self.described[service].readiness
@@ -155,6 +154,7 @@ def resolve_registries(
                 servers = _callable_servers(registry, own[0], store_users.endpoints_called(name), cached)
                 own = (_with_transaction_endpoint(servers, using), *own[1:])
             probed = registry.probes(scope, own)
+            _check_probed_endpoints(probed, described)
         except (MistakeError, MistakesError) as error:
             given = written[at] if is_registry else form.given["stores"][name]
             findings.add_error(form, error, *at, *(given if isinstance(given, Mapping) else ()))
@@ -175,6 +175,14 @@ def resolve_registries(
     _check_registry_effects(form, called, kinds, findings)
     _check_invariants(form, services, findings)
     return added
+
+
+def _check_probed_endpoints(probes: Sequence[Probe], described: Mapping[str, Service]) -> None:
+    """Raise MistakeError if a registry probes an endpoint that one of the file's services lacks."""
+    for probe in (probe for probe in probes if probe.service in described):
+        if probe.endpoint not in (HEALTH, *(endpoint.name for endpoint in described[probe.service].endpoints)):
+            text = f"probes the endpoint {probe.endpoint}, which {probe.service} does not have"
+            raise MistakeError(f"{text}; add it there, or write endpoint: {HEALTH}")
 
 
 def _outside_providers(form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source]) -> set[str]:

@@ -11,7 +11,7 @@ services:
   api:
     endpoints: {main: [{io: 300ms}], ping: [{io: 1ms}]}
     start: {boot: 100ms}
-    liveness_probe: {period: 400ms, timeout: 200ms}
+    liveness_probe: {period: 400ms, timeout: 200ms, endpoint: main}
     stop: {pre_stop: 100ms}
 traffic: {users: {to: api.main, arrivals: poisson(20/s)}}
 """

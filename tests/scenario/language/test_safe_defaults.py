@@ -70,12 +70,13 @@ def test_kubernetes_does_not_take_a_slow_provider_out_of_service():
         ("services.payments.nodes=app", False),
         ("services.payments.readiness_probe={period: 5s}", False),
         ("services.payments.concurrency={threads: {workers: 50}}", True),
-        ("registry=consul", True),
+        ("registry=consul", False),  # a default probe does not wait for the slow steps
+        ("registry=consul;services.payments.concurrency={threads: {workers: 50}}", True),
     ],
 )
 def test_a_probed_backend_gets_a_warning_if_it_may_be_a_provider(change, warns):
-    assert "payments" in {probe.service for probe in model(PROVIDER, change).probes}
-    assert ("probes payments" in notes(PROVIDER, change)) == warns
+    assert "payments" in {probe.service for probe in model(PROVIDER, *change.split(";")).probes}
+    assert ("probes payments" in notes(PROVIDER, *change.split(";"))) == warns
 
 
 @pytest.mark.parametrize(

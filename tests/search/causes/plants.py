@@ -491,7 +491,8 @@ def slow_start(at: Site) -> None:
 
 @plant("probe restarts")
 def probe_restarts(at: Site) -> None:
-    at.serve(io="100ms", start={"boot": "3s"}, liveness_probe={"period": "2s", "timeout": "50ms", "failures": 2})
+    probe = {"period": "2s", "timeout": "50ms", "failures": 2, "endpoint": "main"}
+    at.serve(io="100ms", start={"boot": "3s"}, liveness_probe=probe)
 
 
 @plant("abrupt shutdown", "rollout", is_local=False)

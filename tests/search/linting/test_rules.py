@@ -69,7 +69,7 @@ traffic: {users: {to: web, arrivals: poisson(20/s), timeout: 20s}}
 """,
     "probes of readiness": """
 registry: kubernetes
-services: {web: {instances: 2, concurrency: event_loop, cpu: exponential(60ms), readiness_probe: {period: 2s}}}
+services: {web: {instances: 2, concurrency: event_loop, cpu: exponential(60ms), readiness_probe: {period: 1s}}}
 traffic: {users: {to: web, arrivals: poisson(20/s), timeout: 20s}}
 """,
     "disruption_budget": KUBERNETES + "services: {web: {instances: 2, cpu: 5ms, start: {boot: 40s}}}\n" + USERS,
@@ -171,7 +171,7 @@ CURED = {
     "short_timeout": ("150ms", "2s"),
     "no_timeout": ("{call: db}", "{call: db, timeout: 200ms}"),
     "probes": ("liveness_probe: {}", f"liveness_probe: {PATIENT}"),
-    "probes of readiness": ("{period: 2s}", PATIENT),
+    "probes of readiness": ("{period: 1s}", PATIENT),
     "disruption_budget": ("instances: 2", "instances: 2, disruption_budget: {min_available: 1}"),
     "pre_stop": ("instances: 4", "instances: 4, stop: {pre_stop: 10s}"),
     "connections": ("max_connections: 20", "max_connections: 50"),

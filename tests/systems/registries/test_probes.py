@@ -50,7 +50,7 @@ def check_failures_in_a_row() -> None:
 
 def check_the_back_off() -> None:
     """Every probe fails. The first restart is at once, then after 10 s, 20 s, 40 s."""
-    run = run_of("services.api.fail=100%", "services.api.liveness_probe={period: 1s}")
+    run = run_of("services.api.fail=100%", "services.api.liveness_probe={period: 1s, endpoint: main}")
     assert np.subtract(times(run, "up")[:4], times(run, "down")[:4]) == pytest.approx([0.0, 10.0, 20.0, 40.0])
 
 

@@ -42,7 +42,7 @@ def _probes_can_queue(system: LintedSystem, service: Service) -> bool:
     """Return whether probes can queue behind requests: they cannot on a cheap, dedicated endpoint without a worker
     pool."""
     asked = {probe.endpoint for probe in system.model.probes if probe.service == service.name}
-    loads = [system.endpoints.get(f"{service.name}.{name}") for name in asked]
+    loads = [system.endpoints.get(f"{service.name}.{one.name}") for one in service.endpoints if one.name in asked]
     is_cheap = all(load and load.rate_per_s == 0.0 and load.residence_s < CHEAP_S for load in loads)
     return not (is_cheap and isinstance(service.concurrency, Goroutines) and not service.limits)
 
