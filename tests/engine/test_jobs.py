@@ -189,8 +189,8 @@ def test_mistakes_are_named(change: dict, message: str) -> None:
 
 
 def test_flows_survive_saving(tmp_path) -> None:
-    results = run(system(SQS, {"batch": {"size": 2}}, [{"io": "1s"}], 5, **crash("1.5s")))
-    results.save(tmp_path / "saved")
+    tree = system(SQS, {"batch": {"size": 2}}, [{"io": "1s"}], 5, **crash("1.5s"))
+    results = sim.run(load(tree), workers=1, out=tmp_path / "saved")
     assert sim.load_results(tmp_path / "saved").flows().equals(results.flows())
 
 

@@ -198,7 +198,9 @@ def acknowledge_delivery(S, call_row, outcome):
     message = S.message[m]
     message.calls -= 1
     is_dead_letter = message.queue != S.consumer[annex(S).delivery_call[call_row].consumer].queue
-    if outcome == OK and not is_dead_letter:
+    if outcome == OK and is_dead_letter:  # its handler has outlived its last delivery
+        annex(S).flow[annex(S).flow[call.edge].counted_at].duplicates += message.measured
+    elif outcome == OK:
         count_handled_message(S, m)
     if S.edge[call.edge].route == codes.IN_PROCESS:
         call_broker_hook(S, message.queue, codes.HANDLED, call_row, outcome)

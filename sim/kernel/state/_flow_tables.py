@@ -13,7 +13,7 @@ FLOW_COUNTERS = (
     "retried",  # delayed retries
     "expired",  # visibility or acknowledgement timeouts
     "dead_lettered",
-    "duplicates",  # successful runs for an item that had been handled before
+    "duplicates",  # successful runs for an item that had been handled, or given up, before
     "reads",  # of a store whose versions are checked
     "stale_reads",
 )

@@ -113,7 +113,7 @@ class ClusterServer(RedisStoreServer):
         """Return the time on the node's clock before which `_cron` would do nothing."""
         timer, has_all_links = self._cron_timer, len(self._held) == len(self.peers)
         if timer is None or self._ping_s or self._suspected or self._failed or self._is_down or not has_all_links:
-            return -inf
+            return self.clock_s - CRON_S
         random_ping_s = timer.tick_clock_s(self._next_tick + 9 - self._ticks % 10)
         return min(random_ping_s, min(self._pong_s.values()) + self.timeout_s / 2.0 - CRON_S)
 
