@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from sim.scenario._builder.types import Array, ArrivalsMmppStatesItemDict, ArrivalsStepsStepsItemDict, Balance, Breaker, BuiltArrivals, BuiltDistribution, BuiltKeys, BuiltStep, Cache, Distribution, DistributionMixtureComponentsItemDict, Duration, Eject, Filters, Health, Hedge, Integer, Limit, Locality, MirrorForm, Number, OperationForm, OptionForm, ReadModelActionForm, Retry, StageForm, Step, Stick, Subset, Transport
 
 
-__all__ = ["bimodal", "broadcast", "buckets", "call", "choose", "closed", "constant", "coroutine", "cpu", "crash", "cron", "disk", "diurnal", "effect", "empirical", "erlang", "every", "exponential", "fail", "gamma", "guard", "hot", "hyperexponential", "idempotent", "io", "lock", "lognormal", "mixture", "mmpp", "mutex", "normal", "outbox", "parallel", "pareto", "percentiles", "poisson", "publish", "purge", "ramp", "read_model", "relay", "renewal", "repeat", "replay", "saga", "scaled", "scatter", "select", "send", "sequential", "shifted", "spike", "steps", "trace", "transaction", "two_phase_commit", "undo", "uniform", "weibull", "zipf"]
+__all__ = ["bimodal", "broadcast", "buckets", "cached", "call", "choose", "closed", "constant", "coroutine", "cpu", "crash", "cron", "disk", "diurnal", "effect", "empirical", "erlang", "every", "exponential", "fail", "gamma", "guard", "hot", "hyperexponential", "idempotent", "io", "lock", "lognormal", "mixture", "mmpp", "mutex", "normal", "once", "outbox", "parallel", "pareto", "percentiles", "poisson", "publish", "purge", "ramp", "read_model", "relay", "renewal", "repeat", "replay", "saga", "scaled", "scatter", "select", "send", "sequential", "shifted", "spike", "steps", "trace", "transaction", "two_phase_commit", "undo", "uniform", "weibull", "zipf"]
 
 
 def bimodal(
@@ -59,6 +59,7 @@ def broadcast(
     rest: Literal['cancel', 'continue', 'wait'] | None = None,
     optional: bool | str | None = None,
     by: str | None = None,
+    server_cpu: Distribution | None = None,
 ) -> BuiltStep:
     """Return the step `broadcast`.
 
@@ -88,6 +89,7 @@ def broadcast(
         rest: once the outcome is certain: `wait` for the other calls, let them `continue`, or `cancel` them; in YAML e.g. `cancel`
         optional: the handler goes on even with too few replies; in YAML e.g. `true`
         by: which of the request's named `keys` it uses; in YAML e.g. `product`
+        server_cpu: the CPU time of this call at the server, such as that of one query; in YAML e.g. `40ms`
     """
     return cast("BuiltStep", step_value("broadcast", locals(), ()))
 
@@ -101,6 +103,32 @@ def buckets(
         counts: the cumulative count of values up to each bound
     """
     return cast("BuiltDistribution", named_value("buckets", locals(), "counts"))
+
+
+def cached(
+    in_: str,
+    *,
+    steps: Sequence[Step],
+    hits: Number | str | None = None,
+    ttl: Literal['none'] | Duration | None = None,
+    size: Number | str | None = None,
+    by: str | None = None,
+    table: str | None = None,
+) -> BuiltStep:
+    """Return the step `cached`.
+
+    `cached: {in: hot, ttl: 5min, steps: […]}`: runs the steps only on a cache miss.
+
+    Args:
+        in_: the name of the cache in `stores`; in YAML e.g. `hot`
+        steps: the steps that run on a miss; in YAML e.g. `[{call: db.read}]`
+        hits: a known hit ratio; in YAML e.g. `85%`
+        ttl: time to live of an entry; in YAML e.g. `5min`
+        size: the size of an entry; in YAML e.g. `20kB`
+        by: which of the request's named `keys` it uses; in YAML e.g. `product`
+        table: the name of its entries, by which blocks share them and `delete` selects them; in YAML e.g. `pages`
+    """
+    return cast("BuiltStep", step_value("cached", locals(), ('in', 'steps', 'hits', 'ttl', 'size', 'by', 'table')))
 
 
 def call(
@@ -127,6 +155,7 @@ def call(
     optional: bool | str | None = None,
     by: str | None = None,
     table: str | None = None,
+    server_cpu: Distribution | None = None,
 ) -> BuiltStep:
     """Return the step `call`.
 
@@ -155,6 +184,7 @@ def call(
         optional: in YAML e.g. `true`
         by: which of the request's named `keys` it uses; in YAML e.g. `product`
         table: the table of the store; each has its own keys; in YAML e.g. `menus`
+        server_cpu: the CPU time of this call at the server, such as that of one query; in YAML e.g. `40ms`
     """
     return cast("BuiltStep", step_value("call", locals(), ()))
 
@@ -222,14 +252,16 @@ def cpu(
     cpu: Distribution,
     *,
     draw: Literal['attempt', 'request'] | None = None,
+    each: Duration | None = None,
 ) -> BuiltStep:
     """Return the step `cpu`.
 
-    `cpu`, `io`: a distribution of CPU time, or of waiting.
+    `cpu`, `io`: a distribution of CPU time, or of waiting; `each` is added for each item of a batch.
 
     Args:
         cpu: in YAML e.g. `exponential(8ms)`
         draw: in YAML e.g. `request`
+        each: added for each item of the batch that the handler works for; in YAML e.g. `10us`
     """
     return cast("BuiltStep", step_value("cpu", locals(), ()))
 
@@ -319,7 +351,7 @@ def empirical(
     """Recorded values, drawn at random.
 
     Args:
-        file: CSV or Parquet file with one value per row
+        file: CSV, JSON Lines or Parquet file with one value per row
         column: the column's name; not needed where the file has one column
         unit: unit of the file's numbers; by default the column's own unit, or seconds
     """
@@ -472,14 +504,16 @@ def io(
     io: Distribution,
     *,
     draw: Literal['attempt', 'request'] | None = None,
+    each: Duration | None = None,
 ) -> BuiltStep:
     """Return the step `io`.
 
-    `cpu`, `io`: a distribution of CPU time, or of waiting.
+    `cpu`, `io`: a distribution of CPU time, or of waiting; `each` is added for each item of a batch.
 
     Args:
         io: in YAML e.g. `exponential(5ms)`
         draw: in YAML e.g. `request`
+        each: added for each item of the batch that the handler works for; in YAML e.g. `10us`
     """
     return cast("BuiltStep", step_value("io", locals(), ()))
 
@@ -574,6 +608,17 @@ def normal(
         sd: the standard deviation; below the mean
     """
     return cast("BuiltDistribution", named_value("normal", locals(), ""))
+
+
+def once(
+    at: Duration,
+) -> BuiltArrivals:
+    """One job that starts at a given time, and is judged by its duration. `run.load` does not multiply it.
+
+    Args:
+        at: when the job starts
+    """
+    return cast("BuiltArrivals", named_value("once", locals(), "at"))
 
 
 def outbox(
@@ -721,6 +766,7 @@ def publish(
     confirm: bool | str | None = None,
     optional: bool | str | None = None,
     by: str | None = None,
+    endpoint: str | None = None,
 ) -> BuiltStep:
     """Return the step `publish`.
 
@@ -731,6 +777,7 @@ def publish(
         confirm: in YAML e.g. `false`
         optional: in YAML e.g. `true`
         by: which of the request's named `keys` it uses; in YAML e.g. `product`
+        endpoint: the kind of job: the consumer's endpoint that handles it; in YAML e.g. `mail`
     """
     return cast("BuiltStep", step_value("publish", locals(), ()))
 
@@ -841,7 +888,7 @@ def replay(
     """Recorded values in order: request number i takes value i, and the sequence repeats after the last value.
 
     Args:
-        file: CSV or Parquet file with one value per row
+        file: CSV, JSON Lines or Parquet file with one value per row
         column: the column's name; not needed where the file has one column
         unit: unit of the file's numbers; by default the column's own unit, or seconds
     """
@@ -908,6 +955,7 @@ def scatter(
     rest: Literal['cancel', 'continue', 'wait'] | None = None,
     optional: bool | str | None = None,
     by: str | None = None,
+    server_cpu: Distribution | None = None,
     keys: Integer | str | None = None,
     steps: Sequence[Step] | None = None,
     table: str | None = None,
@@ -940,6 +988,7 @@ def scatter(
         rest: once the outcome is certain: `wait` for the other calls, let them `continue`, or `cancel` them; in YAML e.g. `cancel`
         optional: the handler goes on even with too few replies; in YAML e.g. `true`
         by: which of the request's named `keys` it uses; in YAML e.g. `product`
+        server_cpu: the CPU time of this call at the server, such as that of one query; in YAML e.g. `40ms`
         keys: only the shards of this many keys: the request's, and random others; in YAML e.g. `2`
         steps: the steps for each shard, in which the sharded name means that shard; in YAML e.g. `[{cpu: 1ms}]`
         table: the table of the store; each has its own keys; in YAML e.g. `menus`
@@ -1040,11 +1089,12 @@ def trace(
     key: str | Sequence[str] | None = None,
     size: str | Sequence[str] | None = None,
     repeat: Duration | None = None,
+    fields: str | Sequence[str] | Mapping[Any, str | Sequence[str]] | None = None,
 ) -> BuiltArrivals:
     """One request for each row of a file, in the file's order.
 
     Args:
-        file: CSV or Parquet file with one request a row
+        file: CSV, JSON Lines or Parquet file with one request a row
         column: column with the arrival times; optional if the file has one column
         unit: unit of the times; by default the column's own unit, or seconds
         from_zero: count times from the first request, which then arrives at 0
@@ -1052,6 +1102,7 @@ def trace(
         key: column of the requests' keys
         size: column of the requests' sizes in bytes
         repeat: the period after which the trace starts again
+        fields: columns that a process gets as arguments: a list, or the column of each name
     """
     return cast("BuiltArrivals", named_value("trace", locals(), "file"))
 

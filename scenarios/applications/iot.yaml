@@ -8,7 +8,9 @@ predict: >-
   An insert costs the database 10 ms, and 0.05 ms for each row. It has four cores. How many rows a second can it take in
   batches of 10? How many rows does a writer collect in 200 ms?
 look_at: >-
-  TBD
+  Large batches close after 200 ms, with about 330 rows each, and a reading is stored after about 150 ms. With batches
+  of 10, each writer waits 16 ms for 10 rows, so together they store fewer than 2,000 a second and the lag grows forever.
+  The devices notice nothing: their readings are acknowledged just as fast.
 
 run: {duration: 30s, warmup: 5s, replications: 2}
 nodes:
@@ -66,3 +68,7 @@ traffic:
 variants:
   large_batches: {}
   small_batches: {services.writer.consume: {kafka.readings: {commit: after, batch: {size: 10, wait: 200ms}}}}
+
+expect:
+  - {variant: large_batches, that: writer.main.p99 < 400ms}
+  - {variant: small_batches, that: writer.main.backlog > 10s}

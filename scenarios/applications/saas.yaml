@@ -8,7 +8,9 @@ predict: >-
   Thumbnails share the queue slow, and its four workers, with the chunks of an import. A chunk takes about 0.3 s.
   How long does a thumbnail wait behind 300 chunks? Do page views notice any of this?
 look_at: >-
-  TBD
+  Page views hardly notice anything. The report takes 38 s, and adds 10 ms to their p99. The import is answered in half a
+  second, but its chunks keep the slow workers busy for 26 s, and thumbnails wait behind them. The lagging replica
+  delays nobody, yet serves stale reads.
 
 run: {duration: 150s, warmup: 10s, replications: 3}
 registry: kubernetes
@@ -72,3 +74,9 @@ variants:
   nightly_report: {traffic.nightly: {to: report, arrivals: {once: 30s}}}
   big_import: {traffic.big_customer: {to: web.import, arrivals: {once: 30s}}}
   replica_lags: {failures.lag: {at: 30s, for: 30s, replica_lag: db, by: 5s}}
+
+expect:
+  - users.p99 < 400ms
+  - {variant: normal, that: slow_worker.thumbnail.mean < 1s}
+  - {variant: big_import, that: slow_worker.thumbnail.backlog > 15s}
+  - {variant: replica_lags, that: stale > 3%}

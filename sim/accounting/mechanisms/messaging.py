@@ -24,10 +24,12 @@ from sim.accounting.resource import (
     Resource,
     pressure,
 )
+from sim.accounting.settings import change_parameters
 from sim.core.names import Endpoint
 from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration, format_size
 from sim.engine.measures._messages import dropped_by_queue
+from sim.model import Threads
 from sim.model.steps.fail import Fail
 from sim.model.steps.step import walk_steps
 
@@ -57,6 +59,16 @@ def _subscriptions(account: Account) -> Iterator[_Subscription]:
                 yield _Subscription(name, Endpoint(one.broker, one.queue), one.backlog(name), one.how, topic)
 
 
+def _with_enough_threads(account: Account, one: _Subscription, change: Relaxation, messages: int) -> Relaxation:
+    """Add threads to a change, if the consumer has just one for each message that it takes now."""
+    pool = account.form.services[one.service].concurrency
+    if not isinstance(pool, Threads) or pool.workers != one.settings.at_once:
+        return change
+    key, written = f"services.{one.service}.concurrency", account.tree["services"][one.service]["concurrency"]
+    threads = change_parameters(key, written, {"workers": messages})
+    return Relaxation(f"{messages:,} threads and messages at a time in {one.service}", {**change.changes, **threads})
+
+
 @mechanism("consumer concurrency", stations=["queue"], keys="service.consume")
 def consumers(account: Account) -> Iterator[Resource]:
     for one in _subscriptions(account):
@@ -70,7 +82,7 @@ def consumers(account: Account) -> Iterator[Resource]:
         text = f"an instance of {one.service} takes {taken} of {one.queue} at a time ({key}: {each})"
         text += holder_suffix(account, one.service, "its handlers")
         more = Relaxation(f"more messages at a time in {one.service}", one.change(**{key: 4 * each}))
-        twice = Relaxation(more.text, one.change(**{key: 2 * each}))
+        twice = _with_enough_threads(account, one, Relaxation(more.text, one.change(**{key: 2 * each})), 2 * each)
         yield Resource(
             (one.service,), text, [more], HELD * pressure(busy), one.backlog, busy, holder=callee, remedies=[twice]
         )

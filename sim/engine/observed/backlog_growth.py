@@ -61,8 +61,12 @@ def backlog_by_window(run: Run, outline: Outline, name: str) -> np.ndarray:
 
 def _prefetched_messages(run: Run, outline: Outline, name: str) -> np.ndarray:
     """Return the number of messages per time window that were delivered to a consumer but waited for a worker. Other
-    requests may wait there too, so the result is capped at the number of unacknowledged messages."""
+    requests may wait there too, so the result is capped at the number of unacknowledged messages. A batch that is still
+    filling is no backlog."""
     columns = dict(run.windows.columns_of_scopes("queue", [name]))[name]
-    instances = [instance for service in outline.consumers_of(name) for instance in service.all_instances]
-    for_workers = sum(instance["queue"] for _, instance in run.windows.columns_of_scopes("instance", instances))
+    for_workers = sum(
+        np.maximum(instance["queue"] - service._collected, 0.0)
+        for service in outline.consumers_of(name)
+        for _, instance in run.windows.columns_of_scopes("instance", service.all_instances)
+    )
     return np.asarray(np.clip(for_workers, 0.0, np.maximum(columns["in_system"] - columns["queue"], 0.0)))

@@ -94,6 +94,8 @@ class ServiceOutline:
     """The cores that each instance requests; 0 if the scenario gives none."""
     has_batches: bool = field(default=False, kw_only=True)
     """Whether the service runs its requests in batches."""
+    _collected: int = field(default=0, kw_only=True)
+    """The most messages that an instance collects for its next batches."""
     is_provider: bool = False
     """Whether someone else operates the service, so that its instances are no cost."""
     function_limit: int | None = None
@@ -378,6 +380,11 @@ def _prefetch_by_backlog(fields: Mapping[str, Any]) -> dict[str, int]:
     return found
 
 
+def _collected_messages(fields: Mapping[str, Any]) -> int:
+    settings = (entry.get("how", entry) for entry in fields.get("consumes", ()))
+    return sum(how["batch"]["size"] * how.get("consumers", 1) for how in settings if how.get("batch"))
+
+
 def _slowdown_ratio(points: Sequence[Sequence[float]]) -> float:
     """Return how many times slower a service works at its worst concurrency than with a single request. The slowdown
     factors in `points` are interpolated from 1 at no requests."""
@@ -423,6 +430,7 @@ def _service_outline(
         _slowdown_ratio(fields.get("slowdown", ())),
         rate_limit_burst=min((limit["params"]["burst"] for limit in buckets), default=None),
         cpu_s=cpu_demands(fields, speeds),
+        _collected=_collected_messages(fields),
         request_cores=fields.get("request_cores", 0.0),
         has_batches=any("batching" in step for endpoint in fields["endpoints"] for step in endpoint["steps"]),
         usable_cpu={

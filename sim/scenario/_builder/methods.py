@@ -247,8 +247,9 @@ class SystemMethods(ABC):
         transport: Transport | None = None,
         health: Health | None = None,
         filters: Filters | None = None,
-        key: Keys | None = None,
+        key: Keys | Literal['connection'] | None = None,
         keys: Mapping[Any, Keys] | None = None,
+        fields: Mapping[Any, Distribution | Number | str | Mapping[Any, Any]] | None = None,
         workload: Workload | UserCode | None = None,
         priority: Integer | Mapping[Any, Number | str] | None = None,
         labels: str | Sequence[str] | None = None,
@@ -281,8 +282,9 @@ class SystemMethods(ABC):
             transport: how messages travel; in YAML e.g. `tcp`
             health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
             filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
-            key: the distribution of request keys, for caches and hashing; in YAML e.g. `zipf(100000)`
+            key: the distribution of request keys, for caches and hashing; with `over`, `connection` is the sending client; in YAML e.g. `zipf(100000)`
             keys: named keys of each request, which steps select with `by`; without `key`, the first is also that; in YAML e.g. `{user: uniform(100000), product: zipf(2000)}`
+            fields: values that are drawn for each request, which a process gets as arguments; in YAML e.g. `{tokens: exponential(200)}`
             workload: operations with data for a service with a `process`, and checks of their results; in YAML e.g. `none`
             priority: an integer, higher is more important; in YAML e.g. `{0: 90%, 2: 10%}`
             labels: names for its requests; in YAML e.g. `[mobile, beta]`
@@ -315,10 +317,11 @@ class SystemMethods(ABC):
         fate: Literal['drop', 'hold', 'repeat'] | None = None,
         reply: bool | str | None = None,
         skip: Integer | str | None = None,
+        dns_outage: str | Sequence[str] | None = None,
+        replica_lag: str | Sequence[str] | None = None,
         clock_jump: Nodes | None = None,
         crash: Targets | None = None,
         keeps_unsynced: Number | str | None = None,
-        dns_outage: str | Sequence[str] | None = None,
         drain: str | Sequence[str] | None = None,
         at_once: Integer | str | None = None,
         force_after: Duration | None = None,
@@ -364,10 +367,11 @@ class SystemMethods(ABC):
             fate: what happens to it; in YAML e.g. `hold`
             reply: whether it is the reply to such a call; in YAML e.g. `false`
             skip: how many such messages pass first; in YAML e.g. `1`
+            dns_outage: with `tcp`, DNS lookups for new connections fail; in YAML e.g. `db`
+            replica_lag: the replicas of a database, or one of them, apply writes later; in YAML e.g. `db`
             clock_jump: the node's wall clock jumps, and jumps back at the end; in YAML e.g. `app-2`
             crash: the host, or the process, is dead; in YAML e.g. `app-2`
             keeps_unsynced: the share of a process's unsynced writes that survives, from the oldest on; in YAML e.g. `50%`
-            dns_outage: with `tcp`, DNS lookups for new connections fail; in YAML e.g. `db`
             drain: the nodes to drain, one by one; their instances move to other nodes; in YAML e.g. `app`
             at_once: nodes at one time; in YAML e.g. `1`
             force_after: the longest time that disruption budgets may block a node's drain; in YAML e.g. `1h`

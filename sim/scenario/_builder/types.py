@@ -42,6 +42,7 @@ ArrivalsDict = TypedDict("ArrivalsDict", {
     "diurnal": "ArrivalsDiurnalDict",
     "every": "ArrivalsEveryDict | Duration",
     "mmpp": "ArrivalsMmppDict | Sequence[ArrivalsMmppStatesItemDict]",
+    "once": "ArrivalsOnceDict | Duration",
     "poisson": "ArrivalsConstantDict | str",
     "ramp": "ArrivalsRampDict",
     "renewal": "ArrivalsRenewalDict | Distribution",
@@ -68,6 +69,9 @@ ArrivalsMmppStatesItemDict = TypedDict("ArrivalsMmppStatesItemDict", {
     "for": "Duration",
     "rate": "str",
 }, total=False)
+ArrivalsOnceDict = TypedDict("ArrivalsOnceDict", {
+    "at": "Duration",
+}, total=False)
 ArrivalsPatch: TypeAlias = "BuiltArrivals | Duration | ArrivalsPatchDict"
 ArrivalsPatchClosedDict = TypedDict("ArrivalsPatchClosedDict", {
     "convoy": "bool | str | None",
@@ -90,6 +94,7 @@ ArrivalsPatchDict = TypedDict("ArrivalsPatchDict", {
     "diurnal": "ArrivalsPatchDiurnalDict | None",
     "every": "ArrivalsPatchEveryDict | Duration | None",
     "mmpp": "ArrivalsPatchMmppDict | Sequence[ArrivalsMmppStatesItemDict] | None",
+    "once": "ArrivalsPatchOnceDict | Duration | None",
     "poisson": "ArrivalsPatchConstantDict | str | None",
     "ramp": "ArrivalsPatchRampDict | None",
     "renewal": "ArrivalsPatchRenewalDict | DistributionPatch | None",
@@ -112,6 +117,9 @@ ArrivalsPatchEveryDict = TypedDict("ArrivalsPatchEveryDict", {
 ArrivalsPatchMmppDict = TypedDict("ArrivalsPatchMmppDict", {
     "states": "Sequence[ArrivalsMmppStatesItemDict] | None",
 }, total=False)
+ArrivalsPatchOnceDict = TypedDict("ArrivalsPatchOnceDict", {
+    "at": "Duration | None",
+}, total=False)
 ArrivalsPatchRampDict = TypedDict("ArrivalsPatchRampDict", {
     "at": "Duration | None",
     "from": "str | None",
@@ -133,6 +141,7 @@ ArrivalsPatchStepsDict = TypedDict("ArrivalsPatchStepsDict", {
 ArrivalsPatchTraceDict = TypedDict("ArrivalsPatchTraceDict", {
     "column": "str | Sequence[str] | None",
     "endpoint": "str | Sequence[str] | None",
+    "fields": "str | Sequence[str] | Mapping[Any, str | Sequence[str] | None] | None",
     "file": "str | None | Path",
     "from_zero": "bool | str | None",
     "key": "str | Sequence[str] | None",
@@ -165,6 +174,7 @@ ArrivalsStepsStepsItemDict = TypedDict("ArrivalsStepsStepsItemDict", {
 ArrivalsTraceDict = TypedDict("ArrivalsTraceDict", {
     "column": "str | Sequence[str]",
     "endpoint": "str | Sequence[str]",
+    "fields": "str | Sequence[str] | Mapping[Any, str | Sequence[str]]",
     "file": "str | Path",
     "from_zero": "bool | str",
     "key": "str | Sequence[str]",
@@ -606,6 +616,7 @@ BroadcastFormDict = TypedDict("BroadcastFormDict", {
     "optional": "bool | str",
     "rest": "Literal['cancel', 'continue', 'wait']",
     "retry": "Retry",
+    "server_cpu": "Distribution",
     "stick": "Stick",
     "subset": "Subset",
     "timeout": "Literal['none'] | Duration",
@@ -697,6 +708,20 @@ CacheSharedDict = TypedDict("CacheSharedDict", {
     "stale_while_revalidate": "Literal['none'] | Duration",
     "ttl": "Literal['none'] | Duration",
 }, total=False)
+CachedForm: TypeAlias = "CachedFormDict"
+CachedFormDict = TypedDict("CachedFormDict", {
+    "cached": "CachedSettingsForm",
+}, total=False)
+CachedSettingsForm: TypeAlias = "CachedSettingsFormDict"
+CachedSettingsFormDict = TypedDict("CachedSettingsFormDict", {
+    "by": "str",
+    "hits": "Number | str",
+    "in": "str",
+    "size": "Number | str",
+    "steps": "Sequence[Step]",
+    "table": "str",
+    "ttl": "Literal['none'] | Duration",
+}, total=False)
 CallForm: TypeAlias = "BuiltStep | str | CallFormMapping"
 CallFormMapping: TypeAlias = "CallFormMappingDict"
 CallFormMappingDict = TypedDict("CallFormMappingDict", {
@@ -717,6 +742,7 @@ CallFormMappingDict = TypedDict("CallFormMappingDict", {
     "on_timeout": "Literal['abandon', 'cancel']",
     "optional": "bool | str",
     "retry": "Retry",
+    "server_cpu": "Distribution",
     "stick": "Stick",
     "subset": "Subset",
     "table": "str",
@@ -978,6 +1004,7 @@ CpuForm: TypeAlias = "CpuFormDict"
 CpuFormDict = TypedDict("CpuFormDict", {
     "cpu": "Distribution",
     "draw": "Literal['attempt', 'request']",
+    "each": "Duration",
 }, total=False)
 CrashStepForm: TypeAlias = "CrashStepFormDict"
 CrashStepFormDict = TypedDict("CrashStepFormDict", {
@@ -1606,6 +1633,7 @@ FaultPatchDict = TypedDict("FaultPatchDict", {
     "partition": "Sequence[Group] | OneWayFormPatch | None",
     "pause": "TargetsPatch | None",
     "reorder": "Number | str | None",
+    "replica_lag": "str | Sequence[str] | None",
     "reply": "bool | str | None",
     "restart": "InstancesPatch | None",
     "rolling_restart": "str | None",
@@ -1878,6 +1906,7 @@ InstancesPatchDict = TypedDict("InstancesPatchDict", {
 IoForm: TypeAlias = "IoFormDict"
 IoFormDict = TypedDict("IoFormDict", {
     "draw": "Literal['attempt', 'request']",
+    "each": "Duration",
     "io": "Distribution",
 }, total=False)
 Kafka: TypeAlias = "KafkaDict"
@@ -2804,6 +2833,7 @@ PublishFormMapping: TypeAlias = "PublishFormMappingDict"
 PublishFormMappingDict = TypedDict("PublishFormMappingDict", {
     "by": "str",
     "confirm": "bool | str",
+    "endpoint": "str",
     "optional": "bool | str",
     "publish": "str",
 }, total=False)
@@ -2814,6 +2844,7 @@ PurgeFormDict = TypedDict("PurgeFormDict", {
 }, total=False)
 Rabbitmq: TypeAlias = "RabbitmqDict"
 RabbitmqDict = TypedDict("RabbitmqDict", {
+    "consumer_timeout": "Literal['none'] | Duration",
     "cpu": "Duration",
     "heartbeat": "Duration",
     "nodes": "str | Sequence[str]",
@@ -2822,6 +2853,7 @@ RabbitmqDict = TypedDict("RabbitmqDict", {
 }, total=False)
 RabbitmqPatch: TypeAlias = "RabbitmqPatchDict"
 RabbitmqPatchDict = TypedDict("RabbitmqPatchDict", {
+    "consumer_timeout": "Literal['none'] | Duration | None",
     "cpu": "Duration | None",
     "heartbeat": "Duration | None",
     "nodes": "str | Sequence[str] | None",
@@ -2847,20 +2879,8 @@ ReadModelForm: TypeAlias = "ReadModelFormDict"
 ReadModelFormDict = TypedDict("ReadModelFormDict", {
     "read_model": "ReadModelActionForm",
 }, total=False)
-ReconnectForm: TypeAlias = "ReconnectFormDict"
-ReconnectFormDict = TypedDict("ReconnectFormDict", {
-    "factor": "Number | str",
-    "initial": "Duration",
-    "jitter": "Literal['equal', 'full', 'none']",
-    "max": "Duration",
-}, total=False)
-ReconnectFormPatch: TypeAlias = "ReconnectFormPatchDict"
-ReconnectFormPatchDict = TypedDict("ReconnectFormPatchDict", {
-    "factor": "Number | str | None",
-    "initial": "Duration | None",
-    "jitter": "Literal['equal', 'full', 'none'] | None",
-    "max": "Duration | None",
-}, total=False)
+ReconnectForm: TypeAlias = "ServiceConsumeEntryRetryBackoffDict"
+ReconnectFormPatch: TypeAlias = "ServiceFormPatchConsumeEntryRetryBackoffDict"
 RecordForm: TypeAlias = "RecordFormDict"
 RecordFormDict = TypedDict("RecordFormDict", {
     "sample": "Number | str",
@@ -3430,6 +3450,7 @@ ScatterFormDict = TypedDict("ScatterFormDict", {
     "rest": "Literal['cancel', 'continue', 'wait']",
     "retry": "Retry",
     "scatter": "str",
+    "server_cpu": "Distribution",
     "steps": "Sequence[Step]",
     "stick": "Stick",
     "subset": "Subset",
@@ -3476,6 +3497,10 @@ ServiceConcurrencyThreadsDict = TypedDict("ServiceConcurrencyThreadsDict", {
     "queue": "Integer | str",
     "workers": "Integer | str",
 }, total=False)
+ServiceConsumeEntryBatchDict = TypedDict("ServiceConsumeEntryBatchDict", {
+    "size": "Integer | str",
+    "wait": "Duration",
+}, total=False)
 ServiceConsumeEntryDict = TypedDict("ServiceConsumeEntryDict", {
     "assignor": """Literal[
         'CooperativeStickyAssignor',
@@ -3488,8 +3513,10 @@ ServiceConsumeEntryDict = TypedDict("ServiceConsumeEntryDict", {
         'org.apache.kafka.clients.consumer.RangeAssignor',
         'range',
     ]""",
+    "batch": "Literal['none'] | ServiceConsumeEntryBatchDict",
     "commit": "Literal['after', 'auto', 'before', 'false', 'manual', 'true']",
     "commit_interval": "Duration",
+    "concurrent": "Integer | str",
     "consumers": "Integer | str",
     "endpoint": "str",
     "failed": "Literal['discard', 'requeue']",
@@ -3500,9 +3527,20 @@ ServiceConsumeEntryDict = TypedDict("ServiceConsumeEntryDict", {
     "prefetch": "Integer | str",
     "reset": "Literal['earliest', 'latest']",
     "retries": "Integer | str",
+    "retry": "Literal['none'] | ServiceConsumeEntryRetryDict",
     "session_timeout": "Duration",
     "static": "bool | str",
     "window": "ServiceConsumeEntryWindowDict",
+}, total=False)
+ServiceConsumeEntryRetryBackoffDict = TypedDict("ServiceConsumeEntryRetryBackoffDict", {
+    "factor": "Number | str",
+    "initial": "Duration",
+    "jitter": "Literal['equal', 'full', 'none']",
+    "max": "Duration",
+}, total=False)
+ServiceConsumeEntryRetryDict = TypedDict("ServiceConsumeEntryRetryDict", {
+    "attempts": "Integer | str",
+    "backoff": "ServiceConsumeEntryRetryBackoffDict",
 }, total=False)
 ServiceConsumeEntryWindowDict = TypedDict("ServiceConsumeEntryWindowDict", {
     "grace": "Duration",
@@ -3532,6 +3570,10 @@ ServiceFormPatchConcurrencyThreadsDict = TypedDict("ServiceFormPatchConcurrencyT
     "queue": "Integer | str | None",
     "workers": "Integer | str | None",
 }, total=False)
+ServiceFormPatchConsumeEntryBatchDict = TypedDict("ServiceFormPatchConsumeEntryBatchDict", {
+    "size": "Integer | str | None",
+    "wait": "Duration | None",
+}, total=False)
 ServiceFormPatchConsumeEntryDict = TypedDict("ServiceFormPatchConsumeEntryDict", {
     "assignor": """Literal[
         'CooperativeStickyAssignor',
@@ -3544,8 +3586,10 @@ ServiceFormPatchConsumeEntryDict = TypedDict("ServiceFormPatchConsumeEntryDict",
         'org.apache.kafka.clients.consumer.RangeAssignor',
         'range',
     ] | None""",
+    "batch": "Literal['none'] | ServiceFormPatchConsumeEntryBatchDict | None",
     "commit": "Literal['after', 'auto', 'before', 'false', 'manual', 'true'] | None",
     "commit_interval": "Duration | None",
+    "concurrent": "Integer | str | None",
     "consumers": "Integer | str | None",
     "endpoint": "str | None",
     "failed": "Literal['discard', 'requeue'] | None",
@@ -3556,9 +3600,20 @@ ServiceFormPatchConsumeEntryDict = TypedDict("ServiceFormPatchConsumeEntryDict",
     "prefetch": "Integer | str | None",
     "reset": "Literal['earliest', 'latest'] | None",
     "retries": "Integer | str | None",
+    "retry": "Literal['none'] | ServiceFormPatchConsumeEntryRetryDict | None",
     "session_timeout": "Duration | None",
     "static": "bool | str | None",
     "window": "ServiceFormPatchConsumeEntryWindowDict | None",
+}, total=False)
+ServiceFormPatchConsumeEntryRetryBackoffDict = TypedDict("ServiceFormPatchConsumeEntryRetryBackoffDict", {
+    "factor": "Number | str | None",
+    "initial": "Duration | None",
+    "jitter": "Literal['equal', 'full', 'none'] | None",
+    "max": "Duration | None",
+}, total=False)
+ServiceFormPatchConsumeEntryRetryDict = TypedDict("ServiceFormPatchConsumeEntryRetryDict", {
+    "attempts": "Integer | str | None",
+    "backoff": "ServiceFormPatchConsumeEntryRetryBackoffDict | None",
 }, total=False)
 ServiceFormPatchConsumeEntryWindowDict = TypedDict("ServiceFormPatchConsumeEntryWindowDict", {
     "grace": "Duration | None",
@@ -3806,7 +3861,7 @@ StarFormPatchDict = TypedDict("StarFormPatchDict", {
 }, total=False)
 Static: TypeAlias = "Mapping[Any, Any]"
 StaticPatch: TypeAlias = "Mapping[Any, Any]"
-Step: TypeAlias = "BuiltStep | CallFormMapping | ChooseForm | CrashStepForm | CoroutineForm | PurgeForm | ReadModelForm | CpuForm | IoForm | DiskStepForm | FailForm | GuardForm | LockForm | MutexForm | ParallelForm | PublishFormMapping | RepeatForm | SendForm | SelectForm | SagaForm | TwoPhaseCommitForm | EffectForm | UndoForm | OutboxForm | RelayForm | TransactionForm | IdempotentForm | ScatterForm | BroadcastForm"
+Step: TypeAlias = "BuiltStep | CpuForm | CallFormMapping | ChooseForm | ParallelForm | CachedForm | CrashStepForm | IoForm | CoroutineForm | PurgeForm | ReadModelForm | DiskStepForm | FailForm | GuardForm | LockForm | MutexForm | PublishFormMapping | RepeatForm | SendForm | SelectForm | SagaForm | TwoPhaseCommitForm | EffectForm | UndoForm | OutboxForm | RelayForm | TransactionForm | IdempotentForm | ScatterForm | BroadcastForm"
 Stick: TypeAlias = "Literal['none'] | Literal['cookie', 'haproxy'] | str | StickDict | UserCode"
 StickCookieDict = TypedDict("StickCookieDict", {
     "expire": "Literal['none'] | Duration",
@@ -4114,11 +4169,12 @@ TrafficFormPatchDict = TypedDict("TrafficFormPatchDict", {
     "cache": "CachePatch | None",
     "deadline": "Literal['none'] | Duration | None",
     "eject": "EjectPatch | None",
+    "fields": "Mapping[Any, DistributionPatch | Number | str | Mapping[Any, Any] | None] | None",
     "filters": "FiltersPatch | None",
     "from": "FromFormPatch | None",
     "health": "HealthPatch | None",
     "hedge": "HedgePatch | None",
-    "key": "KeysPatch | None",
+    "key": "KeysPatch | Literal['connection'] | None",
     "keys": "Mapping[Any, KeysPatch | None] | None",
     "labels": "str | Sequence[str] | None",
     "limit": "LimitPatch | None",
@@ -4254,12 +4310,14 @@ VertexFormPatchDict = TypedDict("VertexFormPatchDict", {
 }, total=False)
 WorkersForm: TypeAlias = "WorkersFormDict"
 WorkersFormDict = TypedDict("WorkersFormDict", {
+    "batch": "Literal['none'] | ServiceConsumeEntryBatchDict",
     "count": "Integer | str",
     "range": "str | Sequence[str]",
     "steps": "Sequence[Step]",
 }, total=False)
 WorkersFormPatch: TypeAlias = "WorkersFormPatchDict"
 WorkersFormPatchDict = TypedDict("WorkersFormPatchDict", {
+    "batch": "Literal['none'] | ServiceFormPatchConsumeEntryBatchDict | None",
     "count": "Integer | str | None",
     "range": "str | Sequence[str] | None",
     "steps": "Sequence[Step] | None",

@@ -276,7 +276,8 @@ class FixSearch:
 
     def _is_acceptable(self, plan: Plan) -> bool:
         verdict, objection = self._judgement(plan, [self.reruns.typical])
-        if self._is_last_resort(plan):
+        drops_backlog = self._is_queued_work and not any("redelivery" in part.remedy.mechanisms for part in plan)
+        if self._is_last_resort(plan) or drops_backlog:
             objection = objection or next((loss.text for loss in verdict.losses if loss.metric in _LOST_DATA), "")
         if objection:
             removed = percent(1.0 - self.reruns.remaining(self._system(plan)))

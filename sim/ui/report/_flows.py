@@ -1,15 +1,17 @@
-"""The table of background work."""
+"""The tables of background work, for one variant and for a comparison."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from sim.core.grid import TextTable
 from sim.core.numbers import MISSING, format_quantity
 from sim.experiment._metrics.flows import FlowSummary
 
 MOST_ROWS = 12
+SHORTEST_S = 1e-5
+"""A shorter time is only the latency within a host, and is shown as 0."""
 COUNTS = {
     "failed": "given up",
     "unfinished": "unfinished",
@@ -47,13 +49,38 @@ def jobs_grid(jobs: Sequence[FlowSummary], *, has_queues: bool, full: bool) -> l
     return [TextTable(left_out, list(columns), rows)]
 
 
+def compared_jobs_grid(jobs_by_variant: Mapping[str, Sequence[FlowSummary]]) -> list[TextTable]:
+    """Return the flows of background work in each variant, unless there is only one flow."""
+    by_flow: dict[str, dict[str, FlowSummary]] = {}
+    for variant, jobs in jobs_by_variant.items():
+        for job in (job for job in jobs if job.offered):
+            by_flow.setdefault(job.flow, {})[variant] = job
+    if len(by_flow) < 2:
+        return []
+    slowest = sorted(by_flow, key=lambda flow: -max(job.backlog_s for job in by_flow[flow].values()))[:MOST_ROWS]
+    rows = [
+        [flow, *(_times_text(found[variant]) if variant in found else MISSING for variant in jobs_by_variant)]
+        for flow, found in by_flow.items()
+        if flow in slowest
+    ]
+    caption = "mean time of successful items from their request; in brackets, the longest wait"
+    caption += f"; {len(by_flow) - len(rows)} flows with shorter waits are left out" if len(by_flow) > len(rows) else ""
+    return [TextTable(caption, ["background work", *jobs_by_variant], rows)]
+
+
+def _times_text(job: FlowSummary) -> str:
+    return f"{_time_text(job.latency_mean_s)} ({_time_text(job.backlog_s)})"
+
+
 def _events_text(job: FlowSummary) -> str:
     counts = {label: getattr(job, name) for name, label in COUNTS.items()}
     return ", ".join(f"{_count_text(count)} {label}" for label, count in counts.items() if count > 0)
 
 
 def _time_text(time_s: float) -> str:
-    return MISSING if math.isnan(time_s) else format_quantity(time_s, "time") if time_s else "0"
+    if math.isnan(time_s):
+        return MISSING
+    return format_quantity(time_s, "time") if time_s >= SHORTEST_S else "0"
 
 
 def _count_text(count: float) -> str:

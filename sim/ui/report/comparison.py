@@ -21,6 +21,7 @@ from sim.experiment._verdicts.differences import Difference
 from sim.experiment._verdicts.judging import judge_all_claims
 from sim.experiment._verdicts.robustness import overall_verdict
 from sim.scenario._editing.pairing import ScenarioPair
+from sim.ui.report._flows import compared_jobs_grid
 from sim.ui.report.screen import print_fitting_columns, print_heading, print_paragraph, print_parts
 from sim.ui.report.summary import (
     _filling_and_job_lines,
@@ -99,6 +100,9 @@ def print_comparison(
     if not many:
         console.print()
         print_fitting_columns(console, values_grid(found))
+        for table in compared_jobs_grid({answer.variant: answer._background_flows for answer in found}):
+            console.print()
+            print_fitting_columns(console, table)
     print_first_lines(simplified_lines(found), console)
     print_notes(results, console)
     print_claims(results, console)
