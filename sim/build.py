@@ -156,6 +156,7 @@ def call(
     by: str | None = None,
     table: str | None = None,
     server_cpu: Distribution | None = None,
+    each: Duration | None = None,
 ) -> BuiltStep:
     """Return the step `call`.
 
@@ -185,6 +186,7 @@ def call(
         by: which of the request's named `keys` it uses; in YAML e.g. `product`
         table: the table of the store; each has its own keys; in YAML e.g. `menus`
         server_cpu: the CPU time of this call at the server, such as that of one query; in YAML e.g. `40ms`
+        each: added to `server_cpu` for each item of the caller's batch; in YAML e.g. `50us`
     """
     return cast("BuiltStep", step_value("call", locals(), ()))
 

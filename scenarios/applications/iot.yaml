@@ -12,7 +12,8 @@ look_at: >-
   of 10, each writer waits 16 ms for 10 rows, so together they store fewer than 2,000 a second and the lag grows forever.
   The devices notice nothing: their readings are acknowledged just as fast.
 
-run: {duration: 30s, warmup: 5s, replications: 2}
+run: {duration: 30s, warmup: 5s, replications: 3}
+judge_by: done_p50
 nodes:
   gw: {count: 6, zones: [a, b, c], cores: 2}
   app: {count: 3, zones: [a, b, c], cores: 8}
@@ -23,7 +24,7 @@ nodes:
 network: {same_zone: {latency: 0.2ms}, across_zones: {latency: 1ms}}
 registry: {consul: {nodes: ctl, interval: 10s}}
 stores:
-  kafka: {kafka: {nodes: brokers, controller_nodes: ctl, topics: {readings: {partitions: 12, acks: all, min.insync.replicas: 2, linger.ms: 5, size: 200B}}}}
+  kafka: {kafka: {nodes: brokers, controller_nodes: ctl, topics: {readings: {partitions: 12, acks: all, min_insync: 2, linger: 5ms, size: 200B}}}}
 services:
   gateway:
     nodes: gw

@@ -14,6 +14,7 @@ look_at: >-
 
 run: {duration: 150s, warmup: 10s, replications: 3}
 registry: kubernetes
+judge_by: delivery_p99
 nodes:
   dbhost: {count: 2, cores: 4}
 stores:

@@ -69,7 +69,10 @@ def dispatch_event(S, kind, slot, generation):
     """Dispatch one event. An event carries its row's generation, and is ignored if the row has been reused."""
     if S.paused and defer_if_paused(S, kind, slot, generation):
         return
-    if kind == codes.ARRIVE:
+    if kind == codes.STEP:  # half of all events, which this spares two indirect jumps
+        if S.task[slot].generation == generation:
+            run_task(S, slot)
+    elif kind == codes.ARRIVE:
         handle_arrival(S, slot)
     elif kind == codes.THINK:
         # Only the timers of long-lived connections have a generation.
@@ -97,8 +100,6 @@ def dispatch_event(S, kind, slot, generation):
             reset_attempt(S, slot)
     elif S.task[slot].generation != generation:
         return
-    elif kind == codes.STEP:
-        run_task(S, slot)
     elif kind == codes.DELIVER:
         deliver_request(S, slot)
     elif kind == codes.REPLY:

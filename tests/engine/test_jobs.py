@@ -138,6 +138,29 @@ def test_the_backlog_includes_items_that_still_wait() -> None:
     )
 
 
+def test_a_backlog_from_the_warm_up_counts() -> None:
+    tree = system(RABBITMQ, {"prefetch": 1}, [{"io": "20s"}], 3)
+    tree["run"]["warmup"] = "10s"
+    found = flow(tree)
+    assert found.offered == 0 and found.backlog_s == pytest.approx(40.0, abs=0.01)
+
+
+def test_several_outbox_rows_of_one_request_are_no_duplicates() -> None:
+    tree = system(RABBITMQ, {}, [])
+    rows = {"repeat": {"times": 3, "steps": [{"transaction": {"store": "db", "steps": [{"outbox": "relay"}] * 2}}]}}
+    relay = {"relay": {"store": "db", "steps": [{"publish": "bus.jobs"}]}}
+    tree["services"] |= {"api": {"steps": [rows]}, "relay": {"steps": [relay]}}
+    tree["stores"]["db"] = "postgres"
+    found = flow(tree)
+    assert (found.ok, found.duplicates) == (6, 0)
+
+
+def test_a_query_can_cost_something_for_each_row_of_its_batch() -> None:
+    tree = system(SQS, {"batch": {"size": 4, "wait": "1s"}}, [{"call": "db.read", "server_cpu": "1s", "each": "2s"}], 4)
+    tree["stores"]["db"] = "postgres"
+    assert flow(tree).latency_mean_s == pytest.approx(1 + 4 * 2, abs=0.01)
+
+
 def test_stale_reads_belong_to_the_flow_that_read() -> None:
     tree = system(RABBITMQ, {}, [{"call": "db.read_stale"}])
     tree["stores"]["db"] = {"postgres": {"replicas": 1, "lag": "1s"}}
@@ -178,6 +201,7 @@ def test_a_claim_names_a_flow_by_either_side() -> None:
         ({"consume": {"prefetch": 2, "batch": {"size": 3}}}, "holds at most 2 messages"),
         ({"consume": {"failed": "discard", "retry": {"attempts": 2}}}, "remove one of them"),
         ({"consume": {"batch": {"size": 3}}, "steps": [{"effect": "paid"}]}, "runs once for a batch"),
+        ({"steps": [{"call": "api", "each": "1ms"}]}, "needs server_cpu"),
         ({"publish": {"endpoint": "mial"}}, "mial"),
     ],
 )
@@ -190,7 +214,7 @@ def test_mistakes_are_named(change: dict, message: str) -> None:
 
 def test_flows_survive_saving(tmp_path) -> None:
     tree = system(SQS, {"batch": {"size": 2}}, [{"io": "1s"}], 5, **crash("1.5s"))
-    results = sim.run(load(tree), workers=1, out=tmp_path / "saved")
+    results = sim.run(load(tree), workers=1, directory=tmp_path / "saved")
     assert sim.load_results(tmp_path / "saved").flows().equals(results.flows())
 
 

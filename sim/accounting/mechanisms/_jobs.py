@@ -44,7 +44,7 @@ def _batched_inputs(account: Account) -> Iterator[BatchedInput]:
                 yield BatchedInput(name, Endpoint(name, pool.channels[0]), key, pool.batch)
 
 
-@mechanism("batched jobs")
+@mechanism("batched jobs", stations=["queue"])
 def batched_jobs(account: Account) -> Iterator[Resource]:
     for one in _batched_inputs(account):
         scopes = [
@@ -83,7 +83,7 @@ def _full_batches(account: Account, one: BatchedInput, *, is_behind: bool) -> It
     yield Resource((one.service,), text, [larger], CONTENDED if is_behind else INHERENT, f"size for {one.origin}")
 
 
-@mechanism("concurrent handlers")
+@mechanism("concurrent handlers", stations=["queue"])
 def concurrent_handlers(account: Account) -> Iterator[Resource]:
     for one in _subscriptions(account):
         if one.topic and (count := one.settings.concurrent) > 1 and (station := account.station("queue", one.backlog)):

@@ -16,7 +16,7 @@ from sim.accounting.mechanisms.machines import DEMAND_KEYS, faster_store
 from sim.accounting.phrases import duration, names, percent
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import HELD, INHERENT, LIKELY, POSSIBLE, STRUCTURAL, Changes, Relaxation, Resource
-from sim.accounting.settings import Edge, called_services
+from sim.accounting.settings import Edge, called_services, written_steps
 from sim.core.errors import DsimError
 from sim.core.units import ascii_duration, format_share, parse_count
 from sim.model.forms.scalar import to_inline_yaml
@@ -43,6 +43,8 @@ def _latency_share(account: Account, name: str, time_s: float) -> float:
 @mechanism("sequential calls", keys="step.repeat step.call")
 def sequences(account: Account) -> Iterator[Resource]:
     for name, step in account.steps("repeat"):
+        if any(one.kind in ("publish", "send", "select") for one in written_steps([step.body["steps"]], "")):
+            continue  # with fewer iterations, the jobs that they hand on would not be done
         if (callees := called_services(step.body["steps"])) and (times := step.body["times"]) != 1:
             each_s = sum(_call_times_s(account, name, callees))
             text = (

@@ -87,8 +87,8 @@ class FlowTableBuilder(TableBuilderState):
         flows["counted_at"], flows["first_collector"], self._collectors = NONE, NONE, 0
         for row, (_, number) in enumerate(self.model.client_groups):
             S.source[row].done = S.edge[self._done_edges[number]].stat
-        for number, (edge, job_flows) in enumerate(zip(self._queue_edges, self._job_flows, strict=True)):
-            S.queue[number].stat, S.queue[number].flows = S.edge[edge].stat, store_in_arena(S, np.array(job_flows))
+        for number, (counter, job_flows) in enumerate(zip(self._queue_edges, self._job_flows, strict=True)):
+            S.queue[number].stat, S.queue[number].flows = S.edge[counter].stat, store_in_arena(S, np.array(job_flows))
         for row, edge in enumerate(self.edges):
             if not edge.counts and edge.callee_endpoint in self._relays:
                 flows[row]["counted_at"] = self._flow_edges[relay_flow(edge.callee_endpoint)]

@@ -155,8 +155,8 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             steps = next(
                 one.steps for one in self.model.services[self.service_row[service]].endpoints if one.name == name
             )
-            for key, work in costs.items():
-                entry = emit_entry(self.program, f"{service}.{name}", steps, self.entries[service, name], work)
+            for key, cost in costs.items():
+                entry = emit_entry(self.program, f"{service}.{name}", steps, self.entries[service, name], cost)
                 self.costed_entries[service, name, key] = entry
 
     def _fill_probe_edges(self) -> None:

@@ -29,18 +29,23 @@ def work_by_flow(tables: KernelTables) -> dict[tuple[str, str], dict[str, float]
 
 
 def _waiting_items(tables: KernelTables) -> Iterator[tuple[np.ndarray, np.ndarray]]:
-    """Yield the edges of the measured items whose work has not begun, and the times since which they wait."""
+    """Yield the edges of the items whose work has not begun, and the times since which they wait.
+
+    These are the measured items, and the jobs that were handed over during the warm-up.
+    """
     state = tables.state
     if state["tasks"]["used"]:
         tasks = state["task"][: state["tasks"]["length"]]
-        is_measured = (tasks["state"] != FREE) & (tasks["measured"] == 1)
-        queued = tasks[is_measured & (tasks["state"] == QUEUED)]
+        queued = tasks[(tasks["measured"] == 1) & (tasks["state"] == QUEUED)]
         yield queued["edge"], queued["arrived"]
-        jobs = annex(state)["job"][np.flatnonzero(is_measured & (tasks["edge"] == NONE) & (tasks["holds_worker"] > 0))]
-        jobs = jobs[(jobs["flow"] != NONE) & (jobs["since"] >= 0.0)]
+        rows = np.flatnonzero((tasks["state"] != FREE) & (tasks["edge"] == NONE) & (tasks["holds_worker"] > 0))
+        jobs = annex(state)["job"][rows]
+        is_counted = (tasks["measured"][rows] == 1) | (jobs["since"] < state["cohort_start"])
+        jobs = jobs[is_counted & (jobs["flow"] != NONE) & (jobs["since"] >= 0.0)]
         yield jobs["flow"], jobs["since"]
     if state["messages"]["used"]:
         deliveries = annex(state)["delivery"][: state["messages"]["length"]]
-        is_open = (deliveries["stat"] != NONE) & (state["message"]["measured"][: len(deliveries)] == 1)
-        waiting = deliveries[is_open & (deliveries["has_started"] == 0)]
+        is_measured = state["message"]["measured"][: len(deliveries)] == 1
+        is_counted = is_measured | (deliveries["entered"] < state["cohort_start"])
+        waiting = deliveries[is_counted & (deliveries["stat"] != NONE) & (deliveries["has_started"] == 0)]
         yield waiting["flow"], waiting["entered"]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, u8, void
 from sim.kernel._effects import transactions
 from sim.kernel._effects.coordinators import recover_all, run_coordinator_step
@@ -47,7 +48,9 @@ def run_step(S, row):
         log_of(S)[append_for_task(S, row, fx.UNDO, step.b)].state = step.d
     elif step.a == fx.INSERT_ROW:
         S.effects.has_rows = 1
-        log_of(S)[append_for_task(S, row, fx.OUTBOX_ROW, step.b)].position = step.d
+        entry = log_of(S)[append_for_task(S, row, fx.OUTBOX_ROW, step.b)]
+        identity = derive(derive(S.task[row].kept, np.uint64(S.task[row].pc)), S.task[row].visit)
+        entry.position, entry.epoch = step.d, np.int64(identity >> np.uint64(33))
     elif step.a == fx.BEGIN:
         enter_block(S, row, fx.TRANSACTION, step.b)
     elif step.a == fx.CLAIM_KEY:

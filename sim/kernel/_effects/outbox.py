@@ -163,6 +163,7 @@ def next_row(S, row, relay, step):
         finish_row(S, relay, False)
     if relay.remaining > 0:
         work_for(S, row, row_after(S, relay, relay.handled))
+        task.kept = derive(task.kept, np.uint64(log_of(S)[row_after(S, relay, relay.handled)].epoch))
         append_for_task(S, row, fx.RELAYED, step.b)
         task.depth, task.arrived = task.depth + 1, S.now
         count_row_start(S, row, relay)

@@ -41,6 +41,8 @@ def count_first_start(S, flow, measured, since_s):
     if measured:
         annex(S).flow[flow].started += 1
         count_wait(S, flow, S.now - since_s)
+    elif since_s < S.cohort_start < S.now:  # a backlog from the warm-up is still one
+        annex(S).flow[flow].wait_max = max(annex(S).flow[flow].wait_max, S.now - since_s)
 
 
 @kernel(void, STATE, i8, i8, inline=True)

@@ -58,7 +58,9 @@ LOG_ENTRY = row(
     ("task", "i4"),  # that works on it; -1
     ("generation", "i4"),  # of that task
     ("next", "i4"),  # rows of an outbox; open sagas and coordinators; of a prepared `lock`: 1 + the operation to signal
-    ("epoch", "i4"),  # of a commit in its database's log; of a saga: failed attempts of the current compensation
+    # Of a commit in its database's log; of a saga: failed attempts of the current compensation; of an outbox row: a
+    # hash of the step that wrote it, which tells a request's rows apart but is the same in its retries.
+    ("epoch", "i4"),
     ("position", "i4"),  # index in that log; of a saga or coordinator: the instruction at which recovery continues
     ("owner", "i2"),  # see `log.owner_of`
     ("subject", "u2"),  # an effect's number, a block's row or a call edge

@@ -46,7 +46,7 @@ class StepScope(Protocol):
     def policy(self, service: str, endpoint: str, inline: CallPolicyForm) -> CallPolicy:
         """Return the caller's merged policy for an endpoint. Raise MistakesError if it is invalid."""
 
-    def _with_server_cpu(self, call: Any, work: Distribution, form: Form) -> Any:
+    def _with_server_cpu(self, call: Any, work: Distribution, form: Form, each_s: float = 0.0) -> Any:
         """Return a `Call` that needs `work` at its server, as the key `server_cpu` of `form` says."""
 
     def direct_policy(self, store: str, endpoint: str) -> CallPolicy:

@@ -17,9 +17,9 @@ from sim.model.steps.program import KINDS, StepProgramBuilder
 from sim.model.steps.step import DemandCollector, EndpointName, LatencyModel, Step, calls_in
 
 
-def emit_job_instruction(program: StepProgramBuilder, instruction: int, **operands: float) -> int:
+def emit_job_instruction(program: StepProgramBuilder, instruction: int, each_s: float = 0.0, optional: int = 0) -> int:
     hook = _jobs.JOBS.address(_jobs.handle_job_operation)
-    return program.emit(hooked._CONTROL_CODE, a=instruction, hook=hook, **operands)
+    return program.emit(hooked._CONTROL_CODE, a=instruction, hook=hook, x=each_s, optional=optional)
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +41,7 @@ class PerItem(Step):
         return self._for_items(at.items).uncontended_time(at)
 
     def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:
-        emit_job_instruction(program, _jobs.CPU_FOR_ITEMS if self.is_cpu else _jobs.WAIT_FOR_ITEMS, x=self.each_s)
+        emit_job_instruction(program, _jobs.CPU_FOR_ITEMS if self.is_cpu else _jobs.WAIT_FOR_ITEMS, self.each_s)
 
 
 KINDS[PerItem] = PerItem

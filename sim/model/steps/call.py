@@ -12,8 +12,8 @@ from sim.kernel.rpc.calls import new_call_for_step, start_call
 from sim.kernel.state.codes import IN_CALL
 from sim.kernel.state.tables import STATE
 from sim.model import CallPolicy
-from sim.model.forms import CallPolicyForm, DistributionField, Reference, StepForm, StepScope, inside
-from sim.model.forms.fields import REFERENCE_SCHEMA, Flag, Identifier
+from sim.model.forms import CallPolicyForm, DistributionField, MistakeError, Reference, StepForm, StepScope, inside
+from sim.model.forms.fields import REFERENCE_SCHEMA, Duration, Flag, Identifier, declare_optional
 from sim.model.steps._keys import by_field, table_field
 from sim.model.steps._server_cpu import server_cpu_field
 from sim.model.steps.program import StepProgramBuilder
@@ -92,13 +92,17 @@ class CallForm(StepForm, CallPolicyForm):
     by: Identifier | None = by_field()
     table: Identifier | None = table_field()
     server_cpu: DistributionField | None = server_cpu_field()
+    each: Duration | None = declare_optional("added to `server_cpu` for each item of the caller's batch", "50us")
 
     def resolve(self, scope: StepScope) -> Call:
         with inside("call"):
             service, endpoint = scope.callee(self.call)
         call = Call(service, endpoint, scope.policy(service, endpoint, self), self.optional)
         if self.server_cpu is not None:
-            call = scope._with_server_cpu(call, self.server_cpu, self)
+            call = scope._with_server_cpu(call, self.server_cpu, self, self.each or 0.0)
+        elif self.each is not None:
+            with inside("each"):
+                raise MistakeError("needs server_cpu, to which it adds; or put it on a cpu or io step of the callee")
         return call
 
 

@@ -732,6 +732,7 @@ CallFormMappingDict = TypedDict("CallFormMappingDict", {
     "cache": "Cache",
     "call": "str",
     "deadline": "Literal['none'] | Duration",
+    "each": "Duration",
     "eject": "Eject",
     "filters": "Filters",
     "health": "Health",
@@ -3861,7 +3862,7 @@ StarFormPatchDict = TypedDict("StarFormPatchDict", {
 }, total=False)
 Static: TypeAlias = "Mapping[Any, Any]"
 StaticPatch: TypeAlias = "Mapping[Any, Any]"
-Step: TypeAlias = "BuiltStep | CpuForm | CallFormMapping | ChooseForm | ParallelForm | CachedForm | CrashStepForm | IoForm | CoroutineForm | PurgeForm | ReadModelForm | DiskStepForm | FailForm | GuardForm | LockForm | MutexForm | PublishFormMapping | RepeatForm | SendForm | SelectForm | SagaForm | TwoPhaseCommitForm | EffectForm | UndoForm | OutboxForm | RelayForm | TransactionForm | IdempotentForm | ScatterForm | BroadcastForm"
+Step: TypeAlias = "BuiltStep | CpuForm | IoForm | CallFormMapping | ChooseForm | ParallelForm | CachedForm | CrashStepForm | CoroutineForm | PurgeForm | ReadModelForm | DiskStepForm | FailForm | GuardForm | LockForm | MutexForm | PublishFormMapping | RepeatForm | SendForm | SelectForm | SagaForm | TwoPhaseCommitForm | EffectForm | UndoForm | OutboxForm | RelayForm | TransactionForm | IdempotentForm | ScatterForm | BroadcastForm"
 Stick: TypeAlias = "Literal['none'] | Literal['cookie', 'haproxy'] | str | StickDict | UserCode"
 StickCookieDict = TypedDict("StickCookieDict", {
     "expire": "Literal['none'] | Duration",

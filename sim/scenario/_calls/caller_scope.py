@@ -22,6 +22,7 @@ from sim.model.steps._cached_block import CachedSettingsForm
 from sim.model.steps._effects.base import store_call
 from sim.model.steps._held_connection import HeldConnection, connection_timeout_s, session_policy
 from sim.model.steps._items import PerItem
+from sim.model.steps._server_cpu import CallCost
 from sim.model.steps.cached import Cached
 from sim.model.steps.call import Call
 from sim.model.steps.cpu import Cpu, CpuForm
@@ -119,8 +120,8 @@ class CallerScope:
     def _cached_block(self, form: CachedSettingsForm) -> Step:
         return self._blocks.resolve(form)
 
-    def _with_server_cpu(self, call: Call, work: Distribution, form: Form) -> Call:
-        return self._costs.resolve(call, work, form)
+    def _with_server_cpu(self, call: Call, work: Distribution, form: Form, each_s: float = 0.0) -> Call:
+        return self._costs.resolve(call, CallCost(work, each_s), form)
 
     def direct_policy(self, store: str, endpoint: str) -> CallPolicy:
         policy = self.policy(store, endpoint, CallPolicyForm())

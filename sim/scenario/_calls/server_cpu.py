@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
-from sim.core.distributions import Distribution, Scaled
+from sim.core.distributions import Scaled
 from sim.model import CallPolicy, Service
 from sim.model.forms import Form
 from sim.model.steps._process import RunProcess
-from sim.model.steps._server_cpu import burst_position, costed_policy
+from sim.model.steps._server_cpu import CallCost, burst_position, costed_policy
 from sim.model.steps.batch import Batching
 from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.call import Call
@@ -31,23 +31,23 @@ class ServerCpuResolver:
 
     def __init__(self, forms: Mapping[str, ServiceForm], contention: Callable[[str], float]) -> None:
         self._forms, self._contention = forms, contention
-        self._costs: list[Distribution] = []
+        self._costs: list[CallCost] = []
         self._uses: list[tuple[Form, EndpointName]] = []
 
-    def resolve(self, call: Call, work: Distribution, form: Form) -> Call:
-        """Return a call that needs `work` at its server. Its mirrored copies are the same request, and need it too."""
+    def resolve(self, call: Call, cost: CallCost, form: Form) -> Call:
+        """Return a call that has a cost at its server. Its mirrored copies are the same request, and have it too."""
         policy = call.policy
         self._uses += [(form, callee) for callee in (call.callee, *policy._mirrored_to)]
         if mirror := policy.mirror:
-            policy = replace(policy, mirror=replace(mirror, policy=self._costed(mirror.policy, mirror.service, work)))
-        return replace(call, policy=self._costed(policy, call.service, work))
+            policy = replace(policy, mirror=replace(mirror, policy=self._costed(mirror.policy, mirror.service, cost)))
+        return replace(call, policy=self._costed(policy, call.service, cost))
 
-    def _costed(self, policy: CallPolicy, service: str, work: Distribution) -> CallPolicy:
+    def _costed(self, policy: CallPolicy, service: str, cost: CallCost) -> CallPolicy:
         factor = self._forms[service].cpu_scale * self._contention(service) if service in self._forms else 1.0
-        work = work if factor == 1.0 else Scaled(work, factor)
-        if work not in self._costs:
-            self._costs.append(work)
-        return costed_policy(policy, work, self._costs.index(work) + 1)
+        cost = cost if factor == 1.0 else CallCost(Scaled(cost.work, factor), cost.each_s * factor)
+        if cost not in self._costs:
+            self._costs.append(cost)
+        return costed_policy(policy, cost, self._costs.index(cost) + 1)
 
     def check(self, services: Sequence[Service], findings: Findings) -> None:
         """Refuse the key where it has no clear meaning. Call this after all services and stores are resolved."""

@@ -56,7 +56,11 @@ def _errors(source: Source, held: Mapping[str, Source]) -> Iterator[tuple[str, s
         yield "to", "long-lived connections must lead to one service; give each service its own traffic class"
     if source._is_keyed_by_connection and not source.over:
         yield "key", "got connection, but these requests use no long-lived connection; add over: with such a class"
-    elif source._is_keyed_by_connection and source.over in held and (source.regions or held[source.over].regions):
+    elif (
+        source._is_keyed_by_connection
+        and (carrier := held.get(source.over or ""))
+        and (source.regions or carrier.regions)
+    ):
         yield "key", "got connection, which clients in several regions cannot use; give each region its own classes"
     if source.over and source.long_lived:
         yield "over", "a traffic class either opens connections or uses them; remove over or long_lived"

@@ -77,7 +77,7 @@ def _longest_step_s(model: Model) -> float:
     """Return the largest mean of any `cpu` or `io` step, or of any `server_cpu`."""
     steps = [step for service in model.services for step in walk_steps(service.steps) if isinstance(step, Cpu | Io)]
     times = [step.work if isinstance(step, Cpu) else step.wait for step in steps]
-    times += [work for costs in stated_costs(model).values() for work in costs.values()]
+    times += [cost.work for costs in stated_costs(model).values() for cost in costs.values()]
     return max((time.mean() for time in times), default=0.0)
 
 

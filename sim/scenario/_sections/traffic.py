@@ -14,7 +14,7 @@ from sim.model import PluginChoice
 from sim.model.forms import ArrivalsField, CallPolicyForm, Form, KeysField, MistakeError, shares, show
 from sim.model.forms._request_fields import DrawnFields
 from sim.model.forms.base import InputProblem, read_each
-from sim.model.forms.declared import KEY, read_parameterized, scenario_folder
+from sim.model.forms.declared import KEY, read_parameterized
 from sim.model.forms.fields import (
     REFERENCE_SCHEMA,
     Duration,
@@ -25,6 +25,7 @@ from sim.model.forms.fields import (
     read_identifier,
     read_reference,
     require,
+    scenario_folder,
 )
 from sim.model.forms.hooked import plugin_choice_field
 from sim.model.forms.names import Names, Vertex
@@ -164,7 +165,7 @@ class TrafficForm(CallPolicyForm):
 
     @property
     def _is_keyed_by_connection(self) -> bool:
-        return self.given.get("key") == _CONNECTION
+        return bool(self.given.get("key") == _CONNECTION)
 
     @property
     def main_key_name(self) -> str:

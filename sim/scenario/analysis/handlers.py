@@ -147,9 +147,9 @@ def handler_demands(
             name = (service.name, endpoint.name)
             handler = HandlerDemand(name, failing[name])
             _DemandAccumulator(handler, failing, hits, counts_cancelled, jobs).add_steps(endpoint.steps, 1.0)
-            for key, work in costs.get(name, {}).items():
+            for key, cost in costs.get(name, {}).items():
                 costed = HandlerDemand(name, failing[name], notes=handler.notes)
-                steps = steps_with_cpu(endpoint.steps, work)
+                steps = steps_with_cpu(endpoint.steps, *cost)
                 _DemandAccumulator(costed, failing, hits, counts_cancelled, jobs).add_steps(steps, 1.0)
                 handler._cpu_s_by_cost |= {0: handler.cpu_s, key: costed.cpu_s}
             found[name] = handler

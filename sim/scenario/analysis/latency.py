@@ -60,7 +60,7 @@ class UncontendedLatency:
         self._items = items_by_handler(model.services)
         self._asked: set[EndpointName] = set()
         self._costed_programs = {
-            name: {0: programs[name]} | {key: steps_with_cpu(programs[name], work) for key, work in costs.items()}
+            name: {0: programs[name]} | {key: steps_with_cpu(programs[name], *cost) for key, cost in costs.items()}
             for name, costs in stated_costs(model).items()
         }
         self._residence_by_cost: dict[tuple[EndpointName, int], Moments] = {}

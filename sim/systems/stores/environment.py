@@ -15,11 +15,11 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
-from sim.core.compiled.jit import b1, f8, i8, kernel, void
+from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.kernel.messaging.queues import pack_broker_and_row, schedule_broker_timer
 from sim.kernel.resources.io_jobs import start_io_job
 from sim.kernel.resources.pauses import is_paused
-from sim.kernel.rpc.latency import network_site
+from sim.kernel.rpc.latency import network_site, sample_zone_latency
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.rows import is_instance_up, signal_control_plane
@@ -60,6 +60,15 @@ def are_mutually_reachable(S, one, other):
     if S.transport_unit == 0 or network_site(S, one) == NONE or network_site(S, other) == NONE:
         return True
     return is_reachable(S, one, other) and is_reachable(S, other, one)
+
+
+@kernel(f8, STATE, i8, i8, u8, i8)
+def _lossless_delay(S, sender, receiver, key, index):
+    """Return what `transit_time` does if there are no packets, without the cost of entering that large function."""
+    here, there = network_site(S, sender), network_site(S, receiver)
+    if here == NONE or there == NONE:
+        return 0.0
+    return sample_zone_latency(S, here, there, sender == receiver, key, index)
 
 
 class StoreEnvironment(NamedTuple):
@@ -110,8 +119,7 @@ def make_environment(own_type: Any) -> StoreEnvironment:
         return uniform(derive(own.key, np.uint64(own.draws)), 0)
 
     @kernel(f8, STATE, own_type, i8, i8, f8)
-    def message_delay(S, own, sender, receiver, size_bytes):
-        """Return a message's transit time in seconds, including retransmissions; infinite if it never arrives."""
+    def delay_with_resends(S, own, sender, receiver, size_bytes):
         waited_s = 0.0
         for lost in range(RESENDS if are_mutually_reachable(S, sender, receiver) else 0):
             own.draws += 1
@@ -121,6 +129,14 @@ def make_environment(own_type: Any) -> StoreEnvironment:
             waited_s += RESEND_S * (1 << lost)
             size_bytes = min(size_bytes, S.transport[0].segment)
         return NEVER
+
+    @kernel(f8, STATE, own_type, i8, i8, f8, inline=True)
+    def message_delay(S, own, sender, receiver, size_bytes):
+        """Return a message's transit time in seconds, including retransmissions; infinite if it never arrives."""
+        if S.transport_unit != 0:
+            return delay_with_resends(S, own, sender, receiver, size_bytes)
+        own.draws += 1
+        return _lossless_delay(S, sender, receiver, derive(own.key, np.uint64(own.draws)), own.draws)
 
     return StoreEnvironment(
         schedule_event, schedule_after_work, schedule_after_disk_write, record_in_journal, draw_uniform, message_delay

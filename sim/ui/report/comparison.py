@@ -100,9 +100,7 @@ def print_comparison(
     if not many:
         console.print()
         print_fitting_columns(console, values_grid(found))
-        for table in compared_jobs_grid({answer.variant: answer._background_flows for answer in found}):
-            console.print()
-            print_fitting_columns(console, table)
+        print_parts(console, compared_jobs_grid({answer.variant: answer._background_flows for answer in found}))
     print_first_lines(simplified_lines(found), console)
     print_notes(results, console)
     print_claims(results, console)

@@ -410,7 +410,7 @@ def workers_grid(answer: Answer) -> TextTable:
         "workers": lambda workers: workers.name,
         "number": lambda workers: _mean_count(workers.count),
         "working": lambda workers: _format_utilization(workers.working),
-        "blocked": lambda workers: _format_utilization(workers.blocked),
+        "blocked": lambda workers: _format_utilization(round(workers.blocked, 9)),
         "work waiting": lambda workers: format_quantity(round(workers.waiting, 1), digits=2),
     }
     return TextTable.of("", answer.workers, columns)

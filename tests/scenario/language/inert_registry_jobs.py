@@ -11,8 +11,10 @@ stores: {bus: BROKER}
 services:
   api:
     channels: {rows: {buffer: 10}}
-    workers: {writers: {range: rows, batch: {size: 4, wait: 50ms}, steps: [{cpu: 1ms}, {io: 1ms}]}}
+    workers:
+      writers: {range: rows, batch: {size: 4, wait: 50ms}, steps: [{cpu: 1ms}, {io: 1ms}, {call: db, server_cpu: 1ms}]}
     steps: [{publish: bus.jobs}, {send: rows}]
+  db: {cpu: 1ms}
   worker:
     consume: {bus.jobs: CONSUMER}
     endpoints: {main: [{io: 10ms}, {fail: 60%}], other: [{io: 1ms}]}
@@ -48,6 +50,7 @@ CASES: dict[str, Case] = {
     "ItemBatch.size": case(PLAIN["Consume"], f"{WORKERS}.batch.size", "2"),
     "ItemBatch.wait": case(PLAIN["Consume"], f"{WORKERS}.batch.wait", "10ms"),
     "CpuForm.each": case(PLAIN["Consume"], f"{WORKERS}.steps.0.each", "1ms", "2ms"),
+    "CallForm.each": case(PLAIN["Consume"], f"{WORKERS}.steps.2.each", "1ms", "2ms"),
     "IoForm.each": case(PLAIN["Consume"], f"{WORKERS}.steps.1.each", "1ms", "2ms"),
     "Rabbitmq.consumer_timeout": case(SLOW, "stores.bus.rabbitmq.consumer_timeout", "1min", "3min"),
 }
