@@ -21,6 +21,7 @@ from sim.model.steps._cached_block import CachedBlock, MergeVersions
 from sim.model.steps._commands import ServeCommand
 from sim.model.steps._crash import Crash
 from sim.model.steps._effects.base import EffectStep
+from sim.model.steps._held_connection import HeldConnection
 from sim.model.steps._process import RunProcess, StatementCall
 from sim.model.steps.guard import Guard
 from sim.model.steps.leads import Leads
@@ -43,6 +44,7 @@ from tests.kernel.fingerprint import (
 from tests.tiers.meter import shared
 
 NEED_A_STORE = (
+    HeldConnection,
     Guard,
     RelayPerShard,
     ServeCommand,

@@ -31,10 +31,12 @@ const MEMBERS: Record<string, string> = {
   random: "seeded random numbers",
   record: "(name, value)",
   redis: "(store)",
+  resource: "(name, capacity)",
   send: "(to, endpoint, *args)",
   sender: "who sent this message",
   sqs: "(store)",
   undo: "(name)",
+  waiting: "(name)",
 };
 
 /** After `self.`, offer those members, and the attributes and methods of the student's code. */

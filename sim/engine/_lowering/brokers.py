@@ -37,9 +37,16 @@ def add_brokers(
     model: Model,
     replication: int,
     places: Mapping[str, int],
-    delivery_edges: Callable[[Service, Consumption], list[int]],
+    deliveries: Mapping[str, Sequence[int]],
+    stats: int,
+    edge_count: int,
+    _job_edges: Callable[[Service, Consumption], list[int]] | None = None,
 ) -> dict[str, Any]:
-    """Write the brokers, queues and consumers into the tables, and return each broker's own tables."""
+    """Write the brokers, queues and consumers into the tables, and return each broker's own tables.
+
+    `deliveries` has the edges from each queue to its consumers, which `_job_edges` orders by kind of job. `stats` is
+    the first of the stat rows for end-to-end completion, one per source; the rows of the queues follow them.
+    """
     kept: dict[str, Any] = {}
     if not places:
         return kept
@@ -47,7 +54,6 @@ def add_brokers(
     for row, service in enumerate(model.services):
         for one in service.consumes:
             readers.setdefault(one.backlog(service.name), []).append((row, one))
-    edge_count = int(S.edges)
     check_table_capacity("queue", len(places))
     numbers = {name: number for number, name in enumerate(places)}
     for row, service in enumerate(model.services):
@@ -59,8 +65,13 @@ def add_brokers(
         own = {name: numbers[name] for name in service.broker.backlogs(service.name)}
         for name, number in own.items():
             S.queue[number].broker, S.queue[number].place = broker, places[name]
+            S.queue[number].stat = stats + len(model.sources) + number
             for reader, consumed in readers.get(name, ()):
-                edges = delivery_edges(model.services[reader], consumed)
+                if _job_edges:
+                    edges = _job_edges(model.services[reader], consumed)
+                else:
+                    into = deliveries[f"{consumed.broker}.{consumed.queue}"]
+                    edges = [edge for edge in into if S.edge[edge].service == reader]
                 _add_consumers(S, model.services[reader], consumed, number, edges)
                 if service.broker.has_library or service.broker._delivers_in_process:
                     S.edge["route"][edges] = IN_PROCESS

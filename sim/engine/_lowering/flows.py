@@ -46,7 +46,7 @@ class FlowTableBuilder(TableBuilderState):
         messages of each backlog, and the items of each flow."""
         self._relays = relay_endpoints(self.model.services) if self.effects else []
         self._has_jobs = bool(self.queue_row or self._relays or any(one.workers for one in self.model.services))
-        self._done_edges, self._queue_edges, self._flow_edges = list[int](), list[int](), dict[_FlowName, int]()
+        self._done_edges, self._flow_edges = list[int](), dict[_FlowName, int]()
         self._job_flows: list[list[int]] = []
         if not self._has_jobs:
             return
@@ -55,7 +55,7 @@ class FlowTableBuilder(TableBuilderState):
             self._done_edges.append(self._counter_edge("done", source.name, CallerName(source.name), to))
         for name in self.queue_row:
             queue = BacklogName.parse(name).queue
-            self._queue_edges.append(self._counter_edge("queue", name, CallerName(*queue), queue))
+            self._counter_edge("queue", name, CallerName(*queue), queue)
         flows = message_flows(self.model.services)
         for name in self.queue_row:
             queue = BacklogName.parse(name).queue
@@ -87,8 +87,8 @@ class FlowTableBuilder(TableBuilderState):
         flows["counted_at"], flows["first_collector"], self._collectors = NONE, NONE, 0
         for row, (_, number) in enumerate(self.model.client_groups):
             S.source[row].done = S.edge[self._done_edges[number]].stat
-        for number, (counter, job_flows) in enumerate(zip(self._queue_edges, self._job_flows, strict=True)):
-            S.queue[number].stat, S.queue[number].flows = S.edge[counter].stat, store_in_arena(S, np.array(job_flows))
+        for number, job_flows in enumerate(self._job_flows):
+            S.queue[number].flows = store_in_arena(S, np.array(job_flows))
         for row, edge in enumerate(self.edges):
             if not edge.counts and edge.callee_endpoint in self._relays:
                 flows[row]["counted_at"] = self._flow_edges[relay_flow(edge.callee_endpoint)]

@@ -57,6 +57,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         add_go_channels(self.state, self.model, self.entries)
         self._fill_source_rows()
         self._fill_probe_edges()
+        first_counter = len(self.endpoint_rows) + len(self.edges)
         self._add_counter_edges()
         for transport, row in self.transport_row.items():
             add_transport(self.state, row, transport)
@@ -65,7 +66,8 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         if self.effects:
             self.effects.fill_rules(self.edges)
         lower_filters(self.state, self.edges, self._iter_callers(), self.service_row, self.cells, self.model)
-        brokers = add_brokers(self.state, self.model, self.replication, self.queue_row, self.delivery_edges)
+        queues = self.queue_row, self.deliveries, first_counter, len(self.edges), self.delivery_edges
+        brokers = add_brokers(self.state, self.model, self.replication, *queues)
         self._fill_flow_rows()
         kept = (
             *allocate_cache_tables(self.state, self.edges, self.model),

@@ -54,7 +54,7 @@ class PlacedName:
 
 
 @equal_nan
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class ServiceOutline:
     name: str
     instances: tuple[PlacedName, ...]
@@ -94,8 +94,6 @@ class ServiceOutline:
     """The cores that each instance requests; 0 if the scenario gives none."""
     has_batches: bool = field(default=False, kw_only=True)
     """Whether the service runs its requests in batches."""
-    _collected: int = field(default=0, kw_only=True)
-    """The most messages that an instance collects for its next batches."""
     is_provider: bool = False
     """Whether someone else operates the service, so that its instances are no cost."""
     function_limit: int | None = None
@@ -108,6 +106,13 @@ class ServiceOutline:
     """What one of `workers` is called: `connection` in a database."""
     has_connection_churn: bool = field(default=False, kw_only=True)
     """Whether its CPU time per request grows with the load, because pools reconnect more often."""
+    _collected: int = field(default=0, kw_only=True)
+    """The most messages that an instance collects for its next batches."""
+
+    def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
+        """Restore a pickle. Up to 0.5.0 this class had slots, so its pickles list the values of the fields."""
+        values = state if isinstance(state, Mapping) else dict(zip(self.__dataclass_fields__, state, strict=False))
+        vars(self).update(values)
 
     @property
     def all_placed_instances(self) -> tuple[PlacedName, ...]:

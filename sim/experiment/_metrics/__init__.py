@@ -3,6 +3,7 @@
 - `replications`: The runs of an experiment, and the metrics estimated from them.
 - `estimates`: Estimates of metrics, such as latency, availability and utilization, with confidence intervals from
   the replications of one variant.
+- `flows`: The table of flows: each endpoint that a traffic class calls, and each kind of background work.
 - `groups`: Groups of requests that a total can hide: traffic classes, and the endpoints of a class that has several.
 - `bimodal`: Detect bimodal outcomes: some replications recover and others do not, so that their average describes
   neither.

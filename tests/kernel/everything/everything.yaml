@@ -34,7 +34,7 @@ services:
         - select: {send: [left, right], reply: true, timeout: 2ms, else: [{send: left}, {fail: 50%}]}
     channels: {left: {buffer: 1}, right: {}, late: {}}
     workers:
-      loggers: {range: [left, right], steps: [{io: exponential(8ms)}, {send: late}]}
+      loggers: {range: [left, right], steps: [{io: exponential(8ms), each: 0.1ms}, {send: late}]}
       writers: {range: late, steps: [{cpu: exponential(1ms)}]}
     calls:
       cart: {balance: power_of_two}

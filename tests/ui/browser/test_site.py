@@ -149,6 +149,9 @@ def test_a_challenge_is_predicted_replayed_solved_and_regraded(student: Page, ch
 
 
 def test_the_browser_records_the_event_log(tab: Page) -> None:
+    wait_until(tab, "page.last")
+    tab.evaluate("(text) => draft.startNew(text)", IDLE)  # the tab is shared, and may still show the quickstart
+    tab.wait_for_selector("#selected .opener")
     wait_until(tab, "!draft.isBusy && page.isAnswered && page.last")
     tab.evaluate("page.seek(0)")
     tab.locator("#selected .opener").first.click()

@@ -84,7 +84,7 @@ jobs:
     concurrent: {api: {consume: {bus.q: {concurrent: 4}}}, needs: [queue=kafka]}
     channel batch:
       steps: [{send: rows}]
-      api: {channels: {rows: {buffer: 20}}, workers: {writers: {range: rows, batch: {size: 3, wait: 100ms}, steps: [{io: 1ms, each: 1ms}]}}}
+      api: {channels: {rows: {buffer: 20}}, workers: {writers: {range: rows, batch: {size: 3, wait: 100ms}, steps: [{cpu: 1ms}, {io: 1ms, each: 1ms}]}}}
 
 registry:
   fragment: {registry: $value, needs: [fault=rolling_restart]}

@@ -14,6 +14,7 @@ from sim.core.compiled.histogram import bin_edges
 from sim.engine import Simulation
 from sim.engine.observed.run import Counts, Run, Scope
 from sim.kernel.state.codes import FLYING, NONE
+from sim.model._default_health import services_with_default_health
 from sim.model.steps._effects.outbox import ROW_POLICY
 from sim.systems.stores.cassandra._compiled.deployment import CompiledDeployment
 from tests.validation.swarm.snapshot import ROUNDING, Snapshot
@@ -110,6 +111,8 @@ def add_up(a: Accounts, parts: str, wholes: str, whole_of: Callable[[str], str])
         found[whole_of(name)].update({"offered": scope.total.offered, **scope.total.outcomes})
     for name, scope in a.of(wholes).items():
         told = Counter({"offered": scope.total.offered, **scope.total.outcomes})
+        if parts == "endpoint" and name in services_with_default_health(a.simulation.model):
+            found[name] += told - found[name]  # default probes reach no declared endpoint, so those may only have fewer
         if +told != +found[name]:
             yield f"{wholes} {name}: {dict(+told)}, its {parts}s add up to {dict(+found[name])}"
 
