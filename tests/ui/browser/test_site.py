@@ -149,10 +149,11 @@ def test_a_challenge_is_predicted_replayed_solved_and_regraded(student: Page, ch
 
 
 def test_the_browser_records_the_event_log(tab: Page) -> None:
-    wait_until(tab, "page.last")
-    tab.evaluate("(text) => draft.startNew(text)", IDLE)  # the tab is shared, and may still show the quickstart
-    tab.wait_for_selector("#selected .opener")
     wait_until(tab, "!draft.isBusy && page.isAnswered && page.last")
+    if tab.get_by_role("button", name="Show what happens").is_visible():  # unless an earlier test has pressed it
+        press(tab, "Show what happens")
+        tab.evaluate("(text) => draft.startNew(text)", IDLE)
+        wait_until(tab, "!draft.isBusy && page.isAnswered && page.last")
     tab.evaluate("page.seek(0)")
     tab.locator("#selected .opener").first.click()
     tab.get_by_label("Next event").click()
