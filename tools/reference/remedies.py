@@ -24,19 +24,28 @@ from tools.reference.markdown import page, table
 INTRODUCTION = """\
 # Remedies
 
-A pause of 40 s outlasts a lease of 30 s, and clients lose a healthy instance. The remedy *longer lease* answers that
-observation, so [`Fix`](../guide/why.md#fixes) tries `lease: 80s`, and says that it gives up quick detection of a crash.
+Suppose that an instance pauses for 40 s, so its lease of 30 s expires and clients stop calling it. The remedy
+*longer lease* applies to this problem, so [`Fix`](../guide/why.md#fixes) tries `lease: 80s`. It also names the
+drawback: a real crash is detected later.
 
-These are all remedies, in the order of preference. A source names the mechanism, its defaults and its legal limits. The
-other values are dsim's own choice; [`dsim advise`](../guide/decisions.md) finds exact ones. A *last resort* is offered
-only if nothing else removes most of the harm.
+The table lists all remedies, with the preferred ones first. Semicolons separate the different changes that a remedy
+can make. A *last resort* is offered only if no other remedy removes most of the harm.
+
+Where a source is given, it documents the technique, its defaults and its allowed values. All other values are dsim's
+own choice, and are not optimized; use [`dsim advise`](../guide/decisions.md) to find the best value.
 """
 KINDS = """\
 ## Kinds of setting
 
-A key declares its kind, and the range within which a fix may move it. A remedy for a kind applies to each such key.
-A range without a source is dsim's own choice. The `lease` of a `lock` or of `leader_elected` is at least 5 s, or 10 s
-in Consul. With Kafka's `group.protocol: consumer`, sessions last 45 to 60 s, and heartbeats are 5 to 15 s apart.
+Many settings serve the same purpose under different names. For example, Kafka's `session_timeout` and SQS's
+`visibility_timeout` are both of the kind *lease*. A remedy for a kind of setting applies to every key of that kind.
+
+The first table gives the remedies for each kind. The second table lists the keys, and the range of values that a fix
+may give each key. A range without a source is dsim's own choice. Two more limits apply:
+
+- A fix keeps the `lease` of a `lock` or of `leader_elected` at 5 s or more, and at 10 s or more in Consul.
+- With Kafka's `group.protocol: consumer`, a fix keeps the session timeout between 45 and 60 s, and the heartbeat
+  interval between 5 and 15 s.
 """
 RESORTS = {"": "", "always": " (last resort)", "after a fault": " (last resort after a fault)"}
 BLOCKS: dict[str, type[Settings]] = {
@@ -87,9 +96,9 @@ def remedies_page() -> str:
     return page(
         [
             INTRODUCTION,
-            table(("remedy", "answers the observation", "values", "gives up", "source"), rows),
+            table(("remedy", "applies when", "changes that dsim tries", "what you give up", "source"), rows),
             KINDS,
             table(("kind", "remedies"), [(kind, ", ".join(names)) for kind, names in remedies.items()]),
-            table(("kind", "in", "key", "range", "source"), keys),
+            table(("kind", "block of the scenario", "key", "range", "source"), keys),
         ]
     )
