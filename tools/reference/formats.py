@@ -14,14 +14,15 @@ def formats_page() -> str:
     lines = [
         "# Input formats\n",
         "    dsim fit traces.jsonl compose.yaml access.log.gz --out shop.yaml\n",
-        "`dsim fit` recognizes files by their content, also if compressed with gzip or zstd. Among several inputs, an",
-        "unrelated file is skipped with a note.\n",
+        "`dsim fit` recognizes files by their content, even if they are compressed with gzip or zstd. If you pass",
+        "several files, it skips any unrelated file and prints a note. It reads these formats:\n",
         "| kind | tool | input |\n| --- | --- | --- |",
         *(
             f"| {kind} | {tool} | {', '.join(filter(None, names)) or 'its output'} |"
             for (kind, tool), names in variants.items()
         ),
-        "\n| not read | instead |\n| --- | --- |",
+        "\ndsim recognizes the following inputs, but cannot read them:\n",
+        "| input | what to do instead |\n| --- | --- |",
         *(f"| {'; '.join(names)} | {advice} |" for advice, names in refused.items()),
     ]
     return "\n".join(lines) + "\n"
