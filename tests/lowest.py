@@ -22,7 +22,7 @@ USES = {
 
 
 def lowest() -> list[str]:
-    wanted = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"]
+    wanted = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]["dependencies"]
     assert all(">=" in line for line in wanted), "each dependency needs a lower bound"
     return [line.partition(",")[0].replace(">=", "==") for line in wanted]
 

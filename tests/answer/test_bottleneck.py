@@ -19,7 +19,7 @@ HEAD = "run: {duration: 40s, warmup: 4s, replications: 2}\n"
 
 
 def case(name: str, *overrides: str) -> sim.Results:
-    return sim.run(sim.load_text((CASES / f"{name}.yaml").read_text(), "case.yaml", overrides), workers=1)
+    return sim.run(sim.load_text((CASES / f"{name}.yaml").read_text("utf-8"), "case.yaml", overrides), workers=1)
 
 
 def answered(text: str, *overrides: str) -> Answer:

@@ -40,7 +40,7 @@ def exports(checkout: Path) -> Iterator[str]:
 
 def _declared(file: Path) -> list[str]:
     """Return the module's `__all__`."""
-    for node in ast.parse(file.read_text()).body:
+    for node in ast.parse(file.read_text("utf-8")).body:
         if isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) == "__all__":
             return list(ast.literal_eval(node.value))
     return []
@@ -48,9 +48,9 @@ def _declared(file: Path) -> list[str]:
 
 def _documents(checkout: Path) -> Iterator[str]:
     for file in (checkout / "README.md", *(checkout / "docs").rglob("*.md"), *(checkout / "notebooks").rglob("*.py")):
-        yield file.read_text()
+        yield file.read_text("utf-8")
     for file in (checkout / "notebooks").rglob("*.ipynb"):
-        yield from ("".join(cell["source"]) for cell in json.loads(file.read_text())["cells"])
+        yield from ("".join(cell["source"]) for cell in json.loads(file.read_text("utf-8"))["cells"])
 
 
 if __name__ == "__main__":

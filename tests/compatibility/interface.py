@@ -91,7 +91,7 @@ def _defined_names(file: Path) -> Iterator[str]:
 
 def _entries_of_checkout(only_exported: bool) -> Iterator[str]:
     files = {".".join(file.with_suffix("").parts).removesuffix(".__init__"): file for file in Path("sim").rglob("*.py")}
-    exported = set(RECORD.with_name("exports.txt").read_text().splitlines())
+    exported = set(RECORD.with_name("exports.txt").read_text("utf-8").splitlines())
     for path, file in files.items():
         if is_internal(path):
             continue

@@ -42,7 +42,7 @@ def with_files(function: Callable[..., Any], **texts: str) -> Any:
     """Call a function with temporary files, whose texts are given by suffix."""
     with TemporaryDirectory() as folder:
         for suffix, text in texts.items():
-            Path(folder, f"shop.{suffix}").write_text(text)
+            Path(folder, f"shop.{suffix}").write_text(text, "utf-8")
         return function(*(Path(folder, f"shop.{suffix}") for suffix in texts))
 
 

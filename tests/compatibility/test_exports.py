@@ -26,7 +26,7 @@ traffic: {users: {to: api, arrivals: constant(10/s), timeout: 100ms, hedge: {aft
 
 def test_released_modules_keep_their_exported_names() -> None:
     missing = []
-    for line in (HERE / "exports.txt").read_text().splitlines():
+    for line in (HERE / "exports.txt").read_text("utf-8").splitlines():
         module, _, name = line.partition(" ")
         if not (hasattr(import_module(module), name) if name else find_spec(module)):
             missing.append(line)

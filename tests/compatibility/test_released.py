@@ -21,7 +21,7 @@ from sim.scenario import load_text
 from tests.compatibility.surface import surface
 
 HERE = Path(__file__).parent
-SCENARIOS = [text.partition("\n") for text in (HERE / "scenarios.yaml").read_text().split("\n---\n")]
+SCENARIOS = [text.partition("\n") for text in (HERE / "scenarios.yaml").read_text("utf-8").split("\n---\n")]
 NEEDS = " needs "
 BROKER = """
 from dataclasses import dataclass, replace
@@ -66,7 +66,7 @@ def today() -> set[str]:
 @pytest.mark.filterwarnings("ignore:.*the old name still works")
 def test_every_public_name_is_still_there(today: set[str]) -> None:
     """The list only grows. Who has to give something new breaks callers, too."""
-    released = set((HERE / "surface.txt").read_text().splitlines())
+    released = set((HERE / "surface.txt").read_text("utf-8").splitlines())
     assert sorted(line for line in released - today if NEEDS not in line) == []
     more = {line for line in today - released if NEEDS in line}
     assert sorted(line for line in more if line.partition(NEEDS)[0] in released) == []
@@ -94,7 +94,7 @@ def test_plugins() -> None:
     """They find all that they import, and are registered."""
     for file in sorted((HERE / "plugins").glob("*.py")):
         load_plugin(file)
-    scenario = load_text((HERE / "plugins" / "shop.yaml").read_text(), "shop.yaml")
+    scenario = load_text((HERE / "plugins" / "shop.yaml").read_text("utf-8"), "shop.yaml")
     assert not scenario.without_plugin
 
 
@@ -102,7 +102,7 @@ def test_plugins() -> None:
 def test_programs_with_store_clients_run(file: Path) -> None:
     """These are from the gallery of 30509f43. The clients' modules are internal, so no list of names covers them."""
     load_plugin(file)
-    scenario = load_text(file.with_suffix(".yaml").read_text(), "released.yaml")
+    scenario = load_text(file.with_suffix(".yaml").read_text("utf-8"), "released.yaml")
     for model in scenario.models.values():
         run = simulate(replace(model, run=replace(model.run, duration_s=2.0, warmup_s=0.0, drain_s=1.0, spans=())))
         assert any(scope.total.outcomes["ok"] for scope in run.scopes if scope.kind == "source")
@@ -114,7 +114,7 @@ def test_plugins_run() -> None:
     from sim.experiment import run_scenario
 
     test_plugins()
-    text = (HERE / "plugins" / "shop.yaml").read_text()
+    text = (HERE / "plugins" / "shop.yaml").read_text("utf-8")
     results = run_scenario(load_text(text, "shop.yaml"), replications=1)
     assert all(run.stopped is None for run in results.runs)
 

@@ -104,4 +104,4 @@ def test_upgrade_writes_nothing_where_a_file_is_none(tmp_path: Path) -> None:
     result = CachingRunner().invoke(app, ["upgrade", str(tmp_path / "shop.yaml"), str(tmp_path / "other.yaml")])
     assert result.exit_code == 2
     assert "nothing was written" in result.output
-    assert (tmp_path / "shop.yaml").read_text() == OLD
+    assert (tmp_path / "shop.yaml").read_text("utf-8") == OLD

@@ -119,12 +119,12 @@ def test_commands_accept_old_results(folder: Path, tmp_path: Path) -> None:
     assert json.loads(compared.stdout)["scenario"] == "shop"
     written = CachingRunner().invoke(app, ["report", str(folder), "--out", str(page)])
     assert written.exit_code == 0, written.output
-    assert "A shop of last year" in page.read_text()
+    assert "A shop of last year" in page.read_text("utf-8")
 
 
 def test_old_models_get_all_fields_of_later_ones() -> None:
     """What is new in a later format is there, as it was before there was a choice."""
-    old, new = (json.loads((FOLDER / f"format{n}" / "manifest.json").read_text()) for n in (4, 5))
+    old, new = (json.loads((FOLDER / f"format{n}" / "manifest.json").read_text("utf-8")) for n in (4, 5))
     brought = upgrade_manifest(old, 5)
     assert brought.keys() == new.keys()
     for variant, model in new["models"].items():

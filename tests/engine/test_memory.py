@@ -75,7 +75,7 @@ def test_a_kernel_without_huge_pages_gives_the_same_run(monkeypatch: pytest.Monk
 @on_linux
 def test_linux_does_not_count_the_tables_against_ram_and_swap() -> None:
     def accounted_mb() -> float:
-        areas = re.findall(r"(?ms)^Size: +(\d+) kB.*?^VmFlags:([^\n]*)", Path("/proc/self/smaps").read_text())
+        areas = re.findall(r"(?ms)^Size: +(\d+) kB.*?^VmFlags:([^\n]*)", Path("/proc/self/smaps").read_text("utf-8"))
         return sum(int(size) for size, flags in areas if "ac" in flags.split()) / 1024
 
     before, _tables = accounted_mb(), (new_state(), allocate_histograms(LARGE, 1))

@@ -100,7 +100,7 @@ def test_spare_instances_are_not_compared_with_each_other(monkeypatch: pytest.Mo
 @pytest.mark.skipif(sys.platform != "linux", reason="reads how much memory the process has from /proc")
 def test_histograms_take_memory_when_something_is_counted() -> None:
     def resident() -> int:
-        return int(Path("/proc/self/statm").read_text().split()[1]) * 4096
+        return int(Path("/proc/self/statm").read_text("utf-8").split()[1]) * 4096
 
     before, count = resident(), 5000
     bins = allocate_histograms(count, count)

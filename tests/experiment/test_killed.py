@@ -145,7 +145,7 @@ def cluster(place: Place) -> Iterator[tuple[str, list[subprocess.Popen[bytes]]]]
         deadline = time.monotonic() + PATIENCE_S
         while not file.exists() and time.monotonic() < deadline:
             time.sleep(0.1)
-        address = json.loads(file.read_text())["address"]
+        address = json.loads(file.read_text("utf-8"))["address"]
         started += [dask("worker", address, "--nthreads", "1", "--no-nanny") for _ in range(2)]
         yield address, started[1:]
     finally:

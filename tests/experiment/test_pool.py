@@ -180,7 +180,7 @@ def _group_size(group: int) -> int:
     size = 0
     for path in Path("/proc").glob("[0-9]*/stat"):
         try:
-            state, _, process_group, *_ = path.read_text().rpartition(")")[2].split()
+            state, _, process_group, *_ = path.read_text("utf-8").rpartition(")")[2].split()
             size += int(process_group) == group and state != "Z"
         except OSError:  # it has ended meanwhile
             continue

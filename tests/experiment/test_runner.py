@@ -66,7 +66,7 @@ def test_results_on_disk(tmp_path: Path) -> None:
     assert entries(target) == [
         "control.parquet", "histograms.parquet", "manifest.json", "metrics.parquet", "requests", "timeseries.parquet",
     ]  # fmt: skip
-    manifest = json.loads((target / "manifest.json").read_text())
+    manifest = json.loads((target / "manifest.json").read_text("utf-8"))
     assert manifest["files"] == {"fake.yaml": "scenario: fake\n"}
     assert manifest["texts"] == {"title": "A fake"}
     assert manifest["overrides"] == ["run.seed=7"]

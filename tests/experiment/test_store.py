@@ -181,7 +181,7 @@ def test_a_folder_without_results_is_refused(tmp_path: Path) -> None:
 
 
 def change_manifest(folder: Path, **changes: Any) -> None:
-    facts = json.loads((folder / "manifest.json").read_text())
+    facts = json.loads((folder / "manifest.json").read_text("utf-8"))
     (folder / "manifest.json").write_text(json.dumps(facts | changes))
 
 
@@ -201,7 +201,7 @@ def test_a_deeply_nested_manifest_is_damaged(tmp_path: Path) -> None:
 @pytest.mark.parametrize("text", ["", "{", "[]", '{"format": null}', "null", '{"format": "2"}'])
 def test_a_damaged_manifest(tmp_path: Path, text: str) -> None:
     saved(tmp_path)
-    (tmp_path / "manifest.json").write_text(text)
+    (tmp_path / "manifest.json").write_text(text, "utf-8")
     assert refused(tmp_path).startswith("/manifest.json: is damaged, or not a manifest of dsim")
 
 
@@ -225,7 +225,7 @@ def test_tables_that_lack_a_replication(tmp_path: Path, table: str) -> None:
 
 
 def test_requests_that_have_gone(tmp_path: Path) -> None:
-    runs = json.loads((saved(tmp_path) / "manifest.json").read_text())["runs"]
+    runs = json.loads((saved(tmp_path) / "manifest.json").read_text("utf-8"))["runs"]
     change_manifest(tmp_path, runs=[entry | {"requests": "base-0.parquet"} for entry in runs])
     with pytest.raises(DsimError, match=r"base-0\.parquet: is missing"):
         load_results(tmp_path).requests()
@@ -235,7 +235,7 @@ def test_a_name_that_is_taken_meanwhile_loses_nothing(tmp_path: Path) -> None:
     with pytest.raises(DsimError, match="another process wrote there meanwhile; the results are kept in") as caught:
         _write_while_another_does(tmp_path / "out")
     kept = Path(str(caught.value).rpartition(" ")[2])
-    assert (kept / "mine").read_text() == "precious"
+    assert (kept / "mine").read_text("utf-8") == "precious"
     assert (tmp_path / "out" / "theirs").exists()
     assert sorted(path.name for path in tmp_path.iterdir()) == sorted(["out", kept.name])
 
@@ -280,5 +280,5 @@ def test_no_number_keeps_a_manifest_from_being_written(number: float, tmp_path: 
     results = run_scenario(load_text(SCENARIO, "s.yaml", {"run.record": "none"}), variants=["plain"], workers=1)
     results.origin.models["plain"]["setting"] = {"values": [1.0, number]}
     save_results(results, tmp_path)
-    json.loads((tmp_path / "manifest.json").read_text(), parse_constant=pytest.fail)
+    json.loads((tmp_path / "manifest.json").read_text("utf-8"), parse_constant=pytest.fail)
     np.testing.assert_equal(load_results(tmp_path).origin.models["plain"]["setting"], {"values": [1.0, number]})

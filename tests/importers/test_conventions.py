@@ -17,7 +17,7 @@ def client_label(name: str = "POST", *, is_error: bool = False, **attributes):
 
 
 def loads(folder, text: str):
-    (file := folder / "metrics.txt").write_text(text)
+    (file := folder / "metrics.txt").write_text(text, "utf-8")
     return {name: next(iter(part.routes.values()), None) for name, part in read_sources([file]).known[0].parts.items()}
 
 

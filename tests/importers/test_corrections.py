@@ -18,7 +18,7 @@ COMPOSE = DATA / "refit-forgets.compose.yml"
 
 def refit(folder: Path, source: Path = COMPOSE, **flags) -> dict:
     fit_command([str(source)], out=folder / "o.yaml", force=True, **flags)
-    return yaml.safe_load((folder / "o.yaml").read_text())
+    return yaml.safe_load((folder / "o.yaml").read_text("utf-8"))
 
 
 def test_corrections_survive_until_others_replace_them(tmp_path: Path) -> None:

@@ -22,7 +22,7 @@ DATA = Path(__file__).with_name("data")
 
 
 def read(folder: Path, text: str) -> list[Stage]:
-    (file := folder / "result").write_text(text)
+    (file := folder / "result").write_text(text, "utf-8")
     return read_load_test(file)
 
 
@@ -50,7 +50,7 @@ def test_logs_agree(name: str, tmp_path: Path) -> None:
 
 def damaged(name: str, every: int, folder: Path) -> Path:
     file = write_requests(name, 600, folder / "result")
-    lines = file.read_text().splitlines()
+    lines = file.read_text("utf-8").splitlines()
     file.write_text("\n".join(line[:17] if n > 1 and n % every == 1 else line for n, line in enumerate(lines)))
     return file
 
@@ -128,7 +128,7 @@ def test_hey_keeps_only_a_million_responses(tmp_path: Path) -> None:
 @pytest.mark.parametrize("rate_label", ["Mean response/sec", "RPS sent"])
 def test_the_terminal_output_of_artillery_1(rate_label: str, tmp_path: Path) -> None:
     """Artillery 1.7.9 sent 10 and then 25 requests a second. The server took 40 ms, failed 2 % and reset 2 %."""
-    text = (DATA / "artillery-1.txt").read_text().replace("Mean response/sec", rate_label).replace(":\n", ": \n")
+    text = (DATA / "artillery-1.txt").read_text("utf-8").replace("Mean response/sec", rate_label).replace(":\n", ": \n")
     for stage, per_s in zip(read(tmp_path, text), (10, 25), strict=True):
         assert (stage.rate_per_s, stage.throughput_per_s) == pytest.approx((per_s, 0.96 * per_s), rel=0.02)
         assert (stage.error_share, stage.quantiles_s[0.5]) == pytest.approx((0.04, 0.04), rel=0.1)
@@ -188,7 +188,7 @@ def test_xray_counts_a_function_and_its_table_once() -> None:
     ],
 )
 def test_other_files_are_refused_by_name_or_skipped(name: str, text: str, reason: str, tmp_path: Path) -> None:
-    (file := tmp_path / name).write_text(text)
+    (file := tmp_path / name).write_text(text, "utf-8")
     with pytest.raises(DsimError, match=reason):
         read_sources([file])
     assert name in read_sources([file, DATA / "hey.txt"]).notes[0]

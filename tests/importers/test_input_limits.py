@@ -48,7 +48,7 @@ def scrapes(folder: Path, *texts: str) -> list[Path]:
     """Write scrapes that are one minute apart."""
     files = [folder / f"scrape{number}.prom" for number in range(len(texts))]
     for number, (file, text) in enumerate(zip(files, texts, strict=True)):
-        file.write_text(text)
+        file.write_text(text, "utf-8")
         os.utime(file, (1e9 + 60 * number,) * 2)
     return files
 
@@ -109,7 +109,7 @@ def test_limits_of_yaml(text: str, limit: str) -> None:
 )
 def test_too_many_services_are_rejected(tmp_path, monkeypatch, name: str, text: str) -> None:
     monkeypatch.setattr(input_limits, "MAX_SERVICES", 4)
-    (tmp_path / name).write_text(text)
+    (tmp_path / name).write_text(text, "utf-8")
     with pytest.raises(DsimError, match=r"got 5 .*must be at most 4"):
         sim.fit(tmp_path / name)
 
@@ -226,10 +226,10 @@ def test_a_report_has_no_local_path(tmp_path) -> None:
         "traffic: {u: {to: a, arrivals: poisson(9/s)}}\nrun: {duration: 10s}\n"
     )
     CachingRunner().invoke(app, ["report", str(tmp_path / "s.yaml"), "--out", str(tmp_path / "r.html"), "--quiet"])
-    assert tmp_path.name not in (tmp_path / "r.html").read_text()
+    assert tmp_path.name not in (tmp_path / "r.html").read_text("utf-8")
 
 
 def test_the_documented_limits_are_those_of_the_code() -> None:
-    page = (Path(__file__).parents[2] / "docs/guide/input-limits.md").read_text()
+    page = (Path(__file__).parents[2] / "docs/guide/input-limits.md").read_text("utf-8")
     limits = [value for name, value in vars(input_limits).items() if name.endswith("_SIZE") or name.startswith("MAX_")]
     assert all(f"| {limit:,}" in page if isinstance(limit, int) else f"| {limit}" in page for limit in limits)

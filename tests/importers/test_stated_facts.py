@@ -112,7 +112,7 @@ def test_the_start_order_prompts_a_question_and_creates_no_call(tmp_path: Path) 
 
 @pytest.mark.parametrize("server", ["unicorn", "pitchfork", "gunicorn"])
 def test_other_servers_ignore_the_threads_of_puma(tmp_path: Path, server: str) -> None:
-    text = (DATA / "unicorn.compose.yml").read_text().replace("exec unicorn", f"exec {server}")
+    text = (DATA / "unicorn.compose.yml").read_text("utf-8").replace("exec unicorn", f"exec {server}")
     write_files(tmp_path, {"compose.yml": text})
     assert Fitted(tmp_path).services["web"]["concurrency"] == {"threads": {"workers": 4}}
 

@@ -89,7 +89,7 @@ def stored_text(environment: dict[str, str], runs: dict[str, dict[str, str]]) ->
 
 def main() -> None:
     if "--missing" in sys.argv:
-        stored = json.loads(STORED.read_text())
+        stored = json.loads(STORED.read_text("utf-8"))
     else:
         stored = {"environment": environment(), "runs": {}}
     runs = {name: stored["runs"].get(name) or digests(name) for name in names()}

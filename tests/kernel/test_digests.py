@@ -11,7 +11,7 @@ from sim.systems.failures import FAULT_FORMS
 from sim.systems.registries import REGISTRIES, STORES
 from tests.kernel.digests import FOLDER, STORED, digests, environment, names
 
-EXPECTED = json.loads(STORED.read_text())
+EXPECTED = json.loads(STORED.read_text("utf-8"))
 
 
 def compare(name: str, found: dict[str, str], current: dict[str, str]) -> None:
@@ -45,7 +45,7 @@ def test_every_scenario_has_a_digest() -> None:
 
 
 def test_the_scenarios_use_every_registry_store_and_fault() -> None:
-    documents = [yaml.safe_load(path.read_text()) for path in FOLDER.glob("*.yaml")]
+    documents = [yaml.safe_load(path.read_text("utf-8")) for path in FOLDER.glob("*.yaml")]
     parts = [part for document in documents for part in (document, *document["variants"].values())]
     registries = [part["registry"] for part in parts if "registry" in part]
     assert {kind if isinstance(kind, str) else next(iter(kind)) for kind in registries} == set(REGISTRIES)

@@ -63,7 +63,7 @@ def dsim(folder: Path, policy: str) -> tuple[pd.DataFrame, bool]:
 
 
 def edit(path: Path, old: str, new: str) -> None:
-    text = path.read_text()
+    text = path.read_text("utf-8")
     assert text.count(old) == 1, f"{path.name} does not say {old!r} once"
     path.write_text(text.replace(old, new))
 

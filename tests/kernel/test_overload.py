@@ -85,7 +85,7 @@ def test_the_command_line_keeps_partial_results_and_says_so(tmp_path: Path, monk
     assert "Traceback" not in result.output
     told = " ".join(result.stdout.split())
     assert "too_much" in told and "more than 2,000 requests in flight" in told
-    unstable = json.loads(Path("out/manifest.json").read_text())["unstable"]
+    unstable = json.loads(Path("out/manifest.json").read_text("utf-8"))["unstable"]
     assert list(unstable) == ["too_much"]
     kept = sim.load_results("out").scopes().query("kind == 'source'").groupby("variant")["total_offered"].sum()
     assert kept["enough"] == pytest.approx(2 * 100 * 300, rel=0.02)

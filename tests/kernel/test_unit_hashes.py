@@ -207,7 +207,9 @@ def test_the_code_generator_changes_all_units(edit_on_disk: Callable[..., None])
 
 
 def test_every_module_that_generates_code_is_hashed() -> None:
-    users = {path for path in modules().values() if "_legacy" not in path.parts and uses_compiler(path.read_text())}
+    users = {
+        path for path in modules().values() if "_legacy" not in path.parts and uses_compiler(path.read_text("utf-8"))
+    }
     hashed = {_unit_hash.FOLDER / name for name in (*_unit_hash.GENERATOR_FILES, "_wasm.py")}
     assert users - hashed == {Path(jit.__file__)}  # it only loads object files
 
@@ -233,13 +235,13 @@ def test_the_kernel_contains_no_policy_and_no_store() -> None:
 
 
 def test_every_unit_in_the_package_is_listed() -> None:
-    texts = [path.read_text() for path in modules().values()]
+    texts = [path.read_text("utf-8") for path in modules().values()]
     names = {text.partition('CompilationUnit("')[2].partition('"')[0] for text in texts} - {""}
     assert {"kernel", "sqs"} < names <= units().keys()
 
 
 def test_the_kernel_names_the_modules_of_its_entry_points() -> None:
-    defining = {name for name, path in modules().items() if "@KERNEL.entry(" in path.read_text()}
+    defining = {name for name, path in modules().items() if "@KERNEL.entry(" in path.read_text("utf-8")}
     assert defining == set(jit._KERNEL_MODULES)
 
 

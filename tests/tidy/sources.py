@@ -44,7 +44,7 @@ def module_name(path: Path) -> str:
 
 @cache
 def tree_of(path: Path) -> ast.Module:
-    return ast.parse(path.read_text(), str(path))
+    return ast.parse(path.read_text("utf-8"), str(path))
 
 
 def nodes_of(path: Path) -> list[ast.AST]:

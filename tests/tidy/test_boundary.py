@@ -53,7 +53,7 @@ def test_a_new_module_is_public_or_marked_as_internal() -> None:
 
 def test_the_project_uses_no_old_name() -> None:
     files = [path for path in project_files() if not name_of(path).startswith(ABOUT_OLD_NAMES)]
-    hits = [f"{name_of(path)}: {name}" for path in files for name in old_names_in(path.read_text())]
+    hits = [f"{name_of(path)}: {name}" for path in files for name in old_names_in(path.read_text("utf-8"))]
     assert not hits, "\n".join(hits)
     example = "import sim.units\nfrom sim.model.steps.step import Failing, Step"
     assert list(old_names_in(example)) == ["sim.model.steps.step.Failing", "sim.units"]
@@ -63,7 +63,7 @@ def test_importers_open_files_only_where_the_confinement_is_checked() -> None:
     """`products` reads a file of dsim, and `credentials` one that the environment names."""
     opens = re.compile(r"\.read_bytes\(|\.read_text\(|\.open\(\"r|[ (]open\(")
     importers = [path for module, path in modules().items() if module.startswith("sim.importers")]
-    assert {path.stem for path in importers if opens.search(path.read_text())} == {
+    assert {path.stem for path in importers if opens.search(path.read_text("utf-8"))} == {
         "documents",
         "products",
         "credentials",

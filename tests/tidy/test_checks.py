@@ -11,7 +11,7 @@ from tests.tidy.sources import ROOT
 
 
 def test_the_lock_file_pins_every_dependency_and_names_no_index() -> None:
-    text = (ROOT / "requirements-dev.lock").read_text()
+    text = (ROOT / "requirements-dev.lock").read_text("utf-8")
     assert "://" not in text
     pins = [line.split()[0].split("==") for line in text.splitlines() if not line.startswith("#")]
     project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]

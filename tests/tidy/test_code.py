@@ -104,7 +104,7 @@ def test_the_package_needs_no_posix() -> None:
     imports = {(path, alias.name) for path, node in nodes if isinstance(node, ast.Import) for alias in node.names}
     imports |= {(path, node.module or "") for path, node in nodes if isinstance(node, ast.ImportFrom)}
     hits = [f"{name_of(path)} imports {name}" for path, name in imports if name in POSIX_MODULES]
-    texts = {path: path.read_text() for path in modules().values()}
+    texts = {path: path.read_text("utf-8") for path in modules().values()}
     used = {(path, *name) for path, text in texts.items() for name in POSIX_NAMES.findall(text)}
     assert len(used) > 2
     for path, module, name in used:
@@ -114,7 +114,9 @@ def test_the_package_needs_no_posix() -> None:
 
 
 def test_tests_use_no_global_random_state() -> None:
-    files = [path for path in python_files("tests", "benchmarks") if re.search(r"random\b[ .]", path.read_text())]
+    files = [
+        path for path in python_files("tests", "benchmarks") if re.search(r"random\b[ .]", path.read_text("utf-8"))
+    ]
     hits = [f"{name_of(path)} calls {call}" for path in files for call in calls_in(path) if BANNED_IN_TESTS.match(call)]
     assert not hits, "\n".join([*hits, "Use numpy.random.default_rng(seed)."])
 
@@ -123,7 +125,7 @@ def test_no_module_is_dead() -> None:
     used = {name for path in modules().values() for name in imports_of(path)}
     packages = {name for name, path in modules().items() if path.name == "__init__.py"}
     used |= {name.rpartition(".")[0] for name in used}
-    whole = {name for name, path in modules().items() if "import_all_modules(__name__)" in path.read_text()}
+    whole = {name for name, path in modules().items() if "import_all_modules(__name__)" in path.read_text("utf-8")}
     used |= {name for name in modules() if name.rpartition(".")[0] in whole}
     used |= {f"sim.ui.cli.{module}" for module, _ in COMMANDS.values()}
     used |= {f"sim.importers.{row.module}" for row in FORMATS}
@@ -139,10 +141,10 @@ def test_every_module_has_a_docstring() -> None:
 
 
 def test_no_leftovers() -> None:
-    hits = [f"{name_of(p)}: {m.group()}" for p in project_files() for m in MARKS.finditer(p.read_text())]
+    hits = [f"{name_of(p)}: {m.group()}" for p in project_files() for m in MARKS.finditer(p.read_text("utf-8"))]
     assert not hits, "\n".join(hits)
 
 
 def test_no_file_contains_a_machine_specific_path() -> None:
-    hits = [f"{name_of(p)}: {m.group()}" for p in project_files() for m in MACHINE_PATH.finditer(p.read_text())]
+    hits = [f"{name_of(p)}: {m.group()}" for p in project_files() for m in MACHINE_PATH.finditer(p.read_text("utf-8"))]
     assert not hits, "\n".join(hits)

@@ -21,7 +21,7 @@ def test_links_resolve() -> None:
     dead = [
         f"{name_of(document)}: {link}"
         for document in DOCUMENTS
-        for link in LINK.findall(QUOTED_MARKDOWN.sub("", document.read_text()))
+        for link in LINK.findall(QUOTED_MARKDOWN.sub("", document.read_text("utf-8")))
         if "://" not in link and not link.startswith("mailto:") and not (document.parent / link).exists()
     ]
     assert not dead, "\n".join(dead)
@@ -41,7 +41,7 @@ def test_make_targets_exist() -> None:
 
 def dead_names(pattern: re.Pattern[str], exists: Callable[[str], bool]) -> list[str]:
     """What documents and the package name that does not exist."""
-    named = [(name_of(text), name) for text in TEXTS for name in pattern.findall(text.read_text())]
+    named = [(name_of(text), name) for text in TEXTS for name in pattern.findall(text.read_text("utf-8"))]
     assert named
     return [f"{text} names {name}" for text, name in named if not exists(name)]
 
@@ -49,7 +49,7 @@ def dead_names(pattern: re.Pattern[str], exists: Callable[[str], bool]) -> list[
 def test_the_order_of_call_policies_is_that_of_the_code() -> None:
     from sim.model.filters import FILTERS
 
-    told = (ROOT / "docs/reference/semantics.md").read_text().partition("**Order**")[2].partition("balancer")[0]
+    told = (ROOT / "docs/reference/semantics.md").read_text("utf-8").partition("**Order**")[2].partition("balancer")[0]
     assert re.findall(r"`(\w+)`", told) == ["deadline", *FILTERS]
 
 
@@ -62,7 +62,7 @@ def _exists(path: str) -> bool:
 
 
 def _is_target(name: str) -> bool:
-    return re.search(rf"^{name}:", (ROOT / "Makefile").read_text(), re.MULTILINE) is not None
+    return re.search(rf"^{name}:", (ROOT / "Makefile").read_text("utf-8"), re.MULTILINE) is not None
 
 
 def _is_defined(name: str) -> bool:
@@ -80,7 +80,9 @@ def _is_defined(name: str) -> bool:
 
 def _is_offered(module: str, rest: list[str]) -> bool:
     """These modules import names when they are used; those are in their `__all__`."""
-    return module in ("sim", "sim.ui.report") and len(rest) == 1 and f'"{rest[0]}"' in modules()[module].read_text()
+    return (
+        module in ("sim", "sim.ui.report") and len(rest) == 1 and f'"{rest[0]}"' in modules()[module].read_text("utf-8")
+    )
 
 
 def test_the_tours_of_the_code_use_its_current_names() -> None:
@@ -88,14 +90,14 @@ def test_the_tours_of_the_code_use_its_current_names() -> None:
     defined = {
         name for module, path in modules().items() if module.startswith(simulator) for name in names_defined(path)
     }
-    text = "".join((ROOT / f"docs/internals/life-of-a-{tour}.md").read_text() for tour in ("request", "lease"))
+    text = "".join((ROOT / f"docs/internals/life-of-a-{tour}.md").read_text("utf-8") for tour in ("request", "lease"))
     named = set(re.findall(r"`([\w.]+)`", text)) - {"S", "etcd", "call"}
     assert len(named) > 40
     assert sorted(named - defined) == []
 
 
 def test_the_tour_of_why_names_every_module_of_its_package() -> None:
-    text = (ROOT / "docs/internals/life-of-a-why.md").read_text()
+    text = (ROOT / "docs/internals/life-of-a-why.md").read_text("utf-8")
     files = {path.name for folder in ("sim/answer/_why", "tests/search/causes") for path in (ROOT / folder).iterdir()}
     own = {path.name for path in (ROOT / "sim/answer/_why").glob("[a-z]*.py")}
     assert own <= set(re.findall(r"`(\w+\.py)`", text)) <= files

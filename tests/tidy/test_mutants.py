@@ -27,7 +27,9 @@ def mutants_in(value: object) -> Iterator[Mutant]:
 @shared
 def sources() -> dict[Mutant, str]:
     """Return the source of the function that each mutant changes."""
-    modules = [import_module(module_name(path)) for path in python_files("tests") if "Mutant(" in path.read_text()]
+    modules = [
+        import_module(module_name(path)) for path in python_files("tests") if "Mutant(" in path.read_text("utf-8")
+    ]
     mutants = mutants_in([value for module in modules for name, value in vars(module).items() if name.isupper()])
     return {
         m: dedent(inspect.getsource(reduce(getattr, m.function.split("."), import_module(m.module)))) for m in mutants

@@ -23,7 +23,7 @@ MODELINE = re.compile(r"# yaml-language-server: \$schema=(\S+)\n")
 
 @pytest.mark.parametrize("path", sorted(FOLDER.rglob("*.yaml")), ids=lambda p: str(p.relative_to(ROOT)))
 def test_a_scenario_names_the_schema(path: Path) -> None:
-    first = MODELINE.match(path.read_text())
+    first = MODELINE.match(path.read_text("utf-8"))
     assert first, f"{path.name} must begin with # yaml-language-server: $schema=…"
     assert (path.parent / first.group(1)).resolve() == SCHEMA
 

@@ -47,7 +47,7 @@ def test_no_code_outside_its_folder_names_a_store() -> None:
         if module not in MAY_NAME and not module.startswith("sim.systems.registries.redis.")
         if not f"{module}.".startswith(CLIENTS)
         if module != "sim.scenario._builder.types"  # generated from the stores' own declarations
-        if re.search("|".join(owners), path.read_text().lower())  # much faster than parsing every file
+        if re.search("|".join(owners), path.read_text("utf-8").lower())  # much faster than parsing every file
         for word in sorted(set(words_in(tree_of(path))) & owners.keys())
         if not (word == "kafka" and f"{module}.".startswith(MAELSTROM))
         if not f"{module}.".startswith((f"sim.systems.stores.{owners[word]}.", f"sim._legacy.{owners[word]}."))
@@ -86,7 +86,7 @@ def test_no_shared_code_decides_by_the_kind_or_the_name_of_a_store() -> None:
     hits = [
         f"{module} decides by {word!r}; let the store declare that fact"
         for module, path in modules().items()
-        if not f"{module}.".startswith(MAY_DECIDE) and mention.search(path.read_text())
+        if not f"{module}.".startswith(MAY_DECIDE) and mention.search(path.read_text("utf-8"))
         for word in sorted(set(decisions_in(tree_of(path))))
     ]
     assert not hits, "\n".join(hits)

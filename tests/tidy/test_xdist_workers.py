@@ -42,4 +42,4 @@ def test_workers_collect_in_opposite_orders_and_report_every_outcome(tmp_path: P
     environment = os.environ | {"PYTHONPATH": str(ROOT)}
     done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
     assert done.returncode == 1 and "2 failed, 4 passed, 2 skipped, 4 errors" in done.stdout, done.stdout
-    assert [(tmp_path / worker).read_text().split() for worker in ("gw0", "gw1")] == [modules, modules[::-1]]
+    assert [(tmp_path / worker).read_text("utf-8").split() for worker in ("gw0", "gw1")] == [modules, modules[::-1]]

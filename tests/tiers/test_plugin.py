@@ -87,9 +87,9 @@ def test_a_selection_runs_its_tiers(project: Path, selection: str, expected: str
 
 def test_a_file_without_quick_tests_is_not_imported_until_it_gets_a_new_test(project: Path) -> None:
     file = project / "tests/test_kernel.py"
-    file.write_text(f"{file.read_text()}open('imported', 'w').close()\n")
+    file.write_text(f"{file.read_text('utf-8')}open('imported', 'w').close()\n", "utf-8")
     assert run_pytest(project, "--select=quick")[0] == {"quick", "new"} and not (project / "imported").exists()
-    file.write_text(f"{file.read_text()}def test_added(): pass\n")
+    file.write_text(f"{file.read_text('utf-8')}def test_added(): pass\n", "utf-8")
     assert run_pytest(project, "--select=quick")[0] == {"quick", "new", "added"}
 
 

@@ -115,6 +115,6 @@ def test_a_notebook_brings_no_script(html: str, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("text", ["", "[]", "{}", '{"cells": [1]}', '{"cells": [{"source": 1}]}'])
 def test_a_damaged_notebook_is_named(text: str, tmp_path: Path) -> None:
-    (tmp_path / "a.ipynb").write_text(text)
+    (tmp_path / "a.ipynb").write_text(text, "utf-8")
     with pytest.raises(sim.DsimError, match=r"a\.ipynb: is not a Jupyter notebook"):
         read_notebook(tmp_path / "a.ipynb", ())

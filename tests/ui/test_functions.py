@@ -49,11 +49,11 @@ def test_the_functions_for_files() -> None:
     assert [change.new for change in sim.diff("shop.yaml", sim.load("shop.yaml", ["services.api.cpu=1ms"]))] == ["1ms"]
     assert sim.upgrade("shop.yaml") == {Path("shop.yaml"): []}
     assert sim.format("shop.yaml", check=True) == sim.format("shop.yaml")
-    assert Path("shop.yaml").read_text() == SHOP.replace("1m30s", "90s")
+    assert Path("shop.yaml").read_text("utf-8") == SHOP.replace("1m30s", "90s")
 
 
 def test_the_functions_for_the_page(capsys: pytest.CaptureFixture[str]) -> None:
-    assert "dsim report shop.yaml" in sim.report("shop.yaml", workers=1).read_text()
+    assert "dsim report shop.yaml" in sim.report("shop.yaml", workers=1).read_text("utf-8")
     with sim.play("shop.yaml", browser=False) as server:
         try:
             with build_opener(ProxyHandler({})).open(capsys.readouterr().out.split()[-1]) as page:

@@ -42,7 +42,7 @@ def folders(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     for folder, files in {"served": {"shop.yaml": SHOP}, "served-not": OUTSIDE}.items():
         (tmp_path / folder).mkdir()
         for name, text in files.items():
-            (tmp_path / folder / name).write_text(text)
+            (tmp_path / folder / name).write_text(text, "utf-8")
     monkeypatch.chdir(tmp_path / "served")
     Path("link").symlink_to(tmp_path / "served-not", target_is_directory=True)
 
@@ -55,7 +55,7 @@ def test_the_server_uses_only_the_public_interface() -> None:
     files = python_files("sim/ui/_mcp")
     used = {name for file in files for name in imports_of(file) if not name.startswith("sim.ui._mcp")}
     assert {"sim.run"} <= used <= {"sim", "sim.__file__", *(f"sim.{name}" for name in sim.__all__)}
-    assert {name for file in files for name in re.findall(r"sim\.report\.(\w+)", file.read_text())} <= {
+    assert {name for file in files for name in re.findall(r"sim\.report\.(\w+)", file.read_text("utf-8"))} <= {
         *sim.report.__all__
     }
 
@@ -103,7 +103,7 @@ def test_a_scenario_reads_nothing_outside(source: str, outside: str) -> None:
 def test_a_manifest_reads_nothing_outside(manifest: str, monkeypatch: pytest.MonkeyPatch) -> None:
     from sim.importers.fitting._inputs.sources import read_sources
 
-    Path("compose.yaml").write_text(manifest)
+    Path("compose.yaml").write_text(manifest, "utf-8")
     opened, real_open = set[str](), Path.open
     monkeypatch.setattr(
         Path, "open", lambda path, *a, **k: opened.add(path.resolve().parent.name) or real_open(path, *a, **k)

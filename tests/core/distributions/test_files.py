@@ -63,7 +63,7 @@ def test_the_only_column_needs_no_name_and_no_header(tmp_path: Path) -> None:
 def test_error_messages(text: str | None, column: str | None, sentence: str, tmp_path: Path) -> None:
     path = tmp_path / "times.csv"
     if text is not None:
-        path.write_text(text)
+        path.write_text(text, "utf-8")
     with pytest.raises(DsimError, match=re.escape(f"{path}: {sentence}")):
         load_column(path, column)
 

@@ -29,8 +29,8 @@ def outcomes(run: Run, source: str) -> dict[str, int]:
 
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
 def test_a_feature_is_one_short_file(file: Path) -> None:
-    assert len([line for line in file.read_text().splitlines() if line.strip()]) < 40
-    assert f"extending/{file.name}" in (FOLDER.parent / "guide/extending.md").read_text()
+    assert len([line for line in file.read_text("utf-8").splitlines() if line.strip()]) < 40
+    assert f"extending/{file.name}" in (FOLDER.parent / "guide/extending.md").read_text("utf-8")
 
 
 def test_all_example_plugins_work_together() -> None:

@@ -35,7 +35,7 @@ def replication(number: int, servers: int, duration_s: int, requests: Path | Non
 
 
 def test_the_plugin_is_short() -> None:
-    assert len(PLUGIN.read_text().splitlines()) <= 20
+    assert len(PLUGIN.read_text("utf-8").splitlines()) <= 20
 
 
 def test_the_plugin_runs_from_the_command_line() -> None:

@@ -85,7 +85,7 @@ def test_traces_are_compared_by_contents(path: Path) -> None:
 )
 def test_error_messages(text: str, given: dict[str, Any], sentence: str, tmp_path: Path) -> None:
     file = tmp_path / "requests.csv"
-    file.write_text(text)
+    file.write_text(text, "utf-8")
     with pytest.raises(DsimError, match=re.escape(sentence)):
         Trace.build(file=file, **given)
 

@@ -192,7 +192,7 @@ def test_leftovers_of_killed_writers_are_removed(tmp_path: Path) -> None:
 
 def test_the_key_depends_on_file_contents_not_paths(tmp_path: Path) -> None:
     def digest(name: str, times: str) -> str:
-        (tmp_path / name).write_text(times)
+        (tmp_path / name).write_text(times, "utf-8")
         text = SCENARIO.replace("poisson(100/s)", f"{{trace: {{file: {name}}}}}")
         return model_digest(load_text(text, "small.yaml", folder=tmp_path).resolve("baseline"))
 

@@ -26,7 +26,7 @@ OLD_FOLDER = Path(__file__).parents[2] / "compatibility" / "results" / "format5"
 def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     for name, text in {"site": SITE, "plain": SYSTEM, "sleeping": SLEEPING}.items():
-        Path(f"{name}.yaml").write_text(text)
+        Path(f"{name}.yaml").write_text(text, "utf-8")
 
 
 def printed(command: str, *arguments: str) -> str:

@@ -44,17 +44,21 @@ def test_the_report_and_the_file() -> None:
     result = fit("mine.yaml", "test.csv", "--out", "new.yaml")
     assert result.exit_code == 0, result.output
     assert all(part in result.stdout for part in ("saturates between", "services.api.cpu_scale", "10 users"))
-    lines = Path("new.yaml").read_text().splitlines()
+    lines = Path("new.yaml").read_text("utf-8").splitlines()
     assert [line for line in lines if line in MINE.splitlines()] == MINE.splitlines()
     assert fit("test.csv", "mine.yaml", "--out", "again.yaml", "--quiet").exit_code == 0
-    assert Path("again.yaml").read_text() == sim.calibrate("mine.yaml", "test.csv").text == Path("new.yaml").read_text()
+    assert (
+        Path("again.yaml").read_text("utf-8")
+        == sim.calibrate("mine.yaml", "test.csv").text
+        == Path("new.yaml").read_text("utf-8")
+    )
 
 
 def test_a_load_test_alone_gives_one_service() -> None:
     document = json.loads(fit("test.csv", "--json").stdout)
     assert document["saturation_per_s"]["value"] == pytest.approx(50.0, rel=0.05)
     assert "single service" in document["warnings"][0] and document["stages"][1]["measured"]["mean_s"] == 0.2
-    assert "from a load test alone" in Path("fitted.yaml").read_text()
+    assert "from a load test alone" in Path("fitted.yaml").read_text("utf-8")
 
 
 def test_one_closed_run_alone_leaves_the_capacity_open() -> None:

@@ -32,7 +32,7 @@ def recorded(text=SYSTEM, one_in=1, instance=lambda name: name.replace("mailer",
 
 def fitted(folder, spans, compose=COMPOSE):
     (folder / "traces.json").write_text(json.dumps(otlp(spans)))
-    (folder / "compose.yaml").write_text(compose)
+    (folder / "compose.yaml").write_text(compose, "utf-8")
     return sim.fit(folder)
 
 
@@ -61,7 +61,7 @@ def test_measured_cpu_time_and_requests_count_once(tmp_path) -> None:
     latencies = [('job="shop"', (one.end_us - one.start_us) / 1e6) for one in recorded() if one.kind == SERVER]
     cpu = f'container_cpu_usage_seconds_total{{pod="shop-0",container="shop"}} {0.02 * len(latencies)}\n'
     metrics = histogram("http_request_duration_seconds", latencies) + "process_uptime_seconds 58\n" + cpu
-    (tmp_path / "metrics.prom").write_text(metrics)
+    (tmp_path / "metrics.prom").write_text(metrics, "utf-8")
     fit = fitted(tmp_path, recorded(one_in=5))
     assert fit.saturation.value == pytest.approx(CAPACITY_PER_S, rel=0.05)
     assert not [warning for warning in fit.warnings if "in the traces" in warning]

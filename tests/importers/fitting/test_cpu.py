@@ -124,7 +124,7 @@ services:
 def fitted(folder, *texts: str):
     files = [folder / f"{number}.{'yaml' if 'image' in text else 'txt'}" for number, text in enumerate(texts)]
     for file, text in zip(files, texts, strict=True):
-        file.write_text(text)
+        file.write_text(text, "utf-8")
     return sim.fit(files)
 
 

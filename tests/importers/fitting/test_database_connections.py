@@ -24,7 +24,7 @@ def fitted(
 ) -> tuple[str, bool]:
     """Return the scenario, and whether the fit asks about the topic."""
     compose = f"services:\n  web: {{ports: [80], depends_on: [db], {web}}}\n  db: {{image: postgres}}\n"
-    (folder / "compose.yaml").write_text(compose)
+    (folder / "compose.yaml").write_text(compose, "utf-8")
     metrics = SystemFacts(
         parts={"web": SystemPart("web", "log", routes={"": MeasuredLoad("log", 354, PER_S)})},
         busy_cores={"web": Fact(PER_S * web_s, "cpu"), "db": Fact(PER_S * db_s, "cpu")},

@@ -382,9 +382,9 @@ def test_the_command_reads_standard_input_and_keeps_a_file_that_is_there(tmp_pat
     out = tmp_path / "shop.yaml"
     command = [sys.executable, "-m", "sim", "fit", "-", "--out", str(out)]
     said = subprocess.run(command, input=SAVED["gzip"](shop()), capture_output=True, check=True).stdout.decode()
-    assert out.read_text() == clean().text.replace("scenario: fitted", "scenario: shop") and "2 threads" in said
+    assert out.read_text("utf-8") == clean().text.replace("scenario: fitted", "scenario: shop") and "2 threads" in said
     first = clean().assumptions[0]
     assert first.question.startswith("How long does web wait for stock") and f"shop.yaml:{first.line}:" in said
-    assert "timeout: none" in out.read_text().splitlines()[first.line - 1]
+    assert "timeout: none" in out.read_text("utf-8").splitlines()[first.line - 1]
     again = CachingRunner().invoke(app, ["fit", str(out), "--out", str(out)])
     assert again.exit_code == 2 and "--force" in again.stderr

@@ -24,7 +24,7 @@ def fitted(folder, text: str, attributes: dict[str, str], compose: str = ""):
         batch["resource"]["attributes"] += more
     (folder / "traces.json").write_text(json.dumps(message))
     if compose:
-        (folder / "compose.yaml").write_text(compose)
+        (folder / "compose.yaml").write_text(compose, "utf-8")
     return sim.fit(folder)
 
 

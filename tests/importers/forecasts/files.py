@@ -25,5 +25,5 @@ def counter(busy_cores, service="web") -> str:
 
 def write(folder, files):
     for name, text in files.items():
-        (folder / name).write_text(text)
+        (folder / name).write_text(text, "utf-8")
     return folder

@@ -51,7 +51,7 @@ def test_the_mean_of_early_reports_is_in_their_histogram(tmp_path: Path) -> None
     total["histograms"] = {"http.response_time": {"count": 50, "sum": 4000}}
     (file := tmp_path / "report.json").write_text(json.dumps({"aggregate": total}))
     assert read_load_test(file)[0].mean_s == 0.08
-    file.write_text(file.read_text().replace("4000", "NaN"))
+    file.write_text(file.read_text("utf-8").replace("4000", "NaN"), "utf-8")
     with pytest.raises(DsimError, match="NaN or infinite"):
         read_load_test(file)
 

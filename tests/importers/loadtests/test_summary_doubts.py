@@ -33,11 +33,15 @@ Requests/sec: 100.00
 
 @pytest.mark.parametrize(
     "text, count",
-    [(WRK, r"(read )7"), (WRK, r"(responses: )50"), ((DATA / "artillery.txt").read_text(), r"(codes.200: \.+ )\d+")],
+    [
+        (WRK, r"(read )7"),
+        (WRK, r"(responses: )50"),
+        ((DATA / "artillery.txt").read_text("utf-8"), r"(codes.200: \.+ )\d+"),
+    ],
     ids=["wrk-sockets", "wrk-status", "artillery"],
 )
 def test_a_damaged_count_is_not_zero(tmp_path: Path, text: str, count: str) -> None:
-    (file := tmp_path / "run.txt").write_text(text)
+    (file := tmp_path / "run.txt").write_text(text, "utf-8")
     assert read_load_test(file)
     file.write_text(re.sub(count, r"\1x", text))
     with pytest.raises(DsimError, match="give the output as"):

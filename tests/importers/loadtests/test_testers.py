@@ -19,7 +19,7 @@ EPOCH_S = 1_772_528_400
 
 
 def read(tmp_path: Path, text: str) -> list[Stage]:
-    (tmp_path / "result").write_text(text)
+    (tmp_path / "result").write_text(text, "utf-8")
     return read_load_test(tmp_path / "result")
 
 

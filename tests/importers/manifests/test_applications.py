@@ -25,7 +25,7 @@ def graph_of(folder: Path, *content: Any) -> CallGraph:
     """Return the call graph of Compose services, given as text, or of Kubernetes objects."""
     is_compose = isinstance(content[0], str)
     text = f"services: {{{', '.join(content)}}}" if is_compose else yaml.safe_dump_all(content)
-    (folder / "app.yaml").write_text(text)
+    (folder / "app.yaml").write_text(text, "utf-8")
     return CallGraph(join_sources(read_sources([folder / "app.yaml"]).known, (), {}))
 
 

@@ -16,7 +16,7 @@ from sim.ui.report.fit import fit_document
 def fitted(folder: Path, text: str, **others: str):
     for name, content in {"compose.yaml": text, **others}.items():
         (folder / name).parent.mkdir(exist_ok=True)
-        (folder / name).write_text(content)
+        (folder / name).write_text(content, "utf-8")
     return sim.fit(folder)
 
 

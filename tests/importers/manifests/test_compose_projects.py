@@ -14,7 +14,7 @@ from tests.importers.manifests.test_compose import fitted
 def facts(folder: Path, files: dict[str, str], *named: str) -> SystemFacts:
     for name, text in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(text)
+        (folder / name).write_text(text, "utf-8")
     return read_sources([folder / name for name in named or [""]]).known[0]
 
 

@@ -125,7 +125,7 @@ def test_changes_that_no_manifest_can_express_are_listed(tmp_path) -> None:
     assert list(yaml.safe_load_all(text)) == [head | {"spec": {"replicas": 2}}]
     assert all(said in text for said in ("codel", "on_sigterm", "whole seconds", "change CART_TIMEOUT at", "-n shop"))
     assert "is written" in diff(file, "--variant", "x", "--as", "kubernetes", "--out", tmp_path / "out")
-    assert yaml.safe_load((tmp_path / "out/kustomization.yaml").read_text())["patches"] == [
+    assert yaml.safe_load((tmp_path / "out/kustomization.yaml").read_text("utf-8"))["patches"] == [
         {"path": "deployment-shop-cart.yaml"}
     ]
 
@@ -135,7 +135,7 @@ def test_two_files(tmp_path) -> None:
         written(tmp_path, pair(replicas=2, pod={"terminationGracePeriodSeconds": 60}), "\n"),
         tmp_path / "b.yaml",
     )
-    text = one.read_text().replace("instances: 2", "replicas: 3").replace("grace: 1min", "grace: 60s")
+    text = one.read_text("utf-8").replace("instances: 2", "replicas: 3").replace("grace: 1min", "grace: 60s")
     other.write_text(text.replace("service: cart}", "service: cart, by: {kubernetes: {unavailable: 0}}}"))
     assert (
         diff(one, other).splitlines()[0] == "services.cart.instances: 2 → 3" and len(diff(one, other).splitlines()) == 2

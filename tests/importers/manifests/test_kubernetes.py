@@ -224,7 +224,7 @@ def test_lists_and_json_say_the_same(tmp_path) -> None:
     ],
 )
 def test_missing_information_is_reported(tmp_path, name: str, text: str, said: str) -> None:
-    (tmp_path / name).write_text(text)
+    (tmp_path / name).write_text(text, "utf-8")
     for place in (tmp_path, tmp_path / name):
         with pytest.raises(DsimError, match=said):
             sim.fit(place)
@@ -250,7 +250,7 @@ def test_secrets_are_not_copied_into_the_scenario(tmp_path) -> None:
     [(yaml.safe_dump_all(pair()), "a Kubernetes manifest"), ("services:\n  a:\n    image: b", "a Compose file")],
 )
 def test_manifests_are_not_accepted_as_scenarios(tmp_path, text: str, what: str) -> None:
-    (tmp_path / "a.yaml").write_text(text)
+    (tmp_path / "a.yaml").write_text(text, "utf-8")
     with pytest.raises(DsimError, match=f"is {what}.*, not a scenario; dsim fit"):
         sim.load(tmp_path / "a.yaml")
 
@@ -344,5 +344,5 @@ def test_limits_of_knative_and_the_least_pods_of_keda(tmp_path) -> None:
 
 def test_a_dry_run_of_helm_has_notes_behind_its_manifests(tmp_path) -> None:
     text = f"NAME: web\nMANIFEST:\n---\n{yaml.safe_dump(deployment('web'))}\nNOTES:\n1. Open it: so: here\n"
-    (tmp_path / "out").write_text(text)
+    (tmp_path / "out").write_text(text, "utf-8")
     assert [service.name for service in sim.fit(tmp_path / "out").services] == ["web"]

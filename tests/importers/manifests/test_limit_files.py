@@ -32,7 +32,7 @@ def project(folder: Path, web: str, files: dict[str, str], db: str = "image: pos
     compose = f"services:\n  web: {{ports: [80], depends_on: [db], {web}}}\n  db: {{{db}}}\n"
     for name, text in {"compose.yaml": compose, **files}.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(text)
+        (folder / name).write_text(text, "utf-8")
     return folder
 
 

@@ -155,7 +155,7 @@ def diff_arguments(folder: Path, case: Case) -> tuple[Any, ...]:
         file = written(folder, manifests(case), f"\n  x: {{{case.change}}}\n")
         return file, "--variant", "x", "--as", "kubernetes", "--from", folder / "app.yaml"
     file, other = written(folder, manifests(case), "\n"), folder / "other.yaml"
-    other.write_text(file.read_text().replace("{kubernetes: {surge: 1}}", "recreate"))
+    other.write_text(file.read_text("utf-8").replace("{kubernetes: {surge: 1}}", "recreate"), "utf-8")
     return file, other, "--as", "kubernetes"
 
 
@@ -200,12 +200,12 @@ def without_unknown_fields(schema: Any) -> Any:
 @cache
 def published_schemas(folder: Path, channel: str) -> dict[tuple[str, str], Any]:
     """Return the schema of each `apiVersion` and kind."""
-    core, found = json.loads((folder / "kubernetes.json").read_text()), {}
+    core, found = json.loads((folder / "kubernetes.json").read_text("utf-8")), {}
     for definition in core["$defs"].values():
         for name in definition.get("x-kubernetes-group-version-kind", ()):
             found[f"{name['group']}/{name['version']}".lstrip("/"), name["kind"]] = core | definition
     for file in ("istio", "keda", f"gateway-{channel}"):
-        for crd in filter(None, yaml.load_all((folder / f"{file}.yaml").read_text(), yaml.CSafeLoader)):
+        for crd in filter(None, yaml.load_all((folder / f"{file}.yaml").read_text("utf-8"), yaml.CSafeLoader)):
             for version in crd["spec"]["versions"]:
                 spec = without_unknown_fields(version["schema"]["openAPIV3Schema"]["properties"]["spec"])
                 key = f"{crd['spec']['group']}/{version['name']}", crd["spec"]["names"]["kind"]

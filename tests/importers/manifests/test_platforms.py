@@ -32,7 +32,7 @@ class Fitted:
 def write_files(folder: Path, files: dict[str, str]) -> None:
     for name, text in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(text)
+        (folder / name).write_text(text, "utf-8")
 
 
 def project(folder: Path, services: str, files: dict[str, str] | None = None) -> Fitted:
@@ -133,7 +133,7 @@ def test_the_workers_of_a_dockerfile(dockerfile: str, workers: int | None, tmp_p
 
 
 def test_a_procfile_with_its_add_ons(tmp_path: Path) -> None:
-    (tmp_path / "Procfile").write_text((DATA / "Procfile").read_text())
+    (tmp_path / "Procfile").write_text((DATA / "Procfile").read_text("utf-8"), "utf-8")
     (tmp_path / "app.json").write_text('{"addons": ["cloudamqp"], "formation": {"web": {"quantity": 2}}}')
     fitted = Fitted(tmp_path)
     assert (fitted.entries, fitted.calls, fitted.publishers) == (["web"], {"web": ["rabbitmq"]}, {"worker": ["web"]})
@@ -265,7 +265,7 @@ def test_the_workers_of_a_uwsgi_file(tmp_path: Path) -> None:
 
 
 def test_the_autoscaler_and_queue_settings_of_a_terraform_state(tmp_path: Path) -> None:
-    state = json.loads((DATA / "terraform.json").read_text())
+    state = json.loads((DATA / "terraform.json").read_text("utf-8"))
     resources = state["values"]["root_module"]["resources"]
     queue = next(resource for resource in resources if resource["type"] == "aws_sqs_queue")
     queue["values"] |= {"visibility_timeout_seconds": 90, "redrive_policy": '{"maxReceiveCount":4}'}

@@ -26,7 +26,7 @@ def test_the_collapse_of_the_real_shop_is_predicted_from_its_files_alone() -> No
 
 
 def test_observations_take_precedence_and_the_difference_is_reported(tmp_path) -> None:
-    text = (SHOP / "compose.yml").read_text().replace(":-4}", ":-8}").replace("replicas: 2", "replicas: 3")
+    text = (SHOP / "compose.yml").read_text("utf-8").replace(":-4}", ":-8}").replace("replicas: 2", "replicas: 3")
     text = text.replace("STOCK_TIMEOUT: 1s", "STOCK_TIMEOUT: 100ms").replace("  payment:", "  billing:")
     (tmp_path / "compose.yaml").write_text(text.replace("  prices:", "  shop-prices:"))
     found = sim.fit(tmp_path, SHOP / "shop.jsonl.zst", same={"billing": "payment"})

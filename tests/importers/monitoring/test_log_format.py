@@ -116,7 +116,7 @@ def test_fit_and_verify_take_the_option(log: Path) -> None:
 
 
 def test_other_lines_and_files_are_reported(log: Path) -> None:
-    log.write_text(log.read_text().replace("500 0.", "500 x."))
+    log.write_text(log.read_text("utf-8").replace("500 0.", "500 x."), "utf-8")
     (known,) = read_sources([log, write_requests("envoy", 9, log.with_name("envoy.log"))], log_format=FORMAT).known
     assert "30 of 309 lines" in known.warnings[0] and "does not match: envoy.log" in known.warnings[1]
 
@@ -132,7 +132,7 @@ def test_a_guessed_layout_is_reported(tmp_path: Path, name: str) -> None:
     [(f'::1 - - [{DATE} +0000] "GET /a HTTP/1.1" - - - - 467 - - 3ms', None), ("1700000000 GET /a", "%Ts %HM %HP")],
 )
 def test_a_missing_status_is_reported(log: Path, text: str, layout: str | None) -> None:
-    log.write_text(text)
+    log.write_text(text, "utf-8")
     (known,) = read_sources([log], log_format=layout).known
     assert [load.errors for load in known.parts[""].routes.values()] == [0]
     assert known.warnings == ["Requests without a status are assumed to have succeeded: 1 of 1 in access.log."]

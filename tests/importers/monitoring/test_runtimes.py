@@ -67,7 +67,9 @@ def test_the_range_covers_the_fewest_node_processes(gauge: str, per_s: int, core
 
 def test_an_event_loop_without_a_cpu_counter_carries_its_recorded_load(tmp_path: Path) -> None:
     files = write(tmp_path, service=f"{WEB}, command: node a.js", per_s=500)
-    (tmp_path / "metrics.prom").write_text((tmp_path / "metrics.prom").read_text().replace(CPU, "unrelated"))
+    (tmp_path / "metrics.prom").write_text(
+        (tmp_path / "metrics.prom").read_text("utf-8").replace(CPU, "unrelated"), "utf-8"
+    )
     saturation = sim.fit(files).saturation
     assert 500 < saturation.low < saturation.value < saturation.high
 

@@ -83,7 +83,7 @@ def fitted(folder: Path, *texts: str, **options) -> Fit:
     """Of files that were written a minute after each other."""
     files = [folder / f"got{number}.txt" for number in range(len(texts))]
     for number, (file, text) in enumerate(zip(files, texts, strict=True)):
-        file.write_text(text)
+        file.write_text(text, "utf-8")
         os.utime(file, (NOW_S + 60 * number,) * 2)
     return sim.fit(files, **options)
 

@@ -77,7 +77,7 @@ def test_parallel_edges_and_loops_are_refused() -> None:
     ],
 )
 def test_a_value_that_is_not_a_graph_is_rejected(tmp_path: Path, name: str, text: str) -> None:
-    (tmp_path / name).write_text(text)
+    (tmp_path / name).write_text(text, "utf-8")
     with pytest.raises(GraphError, match=rf"{name}: (cannot be read as|has 0 graphs)") as caught:
         read_graph(tmp_path / name)
     assert "\n" not in str(caught.value)

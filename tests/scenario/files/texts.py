@@ -20,9 +20,9 @@ CLAIM = re.compile(r"^# [\w-]+: (.*)$", re.MULTILINE)
 
 def texts(folder: Path) -> dict[str, str]:
     """By name."""
-    found = {file.stem: file.read_text() for file in sorted(folder.glob("*.yaml"))}
+    found = {file.stem: file.read_text("utf-8") for file in sorted(folder.glob("*.yaml"))}
     for file in sorted(folder.glob("*.txt")):
-        shell, _, scenarios = file.read_text().partition("\n\n")
+        shell, _, scenarios = file.read_text("utf-8").partition("\n\n")
         for claims, lines in OWN.findall(scenarios):
             found[claims[2:].partition(":")[0]] = claims + f"{shell}\n".replace("…\n", lines)
     return found

@@ -17,7 +17,7 @@ from sim.scenario._sections.document import ScenarioForm
 from tools.reference import keys as tables
 
 FOLDER = Path(__file__).parents[3] / "docs/reference/scenario"
-TEXT = "\n".join(page.read_text() for page in sorted(FOLDER.glob("*.md")))
+TEXT = "\n".join(page.read_text("utf-8") for page in sorted(FOLDER.glob("*.md")))
 REST = {
     "scenario": "scenario: s\n",
     "nodes": "nodes: {app: {count: 3, zones: [a, b, c]}}\n",
@@ -55,7 +55,7 @@ def test_examples_load(example: str) -> None:
 
 @pytest.mark.parametrize("page", sorted(path.name for path in FOLDER.glob("*.md")))
 def test_each_page_opens_with_an_example_that_runs(page: str) -> None:
-    opening = re.match(r"(?:<!--.*-->\s+)?# .*\n\n```yaml\n([^`]*)```", (FOLDER / page).read_text())
+    opening = re.match(r"(?:<!--.*-->\s+)?# .*\n\n```yaml\n([^`]*)```", (FOLDER / page).read_text("utf-8"))
     assert opening, "put a complete scenario directly below the title"
     scenario = load_text(opening[1], "example")
     assert not scenario.notes
@@ -65,7 +65,7 @@ def test_each_page_opens_with_an_example_that_runs(page: str) -> None:
 
 
 def test_keys_called_unsupported_are_refused_so() -> None:
-    told = (FOLDER / "index.md").read_text().partition("## Unsupported combinations")[2]
+    told = (FOLDER / "index.md").read_text("utf-8").partition("## Unsupported combinations")[2]
     for key in ("sweep",):
         assert f"`{key}`" in told
         assert key in ScenarioForm.later

@@ -38,7 +38,7 @@ def folder(tmp_path: Path) -> Path:
 
 
 def loaded(folder: Path, text: str, *changes: str) -> Scenario:
-    (folder / "main.yaml").write_text(text)
+    (folder / "main.yaml").write_text(text, "utf-8")
     return load(folder / "main.yaml", changes)
 
 
@@ -77,7 +77,7 @@ def test_what_was_kept_makes_the_same_scenario_elsewhere(
     other = tmp_path_factory.mktemp("other")
     for name, text in scenario.files.items():
         (other / name).parent.mkdir(exist_ok=True)
-        (other / name).write_text(text)
+        (other / name).write_text(text, "utf-8")
     again = load(other / next(iter(scenario.files)))
     assert again.models == scenario.models
 
@@ -135,7 +135,7 @@ def test_include_depth_is_limited(folder: Path) -> None:
     def chain(length: int) -> str:
         for n in range(length):
             below = f"include: p{n + 1}.yaml\n" if n + 1 < length else SHOP
-            (folder / f"p{n}.yaml").write_text(below)
+            (folder / f"p{n}.yaml").write_text(below, "utf-8")
         return "include: p0.yaml\n"
 
     assert loaded(folder, chain(MAX_INCLUDE_DEPTH)).name == "shop"

@@ -194,7 +194,7 @@ def test_every_key_has_a_case() -> None:
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("inert")
     for name, text in (cases.TABLES | GRAPH_FILES | {"inert_plugin.py": cases.PLUGIN}).items():
-        (folder / name).write_text(text)
+        (folder / name).write_text(text, "utf-8")
     return folder
 
 

@@ -95,7 +95,7 @@ def test_another_kind_replaces_in_files_that_include_others(tmp_path: Path) -> N
     text = (
         "include: base.yaml\ntraffic: {users: {arrivals: {constant: 9/s}}}\nfailures: {x: {crash: {instance: db-1}}}\n"
     )
-    (tmp_path / "f.yaml").write_text(text)
+    (tmp_path / "f.yaml").write_text(text, "utf-8")
     scenario = load(tmp_path / "f.yaml")
     assert given(scenario, "baseline", "traffic.users.arrivals") == {"constant": "9/s"}
     assert given(scenario, "baseline", "failures.x.crash") == {"instance": "db-1"}

@@ -86,7 +86,7 @@ def test_an_unloaded_plugin_name_is_reported_with_the_plugin_option(files: tuple
 
 def test_a_function_missing_from_the_plugin_is_reported(files: tuple[Path, Path]) -> None:
     scenario, plugin = files
-    scenario.write_text(scenario.read_text().replace(":handle", ":handel"))
+    scenario.write_text(scenario.read_text("utf-8").replace(":handle", ":handel"), "utf-8")
     with pytest.raises(ScenarioErrors, match=rf"{plugin.stem}\.py has no function handel; did you mean handle\?"):
         load(scenario, plugins=[plugin])
 

@@ -25,7 +25,7 @@ from sim.scenario._yaml.reader import parse_yaml_value
 from tests.scenario.files.texts import IDLE, INVALID, VALID, data_of, texts
 
 ROOT = Path(__file__).parents[3]
-GALLERY = {file.stem: file.read_text() for file in sorted((ROOT / "scenarios").rglob("*.yaml"))}
+GALLERY = {file.stem: file.read_text("utf-8") for file in sorted((ROOT / "scenarios").rglob("*.yaml"))}
 ACCEPTED = texts(VALID) | texts(IDLE) | GALLERY
 REFUSED = texts(INVALID)
 LEAST_REFUSED = 0.85

@@ -29,7 +29,7 @@ AVOID_DEAD = {
 
 
 def lab_solution(name: str) -> str:
-    return (Path(__file__).with_name("labs") / f"{name.replace('-', '_')}.py").read_text()
+    return (Path(__file__).with_name("labs") / f"{name.replace('-', '_')}.py").read_text("utf-8")
 
 
 def instances(variant: str = "", **counts: int) -> dict[str, object]:

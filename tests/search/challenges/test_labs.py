@@ -107,7 +107,7 @@ def test_broken_code_is_rejected_with_its_cause(right: str, wrong: str, problem:
 
 def test_no_code_runs_without_the_flag(tmp_path: Path) -> None:
     code = f"open({str(tmp_path / 'ran')!r}, 'w')"
-    Path("lab.yaml").write_text(_bundled_files()["unique-ids"].read_text().replace("import sim", code))
+    Path("lab.yaml").write_text(_bundled_files()["unique-ids"].read_text("utf-8").replace("import sim", code), "utf-8")
     assert CliRunner().invoke(app, ["challenge", "start", "lab.yaml"]).exit_code == 0
     for solution in ("my_lab.py", "."):
         result = CliRunner().invoke(app, ["challenge", "grade", "lab.yaml", solution])
@@ -126,7 +126,7 @@ def test_no_code_runs_without_the_flag(tmp_path: Path) -> None:
     ],
 )
 def test_a_bad_lab_file(right: str, wrong: str, problem: str) -> None:
-    Path("lab.yaml").write_text(_bundled_files()["unique-ids"].read_text().replace(right, wrong))
+    Path("lab.yaml").write_text(_bundled_files()["unique-ids"].read_text("utf-8").replace(right, wrong), "utf-8")
     with pytest.raises(sim.DsimError, match=problem):
         sim.challenge("lab.yaml")
 
@@ -189,7 +189,7 @@ def test_the_page_replays_a_counterexample_with_its_prints() -> None:
 
 
 def test_the_editor_completes_every_member_of_a_process() -> None:
-    source = (Path(__file__).parents[3] / "frontend/src/editor/python-editor.ts").read_text()
+    source = (Path(__file__).parents[3] / "frontend/src/editor/python-editor.ts").read_text("utf-8")
     members = {name for name in (*dir(sim.Process), *Operations.__annotations__) if not name.startswith(("_", "on_"))}
     assert members == set(re.findall(r'^  (\w+): "', source, re.MULTILINE))
 

@@ -11,7 +11,7 @@ import pytest
 import sim
 from sim.scenario import load_text
 
-TEXT = (Path(__file__).parents[3] / "docs/reference/scenario/failures.md").read_text()
+TEXT = (Path(__file__).parents[3] / "docs/reference/scenario/failures.md").read_text("utf-8")
 SHOP = """
 scenario: shop
 variants: {monolith: {}}

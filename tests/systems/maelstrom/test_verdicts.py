@@ -113,7 +113,7 @@ def test_sequential_reads_are_stale_but_monotonic_and_fresh_after_a_write() -> N
 def test_bad_input_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, arguments: str, expected: str) -> None:
     monkeypatch.chdir(tmp_path)
     for name, text in {"node.py": "", "node.go": "package main", "script": "#!/bin/sh", "binary": "\x7fELF\0"}.items():
-        Path(name).write_text(text)
+        Path(name).write_text(text, "utf-8")
     assert expected in maelstrom.refused(*arguments.split())
 
 

@@ -75,7 +75,7 @@ def test_a_command_names_only_the_plugins_of_its_scenario(tmp_path):
         "wanted_ids": "from parent_ids import ParentIds\nclass WantedIds(ParentIds): pass\n",
     }
     for name, source in sources.items():
-        (tmp_path / f"{name}.py").write_text(source)
+        (tmp_path / f"{name}.py").write_text(source, "utf-8")
     text = stores.LAB.replace("instances: 3", "process: wanted_ids").replace("200/s", "5/s")
     (path := tmp_path / "lab.yaml").write_text(text.replace("to: kv", "to: kv, workload: unique_ids"))
     script = "import sim, sys; print(sim.break_(sim.load(sys.argv[1], plugins=sys.argv[2:])).findings[0].command)"

@@ -68,9 +68,9 @@ def test_a_crash_empties_the_cache_and_frees_its_pages() -> None:
 def test_a_late_slab_class_gets_one_page(scan: dict[str, str] = SCAN) -> None:
     """The real server had 16 pages of 451 small answers, and then one of 48 large ones beyond its limit. The large
     ones push out no small one."""
-    measured = json.loads((Path(__file__).parents[2] / "validation/real/data/memcached.json").read_text())["fitting"][
-        -1
-    ]
+    measured = json.loads((Path(__file__).parents[2] / "validation/real/data/memcached.json").read_text("utf-8"))[
+        "fitting"
+    ][-1]
     assert measured == {"megabytes": 16, "sizes": [2000, 20_000], "items": 16 * 451 + 48}
     simulation = simulation_of(
         scan

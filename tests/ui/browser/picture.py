@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 SCREEN, PROJECTOR, PHONE = (1440, 900), (1280, 720), (390, 844)
 NAME_PX = 12.9
-UNREADABLE = Path(__file__).with_name("unreadable.js").read_text()
+UNREADABLE = Path(__file__).with_name("unreadable.js").read_text("utf-8")
 TWO_FRAMES = "new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))"
 
 

@@ -37,7 +37,7 @@ AXE = Path(sys.prefix) / "axe" / "node_modules" / "axe-core" / "axe.min.js"
 
 def short_quickstart() -> str:
     """Return the quickstart with two replications of 24 s. The server would run all ten after each change."""
-    text = gallery_scenarios()["quickstart"].read_text()
+    text = gallery_scenarios()["quickstart"].read_text("utf-8")
     text = text.replace("2min, warmup: 20s, replications: 10", "24s, warmup: 4s, replications: 2")
     return text.replace("at: 60s, crash: app-2, for: 10s", "at: 8s, crash: app-2, for: 2s")
 
@@ -141,7 +141,7 @@ def check_access(tab: Page, within: str = "html", only: str | None = None) -> No
     if not AXE.exists():
         return
     if not tab.evaluate("'axe' in window"):
-        tab.evaluate(AXE.read_text())
+        tab.evaluate(AXE.read_text("utf-8"))
     options = {"resultTypes": ["violations"], "preload": False} | ({"runOnly": [only]} if only else {})
     found = tab.evaluate("(given) => axe.run(...given).then((found) => found.violations)", [within, options])
     assert not found, [(violation["id"], [node["html"][:100] for node in violation["nodes"]]) for violation in found]

@@ -24,7 +24,7 @@ from tests.ui.browser.tab import Server, chromium, opened, wait_for_runs, wait_u
 
 pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
 AWKWARD = (Path(__file__).parents[1] / "page" / "awkward.yaml").read_text("utf-8").replace("\n", "\r\n")
-RANDOM_GESTURES = Path(__file__).with_name("random_gestures.js").read_text()
+RANDOM_GESTURES = Path(__file__).with_name("random_gestures.js").read_text("utf-8")
 SHARD = re.compile(r"-s\d+\b")
 """The shards of a part share its card."""
 OPEN_EACH = """async (replies) => {

@@ -85,7 +85,10 @@ def visit(browser: Browser, server: Server) -> Iterator[Visit]:
             tab.evaluate("localStorage.clear(); sessionStorage.clear()")
             tab.goto("about:blank")
             server.show(
-                gallery_scenarios().get(str(file), Path(file)).read_text().replace("replications: 3", "replications: 1")
+                gallery_scenarios()
+                .get(str(file), Path(file))
+                .read_text("utf-8")
+                .replace("replications: 3", "replications: 1")
             )
             tab.goto(server.address + fragment)
             wait_for_runs(tab, 1)
@@ -253,7 +256,7 @@ def test_raft_opens_with_its_question_aligns_the_logs_and_exports_single_figures
         tab.get_by_label("What the image shows").select_option(subject)
         with tab.expect_download() as download:
             tab.get_by_role("button", name="Save image as SVG").click()
-        image = Path(download.value.path()).read_text()
+        image = Path(download.value.path()).read_text("utf-8")
         assert text in image and "% answered" not in image
 
 

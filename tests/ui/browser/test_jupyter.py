@@ -91,7 +91,7 @@ def jupyter_lab(folder: Path) -> Iterator[str]:
             while not any(home.glob("jpserver-*-open.html")):  # written after the file with the address
                 assert server.poll() is None and time.monotonic() < deadline, "JupyterLab did not start"
                 time.sleep(0.1)
-            port = json.loads(next(home.glob("jpserver-*.json")).read_text())["port"]
+            port = json.loads(next(home.glob("jpserver-*.json")).read_text("utf-8"))["port"]
             yield f"http://127.0.0.1:{port}/lab/tree/shop.ipynb?token={token}"
         finally:
             server.terminate()

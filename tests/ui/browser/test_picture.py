@@ -93,8 +93,8 @@ def tab(browser_tab: tuple[Page, list[str]]) -> Iterator[Page]:
 
 def show(tab: Page, file: Path, text: str, first: str) -> None:
     """The page of a file, at its fifth second. `first` is its first service."""
-    if file.read_text() != text:
-        file.write_text(text)
+    if file.read_text("utf-8") != text:
+        file.write_text(text, "utf-8")
     wait_until(tab, f"window.page?.structure?.columns[0].name === '{first}'")
     wait_for_runs(tab, 1)
     tab.wait_for_selector(f"[data-id='services.{first}']")

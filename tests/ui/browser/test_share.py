@@ -33,7 +33,7 @@ IS_WHOLE = """(part) => {
 
 @pytest.fixture(scope="module")
 def address(server: Server) -> str:
-    server.show(STOREFRONT.read_text())
+    server.show(STOREFRONT.read_text("utf-8"))
     return server.address
 
 
@@ -149,7 +149,7 @@ def test_an_added_slider_fixes_the_problem_and_the_link_shows_it(tab: Page, addr
 
 def test_a_link_of_earlier_releases_shows_their_numbers(browser: Browser, address: str) -> None:
     """The pages of 6d931c04 and 54cff5c2 both wrote this link, with `--set`, a variant, a slider and a fault."""
-    released = json.loads((Path(__file__).parents[2] / "compatibility/released-link.json").read_text())
+    released = json.loads((Path(__file__).parents[2] / "compatibility/released-link.json").read_text("utf-8"))
     assert read_link(released["link"])[0].changes == ("run.seed=7",)
     with opened(address + released["link"], motion=False, browser=browser) as (tab, _):
         wait_until(tab, "page.clock.time_s === 6")
@@ -198,13 +198,13 @@ def test_a_link_opens_in_a_dsim_with_another_file_and_in_a_report(tab: Page, ser
         tab.locator("#notices", has_text="This is the scenario of a link").wait_for()
         wait_until(tab, "window.page?.state?.set['run.load'] === '50%'")
         wait_for_runs(tab, 3)
-        assert (tab.inner_text("#main-figure"), tab.evaluate("page.can.save"), file.read_text()) == (
+        assert (tab.inner_text("#main-figure"), tab.evaluate("page.can.save"), file.read_text("utf-8")) == (
             answer,
             False,
             other,
         )
     finally:
-        server.show(STOREFRONT.read_text())
+        server.show(STOREFRONT.read_text("utf-8"))
 
 
 def test_tabs_keep_their_own_changes_and_the_evidence_leaves_the_curves_their_room(tab: Page, address: str) -> None:

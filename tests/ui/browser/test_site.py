@@ -43,7 +43,7 @@ SHOWN = itemgetter("answer", "lines", "course", "cells")
 def challenge(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Return the file of a lecturer's own challenge."""
     file = tmp_path_factory.mktemp("lecturer") / "own.yaml"
-    text = catalog_files()["slow-server"].read_text().replace("warmup: 5s", "warmup: 5s, replications: 1")
+    text = catalog_files()["slow-server"].read_text("utf-8").replace("warmup: 5s", "warmup: 5s, replications: 1")
     for start in ("title: ", "task: ", "question: ", "hints:\n  - "):
         text = text.replace(start, start + MARKUP)
     file.write_text(text.partition("  failures:")[0])
@@ -95,7 +95,7 @@ def test_the_native_result_is_shown_until_the_browser_has_simulated_the_same(tab
 
 def test_the_lecturers_link_opens_the_challenge(tab: Page, address: str, challenge: Path) -> None:
     link = CliRunner().invoke(app, ["challenge", "share", str(challenge), address]).output.strip()
-    assert opened_by(link, tab)["file"]["text"] == challenge.read_text()
+    assert opened_by(link, tab)["file"]["text"] == challenge.read_text("utf-8")
 
 
 def test_the_question_stands_beside_the_drawing_and_leads_to_both_designs(tab: Page) -> None:
@@ -139,7 +139,7 @@ def test_a_challenge_is_predicted_replayed_solved_and_regraded(student: Page, ch
     with tab.expect_download() as download:
         tab.click("#grade a")
     download.value.save_as(file)
-    assert opened_by(link, tab)["file"]["text"] == challenge.read_text()
+    assert opened_by(link, tab)["file"]["text"] == challenge.read_text("utf-8")
     for solution in (link, file):
         grade = sim.challenge(challenge).grade(solution, workers=1)
         assert grade.is_passed
@@ -164,7 +164,7 @@ def test_the_browser_records_the_event_log(tab: Page) -> None:
 
 @pytest.mark.parametrize("store", ["etcd", "kafka", "postgres"])
 def test_a_store_gives_the_native_results(tab: Page, store: str) -> None:
-    tree = yaml.safe_load((FOLDER / "stores.yaml").read_text())
+    tree = yaml.safe_load((FOLDER / "stores.yaml").read_text("utf-8"))
     text = json.dumps(tree | {"variants": {store: tree["variants"][store]}})
     native, found = measure_run(text, store), in_worker(tab, measure_run, text, store)
     assert found["counts"] == native["counts"] and native["counts"][0] > 5000

@@ -102,7 +102,12 @@ def write_code(tab: Page, code: str) -> None:
 
 def test_a_lab_runs_only_on_request_and_is_regraded_alike(address: str, browser: Browser, tmp_path: Path) -> None:
     endless = "import js; js.hasRun = True; js.console.log('looping'); any(iter(int, 1))"
-    lab = {"name": "unique-ids.yaml", "text": _bundled_files()["unique-ids"].read_text(), "changes": [], "id": ""}
+    lab = {
+        "name": "unique-ids.yaml",
+        "text": _bundled_files()["unique-ids"].read_text("utf-8"),
+        "changes": [],
+        "id": "",
+    }
     content = {"challenge": lab | {"text": lab["text"].replace("import sim", endless)}, "file": lab | {"text": endless}}
     packed = pack_link(content | {"state": {"variant": "", "set": {}, "acts": []}, "at_s": 0})
     with opened(f"{address}play.html#link={packed}", motion=False, browser=browser) as (tab, wrong):
@@ -138,7 +143,7 @@ def test_a_lab_runs_only_on_request_and_is_regraded_alike(address: str, browser:
         with tab.expect_download() as download:
             tab.click("#grade a")
         download.value.save_as(tmp_path / "mine.py")
-        assert (tmp_path / "mine.py").read_text() == lab_solution("unique-ids")
+        assert (tmp_path / "mine.py").read_text("utf-8") == lab_solution("unique-ids")
         grade = sim.challenge("unique-ids").grade(tab.input_value("#grade input"), run_code=True)
         assert grade.is_passed and [t.measured for t in grade.tests] == tab.locator("#grade small").all_inner_texts()
         check_layout(tab)

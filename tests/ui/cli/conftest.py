@@ -12,7 +12,7 @@ def folder(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.M
     """It holds the test module's `FILES`, by name, and nothing else."""
     monkeypatch.chdir(tmp_path)
     for name, text in getattr(request.module, "FILES", {}).items():
-        (tmp_path / name).write_text(text)
+        (tmp_path / name).write_text(text, "utf-8")
     return tmp_path
 
 

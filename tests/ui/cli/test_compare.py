@@ -118,7 +118,7 @@ def test_existing_plots_are_replaced(stored: tuple[Path, Result], tmp_path: Path
 
 def test_a_variant_that_stopped_at_a_limit(tmp_path: Path) -> None:
     text = PAIR.replace("run: {", "run: {max_in_flight: 300, ").replace("4.5ms", "40ms")
-    (tmp_path / "overload.yaml").write_text(text)
+    (tmp_path / "overload.yaml").write_text(text, "utf-8")
     result = dsim("overload.yaml", "--variant", "slow")
     assert result.exit_code == 3, result.output
     assert re.search(r"Stopped in \d of \d runs, at ", result.stdout)

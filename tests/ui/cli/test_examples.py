@@ -54,7 +54,7 @@ SMALL_BUDGETS = {
 
 
 def blocks(document: Path) -> list[tuple[str, str]]:
-    return BLOCK.findall(QUOTED_MARKDOWN.sub("", document.read_text()))
+    return BLOCK.findall(QUOTED_MARKDOWN.sub("", document.read_text("utf-8")))
 
 
 with_blocks = pytest.mark.parametrize("document", list(filter(blocks, DOCUMENTS)), ids=lambda path: path.stem)
@@ -93,7 +93,7 @@ def test_commands_print_what_documents_show(document: Path, monkeypatch: pytest.
 
 def test_commands_mentioned_in_prose_exist() -> None:
     for document in DOCUMENTS:
-        for command in re.findall(r"`dsim ([^`]+)`", document.read_text()):
+        for command in re.findall(r"`dsim ([^`]+)`", document.read_text("utf-8")):
             name, *words = command.split()
             if name in COMMANDS:
                 known = {option for parameter in COMMANDS[name].params for option in parameter.opts}
@@ -112,7 +112,7 @@ def execute(
     for language, text in blocks(document):
         if language == "python":
             if file := re.match(r"# (\w+\.py)\n", text):
-                Path(file.group(1)).write_text(text)
+                Path(file.group(1)).write_text(text, "utf-8")
             elif not CLUSTER.search(text):
                 exec(text, names)
             yield text, [], ""
@@ -134,7 +134,7 @@ def shortened(command: str) -> str:
 def read(text: str) -> None:
     """Write a whole scenario to its file, and check it; or check a part of one."""
     if name := re.match(r"scenario: (\S+)", text):
-        Path(f"{name.group(1)}.yaml").write_text(text)
+        Path(f"{name.group(1)}.yaml").write_text(text, "utf-8")
         sim.load(name.group(1), plugins=Path().glob("*.py"))
         return
     given = set(re.findall(r"^\w+", text, re.MULTILINE))

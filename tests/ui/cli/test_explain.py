@@ -90,7 +90,7 @@ def test_explain_rejects_bad_input(folder: Path) -> None:
     assert "did you mean shop.yaml?" in dsim.refused("shoop.yaml")
     assert "must end in .png, .svg or .pdf" in dsim.refused("shop.yaml", "--picture", "shop.yaml")
     assert "there is no folder pictures" in dsim.refused("shop.yaml", "--picture", "pictures/shop.png")
-    assert (folder / "shop.yaml").read_text() == SHOP
+    assert (folder / "shop.yaml").read_text("utf-8") == SHOP
 
 
 def test_nothing_is_compiled_or_simulated(folder: Path) -> None:

@@ -51,19 +51,19 @@ def file(tmp_path: Path) -> Path:
 
 def test_values_and_keys_change_but_comments_titles_and_layout_stay(file: Path) -> None:
     assert "shop.yaml:8: 1m30s → 90s" in dsim("format", file)
-    assert file.read_text() == USUAL
+    assert file.read_text("utf-8") == USUAL
     assert dsim("format", file) == "1 file: up to date.\n"
 
 
 def test_check_writes_nothing(file: Path) -> None:
     assert "dsim format writes the usual ones" in dsim("format", "--check", file, status=1)
-    assert file.read_text() == WRITTEN
+    assert file.read_text("utf-8") == WRITTEN
 
 
 def test_one_text_with_two_meanings(file: Path) -> None:
     file.write_text(USUAL.replace("cores: 2.5", "cores: 500m").replace("90s", "500m"))
     dsim("format", file)
-    assert file.read_text() == USUAL.replace("cores: 2.5", "cores: 0.5").replace("90s", "500min")
+    assert file.read_text("utf-8") == USUAL.replace("cores: 2.5", "cores: 0.5").replace("90s", "500min")
 
 
 def test_a_file_from_a_chat_on_windows(file: Path) -> None:
@@ -76,7 +76,7 @@ def test_a_file_from_a_chat_on_windows(file: Path) -> None:
 def test_no_file_is_written_if_one_has_an_error(file: Path) -> None:
     (wrong := file.with_name("wrong.yaml")).write_text(WRITTEN.replace("1m30s", "90"))
     assert "write 90ms or 90s" in dsim("format", file, wrong, status=2)
-    assert file.read_text() == WRITTEN
+    assert file.read_text("utf-8") == WRITTEN
 
 
 def test_the_gallery_uses_the_canonical_spelling() -> None:

@@ -75,7 +75,7 @@ def test_an_interrupt_elsewhere_is_raised_at_once() -> None:
 )
 def test_a_command_ends_within_a_second(text: str, workers: str, by: signal.Signals, tmp_path: Path) -> None:
     """The whole group hears of it, as from a terminal or from `timeout`."""
-    (tmp_path / "endless.yaml").write_text(text)
+    (tmp_path / "endless.yaml").write_text(text, "utf-8")
     command = [sys.executable, "-m", "sim", "run", "endless.yaml", "--workers", workers, "--out", "out"]
     environment = os.environ | {"PYTHONPATH": str(ROOT)}
     with subprocess.Popen(

@@ -118,7 +118,7 @@ def test_a_notebook_shows_the_findings_and_names_stay_text() -> None:
 
 
 def test_the_manual_names_every_rule() -> None:
-    manual = (SHOP.parents[1] / "docs/guide/lint.md").read_text()
+    manual = (SHOP.parents[1] / "docs/guide/lint.md").read_text("utf-8")
     assert [name for name in RULES if f"| `{name}` |" not in manual] == []
 
 
@@ -140,7 +140,7 @@ def test_the_collapse_of_the_real_shop_is_the_first_finding() -> None:
         and "retry of front after its timeout of 1 s towards stock" in first["title"]
     )
     assert 56 <= int(first["trial"]["text"].split()[2].removesuffix("/s")) <= 61
-    assert "retry" in Path("shop.yaml").read_text().splitlines()[int(first["place"].split(":")[1]) - 1]
+    assert "retry" in Path("shop.yaml").read_text("utf-8").splitlines()[int(first["place"].split(":")[1]) - 1]
     assert f"In {first['under_trial']['stuck']} of 8 runs it never recovers" in pasted(suspected["command"])
     assert first["cure"]["changes"] == {"services.front.calls.stock.retry": "none"}
     assert first["with_cure"]["stuck"] == 0 and first["with_cure"]["value"] > 0.97

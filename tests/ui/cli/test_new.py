@@ -22,7 +22,7 @@ def test_a_new_scenario_runs_at_once(folder: Path, source: str) -> None:
     assert result.exit_code == 0, result.output
     assert "dsim run my-shop.yaml" in result.stdout
     assert "dsim play my-shop.yaml" in result.stdout
-    text = (folder / "my-shop.yaml").read_text()
+    text = (folder / "my-shop.yaml").read_text("utf-8")
     assert text.startswith(MODELINE)
     assert text.count("#") > 3
     scenario = sim.load("my-shop.yaml")
@@ -42,7 +42,7 @@ def test_the_name_may_be_that_of_the_file(folder: Path) -> None:
 def test_nothing_is_overwritten(folder: Path) -> None:
     (folder / "shop.yaml").write_text("precious")
     assert "shop.yaml: already exists; nothing is overwritten, choose another name" in dsim.refused("shop")
-    assert (folder / "shop.yaml").read_text() == "precious"
+    assert (folder / "shop.yaml").read_text("utf-8") == "precious"
 
 
 @pytest.mark.parametrize(
@@ -63,7 +63,7 @@ def test_every_scenario_of_the_gallery_can_be_copied_with_what_it_needs(folder: 
         result = dsim(f"my-{name}", "--from", name)
         assert result.exit_code == 0, result.output
         file = folder / f"my-{name}.yaml"
-        assert file.read_text().startswith(MODELINE)
+        assert file.read_text("utf-8").startswith(MODELINE)
         assert sim.load(file, plugins=folder.glob(f"{name}.py")).name == f"my-{name}"
 
 

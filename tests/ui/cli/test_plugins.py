@@ -13,7 +13,7 @@ from sim.core.plugins import load_plugin, loaded_plugins
 
 def written(folder: Path, name: str, text: str) -> Path:
     path = folder / name
-    path.write_text(text)
+    path.write_text(text, "utf-8")
     return path
 
 

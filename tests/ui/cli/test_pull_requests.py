@@ -21,7 +21,7 @@ from sim.scenario._editing.pairing import pair_scenarios
 from tests.ui.cli.command import Command
 
 ROOT = Path(__file__).resolve().parents[3]
-ACTION_STEPS = yaml.safe_load((ROOT / "action.yml").read_text())["runs"]["steps"]
+ACTION_STEPS = yaml.safe_load((ROOT / "action.yml").read_text("utf-8"))["runs"]["steps"]
 OLD = """\
 scenario: shop
 title: "@team <b>a|b</b>"
@@ -143,9 +143,9 @@ def run_action(temporary: Path, **inputs: str) -> tuple[int, str, dict[str, str]
         shell = ["bash", "--noprofile", "--norc", "-eo", "pipefail", "-c", step["run"]]
         status = subprocess.run(shell, env=os.environ | runner | own, check=False, timeout=300).returncode
         assert status == 0 or step is ACTION_STEPS[-1]
-        written = (line.split("=", 1) for line in output.read_text().splitlines())
+        written = (line.split("=", 1) for line in output.read_text("utf-8").splitlines())
         context |= {f"steps.{step['id']}.outputs.{name}": value for name, value in written}
-    return status, summary.read_text(), context
+    return status, summary.read_text("utf-8"), context
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="the action supports Linux and macOS")
@@ -169,7 +169,7 @@ def test_the_action_reports_changed_new_and_deleted_scenarios(folder, monkeypatc
     verdict = "**Trade-off: monthly cost falls from 20 to 10, but p"
     for text in ("`my plans/$HOME @new.yaml`", "is new", "was deleted", verdict, "instances: 2 → 1", "**Failed"):
         assert text in summary, summary
-    assert Path(outputs["steps.compare.outputs.comment-file"]).read_text() == summary
+    assert Path(outputs["steps.compare.outputs.comment-file"]).read_text("utf-8") == summary
     assert outputs["steps.compare.outputs.key"].startswith(outputs["steps.kernel.outputs.key"])
     assert git("status", "--porcelain") == ""
 

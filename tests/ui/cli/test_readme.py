@@ -24,14 +24,14 @@ def first_block(language: str) -> str:
 def test_the_first_command_runs_the_comparison_whose_output_is_shown() -> None:
     assert [line.partition("#")[0].strip() for line in first_block("sh").splitlines()] == ["make demo", "make test"]
     [(command, _)] = commands(first_block("console"), "$ ")
-    recipe = (ROOT / "Makefile").read_text().partition("\ndemo:")[2].partition("\n\n")[0]
+    recipe = (ROOT / "Makefile").read_text("utf-8").partition("\ndemo:")[2].partition("\n\n")[0]
     assert recipe.endswith(f"$(BIN)/{command} --out runs/demo")
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="needs bash")
 def test_ci_runs_the_commands_in_one_shell_and_stops_at_a_failure(folder: Path) -> None:
     shutil.copytree(ROOT / ".ci", ".ci")
-    assert "\n.ci/readme\n" in Path(".ci/run").read_text()
+    assert "\n.ci/readme\n" in Path(".ci/run").read_text("utf-8")
     Path("README.md").write_text("```sh\na=1  # set\n```\necho prose\n```sh\necho $a\nfalse\necho late\n```\n")
     done = subprocess.run([folder / ".ci/readme"], capture_output=True, text=True, check=False)
     assert (done.returncode, done.stdout) == (1, "1\n")

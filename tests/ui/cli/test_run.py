@@ -145,7 +145,7 @@ def test_quiet_says_nothing() -> None:
 
 def test_results_on_disk(folder: Path) -> None:
     assert dsim("small.yaml", "--out", "out", "--quiet").exit_code == 0
-    manifest = json.loads((folder / "out" / "manifest.json").read_text())
+    manifest = json.loads((folder / "out" / "manifest.json").read_text("utf-8"))
     assert manifest["files"] == {"small.yaml": SMALL}
     assert list(load_results(folder / "out").summary().index) == [("baseline", "users")]
 
@@ -177,7 +177,7 @@ def test_overload_is_stopped_and_its_results_kept(folder: Path) -> None:
     assert result.exit_code == 3, result.output
     assert " runs, at " in result.stdout
     assert "in flight" in load_results(folder / "out").unstable()["baseline"]
-    assert "in flight" in json.loads((folder / "out" / "manifest.json").read_text())["unstable"]["baseline"]
+    assert "in flight" in json.loads((folder / "out" / "manifest.json").read_text("utf-8"))["unstable"]["baseline"]
 
 
 def test_a_violated_invariant_is_reported_and_exits_with_1(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -24,8 +24,8 @@ def test_the_schema_file_is_written_completely_and_can_be_rewritten(folder: Path
     (folder / "schema.json").write_text("an older one")
     result = dsim("--out", "schema.json")
     assert (result.exit_code, result.stdout) == (0, "")
-    assert json.loads((folder / "schema.json").read_text()) == schema()
-    lines = [line.strip(" ,") for line in (folder / "schema.json").read_text().splitlines()]
+    assert json.loads((folder / "schema.json").read_text("utf-8")) == schema()
+    lines = [line.strip(" ,") for line in (folder / "schema.json").read_text("utf-8").splitlines()]
     assert '"power_of_two"' in lines  # one entry on each line
     assert [path.name for path in folder.iterdir()] == ["schema.json"]
 

@@ -14,7 +14,7 @@ import pytest
 from tests.ui.cli.command import Command
 
 ROOT = Path(__file__).resolve().parents[3]
-TEXT = (ROOT / "docs/guide/sweeps.md").read_text()
+TEXT = (ROOT / "docs/guide/sweeps.md").read_text("utf-8")
 
 
 def blocks(language: str) -> list[str]:

@@ -126,7 +126,7 @@ def test_renaming_follows_references_and_keeps_comments() -> None:
 def test_edits_keep_an_include_but_cannot_name_another_file(tmp_path: Path) -> None:
     file, text = tmp_path / "my.yaml", "include: base.yaml  # shared\n"
     for name, content in (("base.yaml", SMALL), ("other.yaml", SMALL), ("times.csv", "0.1\n0.2\n"), (file.name, text)):
-        (tmp_path / name).write_text(content)
+        (tmp_path / name).write_text(content, "utf-8")
     found = drawn(text, "baseline", file, edits=edit("services.api.instances", "2"))
     assert found["text"] == text + "\nservices:\n  api:\n    instances: 2\n"
     assert "include" not in found["file"]["text"]

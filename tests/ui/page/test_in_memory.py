@@ -110,7 +110,7 @@ def test_a_page_keeps_the_code_with_which_it_was_opened(cell: dict[str, Any]) ->
 
 def test_a_system_with_code_has_a_diagram_and_a_report(cell: dict[str, Any], tmp_path: Path) -> None:
     assert "image/png" in cell["shop"]._repr_mimebundle_()[0]
-    assert "balance: first" in sim.report(sim.run(cell["shop"]), tmp_path / "shop.html").read_text()
+    assert "balance: first" in sim.report(sim.run(cell["shop"]), tmp_path / "shop.html").read_text("utf-8")
 
 
 def test_a_script_serves_a_system(cell: dict[str, Any], capsys: pytest.CaptureFixture[str]) -> None:

@@ -80,7 +80,7 @@ def test_an_included_file_is_left_alone(tmp_path: Path) -> None:
     path.write_text("scenario: s\ninclude: parts.yaml\n")
     scenario = load(path)
     save_as_variant(scenario, state(scenario, **{"run.load": "50%"}), "mine")
-    assert path.read_text() == (
+    assert path.read_text("utf-8") == (
         "scenario: s\ninclude: parts.yaml\nvariants: {mine: {run: {load: 50%}, services: {db: {io: 2ms}}}}\n"
     )
 
@@ -117,11 +117,11 @@ def test_an_unsavable_state_gets_a_readable_error(name: str, text: str, sentence
     scenario = load(path)
     if "---" in text:
         path.write_text(SYSTEM)
-    before = path.read_text()
+    before = path.read_text("utf-8")
     changes = {"run.replications": "9"} if "invalid" in sentence else {"run.load": "50%"}
     with pytest.raises(DsimError, match=sentence):
         save_as_variant(scenario, state(scenario, **changes), name)
-    assert path.read_text() == before
+    assert path.read_text("utf-8") == before
     assert [entry.name for entry in tmp_path.iterdir()] == ["s.yaml"]
 
 
@@ -154,4 +154,4 @@ def test_another_spelling_of_a_key_is_no_change(key: str, value: str, patch: dic
     moved = state(scenario, **{key: value})
     assert read_tree(patch_text(scenario, moved), "patch")[0]["variants"]["baseline_changed"] == patch
     save_as_variant(scenario, moved, "mine")
-    assert read_tree(path.read_text(), "saved")[0]["variants"]["mine"] == patch
+    assert read_tree(path.read_text("utf-8"), "saved")[0]["variants"]["mine"] == patch

@@ -41,12 +41,12 @@ def first_look(server: subprocess.Popen[str]) -> str:
 
 
 def children(process: subprocess.Popen[str]) -> list[int]:
-    return [int(pid) for pid in (PROC / f"{process.pid}/task/{process.pid}/children").read_text().split()]
+    return [int(pid) for pid in (PROC / f"{process.pid}/task/{process.pid}/children").read_text("utf-8").split()]
 
 
 def is_alive(pid: int) -> bool:
     try:
-        return (PROC / f"{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
+        return (PROC / f"{pid}/stat").read_text("utf-8").rpartition(")")[2].split()[0] != "Z"
     except OSError:
         return False
 

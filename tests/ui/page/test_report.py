@@ -155,7 +155,7 @@ def test_listed_simplifications_belong_to_the_scenario() -> None:
 
 
 def test_words_of_simplifications_are_those_of_the_language() -> None:
-    schema = (Path(__file__).parents[3] / "scenarios" / "schema.json").read_text()
+    schema = (Path(__file__).parents[3] / "scenarios" / "schema.json").read_text("utf-8")
     known = set(re.findall("[a-z0-9_]+", schema))
     assert {word for simplification in all_simplifications() for word in simplification.words} <= known
 

@@ -143,7 +143,7 @@ def test_a_request_without_a_path_is_refused(file: Path) -> None:
 def test_the_page_names_no_file_that_the_scenario_does_not_name(file: Path) -> None:
     """Its sentences would tell what stands there."""
     for name, text in (("secret.csv", "word\nhunter2\n"), ("times.csv", "seconds\n0.001\n")):
-        (file.parent / name).write_text(text)
+        (file.parent / name).write_text(text, "utf-8")
     file.write_text(TINY.replace("exponential(5ms)", "{empirical: {file: times.csv}}"))
 
     def sentence(cpu: str) -> str:
@@ -295,7 +295,7 @@ def test_the_effect_of_a_file_edit_is_shown(file: Path) -> None:
     async def edit(tab: Tab) -> list[Any]:
         answers = []
         for text in (TINY, TINY.replace("5ms", "15ms"), "# slower\n" + TINY.replace("5ms", "15ms")):
-            file.write_text(text)
+            file.write_text(text, "utf-8")
             tab.session.opened.read()
             answers.append((await tab.post("ask", {"state": ONE})).lines)
         return answers

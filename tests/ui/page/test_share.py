@@ -82,7 +82,7 @@ def test_the_scenario_of_a_link_is_shown_and_never_saved(file: Path) -> None:
     assert visit(file, lambda tab: tab.post("link", asked)).lines[0]["scenario"] == "theirs"
     for route in ("save", "save-faults"):
         assert "came in a link" in visit(file, lambda tab, route=route: tab.post(route, asked)).lines[0]["error"]  # type: ignore[misc]
-    assert file.read_text() == TINY
+    assert file.read_text("utf-8") == TINY
 
 
 @pytest.mark.skipif(os.name != "posix", reason="modes of files")
@@ -120,7 +120,7 @@ def test_faults_are_written_below_those_of_the_file(file: Path) -> None:
         == ["api-host-1 dies", "api-host-1 dies (2)"]
         == [fault.cause for fault in load(file).resolve("two").faults]
     )
-    assert file.read_text().startswith(TINY.rstrip()) and "150%" not in file.read_text()
+    assert file.read_text("utf-8").startswith(TINY.rstrip()) and "150%" not in file.read_text("utf-8")
 
 
 def test_runs_are_added_only_until_a_comparison_is_conclusive(file: Path) -> None:

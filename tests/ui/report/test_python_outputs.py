@@ -136,8 +136,8 @@ def test_traffic_with_the_name_of_a_service_stays_apart() -> None:
 
 def test_results_and_dicts_become_reports(tmp_path: Path) -> None:
     results = sim.run(SHOP, workers=1)  # not the shared ones: a report checks that loaded code has not changed since
-    assert "<title>shop" in sim.report(results, tmp_path / "results.html").read_text()
-    assert "run.seed=7" in sim.report(SHOP, tmp_path / "shop.html", seed=7, workers=1).read_text()
+    assert "<title>shop" in sim.report(results, tmp_path / "results.html").read_text("utf-8")
+    assert "run.seed=7" in sim.report(SHOP, tmp_path / "shop.html", seed=7, workers=1).read_text("utf-8")
 
 
 @pytest.mark.parametrize(

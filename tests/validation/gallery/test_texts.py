@@ -12,7 +12,7 @@ MODELINE = "# yaml-language-server: $schema="
 
 @pytest.mark.parametrize("name", NAMES)
 def test_the_scenario_states_its_lesson(name: str) -> None:
-    text = (FOLDER / f"{name}.yaml").read_text()
+    text = (FOLDER / f"{name}.yaml").read_text("utf-8")
     assert text.startswith(f"{MODELINE}{'../' * name.count('/')}schema.json\n")
     document = data_of(text)
     assert document["scenario"] == name.rpartition("/")[2]

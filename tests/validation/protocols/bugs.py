@@ -35,7 +35,7 @@ class Case(NamedTuple):
 
 
 def example(name: str, variant: str, claim: str | None = None) -> Case:
-    scenario, source = ((SCENARIOS / f"{name}.{suffix}").read_text() for suffix in ("yaml", "py"))
+    scenario, source = ((SCENARIOS / f"{name}.{suffix}").read_text("utf-8") for suffix in ("yaml", "py"))
     return Case(scenario, source, {"variant": variant, "claim": claim})
 
 
@@ -55,7 +55,7 @@ def planted(process: str, faults: str | None = None, **switches: Any) -> Case:
         "services": {"kv": {"instances": 3, "nodes": "data", "process": {process: switches}}},
         "traffic": {"clients": {"to": "kv", "arrivals": "poisson(30/s)", "timeout": "1s", "workload": workload}},
     }
-    return Case(json.dumps(scenario), (PLANTED / file).read_text(), {"faults": faults})
+    return Case(json.dumps(scenario), (PLANTED / file).read_text("utf-8"), {"faults": faults})
 
 
 def on_stores(is_fixed: bool) -> dict[str, Case]:
@@ -74,7 +74,7 @@ def on_stores(is_fixed: bool) -> dict[str, Case]:
             "services": services,
             "traffic": {"users": {"to": "api", "arrivals": "poisson(5/s)", "timeout": "1s", "workload": workload}},
         }
-        return Case(json.dumps(scenario), (PLANTED / "on_stores.py").read_text(), options)
+        return Case(json.dumps(scenario), (PLANTED / "on_stores.py").read_text("utf-8"), options)
 
     cases = {}
     for kind, queues in BROKERS.items():

@@ -118,7 +118,7 @@ def test_followers_learn_the_commit_index_from_one_heartbeat_and_a_crash_keeps_t
 
 def test_a_partition_blocks_the_decision_of_a_recovered_coordinator():
     cut = "  cut: {at: 10s, for: 3s, partition: [{node: orders-host-1}, {node: ledger-host-1}]}\neffects:"
-    text = gallery_scenarios()["watch-commit"].read_text().replace("\neffects:", f"\n{cut}")
+    text = gallery_scenarios()["watch-commit"].read_text("utf-8").replace("\neffects:", f"\n{cut}")
     log = history(sim.load_text(text, "blocked"), 16)
     released = {one.place: one for one in log.changes(rules.PREPARED) if "T4 of orders-1" in one.removed}
     assert 10.18 < released["stock-1"].time_s < 13 < released["ledger-1"].time_s

@@ -41,7 +41,7 @@ def run_jobs(schedule: list[tuple[float, str]], log: Path) -> list[list]:
     for at_s, kind in schedule:
         time.sleep(max(start_s + at_s - time.time(), 0.0))
         job.delay(kind, start_s + at_s, str(log))
-    while len(lines := log.read_text().splitlines()) < len(schedule):
+    while len(lines := log.read_text("utf-8").splitlines()) < len(schedule):
         time.sleep(0.2)
     return [[kind, *(time_s - start_s for time_s in times_s)] for kind, *times_s in map(json.loads, lines)]
 

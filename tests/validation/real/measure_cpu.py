@@ -51,7 +51,7 @@ def limited(cgroup: Path) -> dict[str, float]:
         time.sleep(max(arrival_s - time.perf_counter(), 0.0))
         work(WORK_S)
         latencies_s.append(time.perf_counter() - arrival_s)
-    counters = dict(line.split() for line in (cgroup / "cpu.stat").read_text().splitlines())
+    counters = dict(line.split() for line in (cgroup / "cpu.stat").read_text("utf-8").splitlines())
     (cgroup / "cpu.cfs_quota_us").write_text("-1")
     quantiles = {f"p{q}_s": float(np.percentile(latencies_s, q)) for q in (25, 50, 75, 95)}
     throttled = int(counters["throttled_time"]) / 1e9 / (arrivals_s[-1] - arrivals_s[0])

@@ -84,7 +84,7 @@ def main() -> None:
     if len(sys.argv) == 1:
         DATA.write_text(json.dumps({"forecast": {name: forecast(name) for name in IS_NEW}}, indent=2) + "\n")
         return
-    found, random = json.loads(DATA.read_text()), np.random.default_rng(1)
+    found, random = json.loads(DATA.read_text("utf-8")), np.random.default_rng(1)
     with TemporaryDirectory(dir="/dev/shm") as name:
         machine = Machine(Path(sys.argv[1]), Path(name))
         machine.run("initdb", "-D", machine.folder / "primary", "-A", "trust", "-N")

@@ -65,7 +65,7 @@ class Etcd:
         return subprocess.check_output([self.programs / "etcdctl", f"--endpoints={url(member)}", *words], text=True)
 
     def cpu_s(self) -> float:
-        fields = (Path(f"/proc/{member.pid}/stat").read_text().split() for member in self.members)
+        fields = (Path(f"/proc/{member.pid}/stat").read_text("utf-8").split() for member in self.members)
         return sum(int(own[13]) + int(own[14]) for own in fields) / os.sysconf("SC_CLK_TCK")
 
     def load(self, endpoint: str, members: Sequence[int], clients: int) -> tuple[float, float]:
@@ -121,7 +121,7 @@ def capacity(programs: Path) -> dict[str, list[dict[str, float]]]:
 
 def main() -> None:
     programs, stage = Path(sys.argv[1]), sys.argv[2]
-    found = json.loads(DATA.read_text()) if DATA.exists() else {}
+    found = json.loads(DATA.read_text("utf-8")) if DATA.exists() else {}
     found["version"] = subprocess.check_output([programs / "etcd", "--version"], text=True).splitlines()[0]
     if stage == "forecast":
         found[stage] = forecast(", ".join(f"{key}: {value * 1e6:.1f}us" for key, value in found["costs"].items()))

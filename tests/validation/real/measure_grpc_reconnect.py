@@ -110,7 +110,7 @@ def simulated_delays_s(case: Case, channels: int = CHANNELS) -> list[float]:
     changes = {"failures.outage.for": f"{case.outage_s}s", "traffic.client.balance": case.balance}
     if case.cap_s:
         changes["traffic.client.transport"] = f"{{grpc-go@1.60: {{max_reconnect_backoff: {case.cap_s}s}}}}"
-    model = load_text(SCENARIO.read_text(), SCENARIO.name, changes).resolve("baseline")
+    model = load_text(SCENARIO.read_text("utf-8"), SCENARIO.name, changes).resolve("baseline")
     failed = (simulate(model, number).scope("source", "client").unsuccessful_count for number in range(channels))
     return sorted((count + 0.5) / CALLS_PER_S - case.outage_s for count in failed)  # the crash is between two calls
 

@@ -73,7 +73,7 @@ def started(binary: str, *options: str) -> Iterator[Server]:
 
 def chunks(binary: str, growth: float) -> list[int]:
     with started(binary, "-vv", "-f", str(growth)) as server:
-        return [int(size) for size in re.findall(r"chunk size +(\d+)", server.log.read_text())]
+        return [int(size) for size in re.findall(r"chunk size +(\d+)", server.log.read_text("utf-8"))]
 
 
 def fitting(binary: str, *sizes: int, megabytes: int = 16) -> dict[str, Any]:

@@ -52,7 +52,7 @@ def forecast() -> dict[str, dict[str, float]]:
 
 
 def measure_buys(machine: Machine, script: str) -> dict[str, float]:
-    (file := machine.folder / "buy.sql").write_text(script)
+    (file := machine.folder / "buy.sql").write_text(script, "utf-8")
     report = machine.run("pgbench", "-p", PORT, "-n", "-M", "prepared", "-f", file, "-c", 8, "-T", SECONDS, "postgres")
     return {"commits_per_s": float(re.findall(r"^tps = ([\d.]+)", report, re.MULTILINE)[0])}
 

@@ -27,6 +27,6 @@ def forecast() -> dict[str, float]:
 
 
 def test_the_drain_time_and_the_p95_of_short_jobs_are_within_15_percent() -> None:
-    runs = json.loads((FOLDER / "data" / "celery.json").read_text())["runs"]
+    runs = json.loads((FOLDER / "data" / "celery.json").read_text("utf-8"))["runs"]
     measured = {name: fmean(run[name] for run in runs) for name in ("drain_s", "short_p95_s")}
     assert forecast() == pytest.approx(measured, rel=0.15)

@@ -13,7 +13,7 @@ from sim.engine import simulate
 from sim.engine.observed.run import Scope
 from sim.scenario import load_text
 
-MEASURED: dict[str, Any] = json.loads((Path(__file__).parent / "data" / "connections.json").read_text())
+MEASURED: dict[str, Any] = json.loads((Path(__file__).parent / "data" / "connections.json").read_text("utf-8"))
 HEAD = "scenario: s\nrun: {{duration: {duration}, warmup: 0s, drain: 1min}}\n"
 LOOKUP = """\
 network: {{same_zone: {{latency: 1ms}}}}

@@ -15,7 +15,7 @@ from sim.engine import simulate
 from sim.model.machines import SCHEDULERS
 from tests.validation.real.measure_cpu import PER_S, REQUESTS
 
-REAL = json.loads((Path(__file__).parent / "data" / "cpu.json").read_text())
+REAL = json.loads((Path(__file__).parent / "data" / "cpu.json").read_text("utf-8"))
 
 
 def with_a_limit(nodes: str, cores: str) -> dict[str, float]:

@@ -14,7 +14,7 @@ TOLERANCE = 0.15
 
 
 def measured(file: Path) -> dict[str, Any]:
-    return json.loads(file.read_text())["measured"]
+    return json.loads(file.read_text("utf-8"))["measured"]
 
 
 @pytest.mark.parametrize(

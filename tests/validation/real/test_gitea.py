@@ -11,7 +11,7 @@ from sim.importers.loadtests.stage import Stage
 from tests.validation.real.recordings import DATA
 
 FILES = sorted((DATA / "gitea" / "recording").iterdir())
-TRUTH = json.loads((DATA / "gitea" / "truth.json").read_text())
+TRUTH = json.loads((DATA / "gitea" / "truth.json").read_text("utf-8"))
 COUNTERS = {file for file in FILES if file.suffix in (".json", ".prom")}
 SUBSETS = [files for n in range(6) for files in combinations(FILES, n) if COUNTERS & {*files} and {*files} - COUNTERS]
 

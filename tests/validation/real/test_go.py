@@ -15,7 +15,7 @@ from sim.engine import simulate
 from sim.model.machines import SCHEDULERS
 from tests.validation.real.measure_go import AT_ONCE, BURSTS, EVERY_MS
 
-REAL = json.loads((Path(__file__).parent / "data" / "go.json").read_text())
+REAL = json.loads((Path(__file__).parent / "data" / "go.json").read_text("utf-8"))
 
 
 def mean_s(gomaxprocs: int, keys: str = "") -> float:

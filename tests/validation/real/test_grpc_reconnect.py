@@ -16,7 +16,7 @@ RISK = 0.001 / len(CASES)
 
 
 def stored_delays_s(name: str, case: Case) -> np.ndarray:
-    return np.array(json.loads((DATA / f"{name}.json").read_text())["delays_s"][str(case)])
+    return np.array(json.loads((DATA / f"{name}.json").read_text("utf-8"))["delays_s"][str(case)])
 
 
 def check_against_recording(delays_s: np.ndarray, case: Case) -> None:

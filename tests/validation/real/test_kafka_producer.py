@@ -12,7 +12,7 @@ from sim.engine import simulate
 from sim.engine.observed.run import Scope
 from sim.scenario import load_text
 
-MEASURED: dict[str, Any] = json.loads((Path(__file__).parent / "data" / "kafka_producer.json").read_text())
+MEASURED: dict[str, Any] = json.loads((Path(__file__).parent / "data" / "kafka_producer.json").read_text("utf-8"))
 PRODUCER = """
 scenario: producer
 run: {{duration: 8s, warmup: 500ms, drain: 1s}}

@@ -19,7 +19,7 @@ from sim.engine.measures.lost_writes import lost_writes
 from sim.scenario import load_text
 from tests.tiers.meter import shared
 
-ROWS = json.loads((Path(__file__).parent / "data" / "kafka_published.json").read_text())["rows"]
+ROWS = json.loads((Path(__file__).parent / "data" / "kafka_published.json").read_text("utf-8"))["rows"]
 PUBLISHED: dict[str, float] = {name: fmean(row["values"]) for name, row in ROWS.items()}
 SEEDS = range(20)
 """Where the phase of heartbeats matters, a row is the mean of these."""

@@ -28,7 +28,7 @@ from tests.model.filters.by_hand import ByHand
 from tests.model.filters.stories import client_of, plainly
 from tests.model.limits.alone import after, record_of
 
-RECORD = json.loads((Path(__file__).parent / "data" / "libraries.json").read_text())
+RECORD = json.loads((Path(__file__).parent / "data" / "libraries.json").read_text("utf-8"))
 ENDED = OK, ERROR, CANCELLED
 
 

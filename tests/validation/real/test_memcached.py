@@ -15,7 +15,7 @@ from sim.systems.stores.memcached import Memcached
 from sim.systems.stores.memcached.slabs import chunk_sizes
 
 FOLDER = Path(__file__).parent
-MEASURED = json.loads((FOLDER / "data/memcached.json").read_text())
+MEASURED = json.loads((FOLDER / "data/memcached.json").read_text("utf-8"))
 MIB, HALF_A_PAGE = 1 << 20, 1 << 19
 
 

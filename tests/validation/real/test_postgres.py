@@ -12,7 +12,7 @@ from sim.engine import simulate
 from sim.scenario import load
 
 FOLDER = Path(__file__).parent
-MEASURED: dict[str, Any] = json.loads((FOLDER / "data" / "postgres.json").read_text())
+MEASURED: dict[str, Any] = json.loads((FOLDER / "data" / "postgres.json").read_text("utf-8"))
 ROWS = [(mode, row) for mode in ("off", "remote_write", "on") for row in MEASURED[mode]]
 
 

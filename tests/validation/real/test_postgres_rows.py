@@ -192,7 +192,7 @@ def test_a_row_that_was_deleted_and_inserted_again_cannot_be_locked_at_repeatabl
 @pytest.mark.skipif("DSIM_HERMITAGE" not in os.environ, reason="needs Hermitage's postgres.md")
 def test_hermitage(address):
     cases = []
-    for block in re.findall(r"```sql\n(begin.*?)```", Path(os.environ["DSIM_HERMITAGE"]).read_text(), re.S):
+    for block in re.findall(r"```sql\n(begin.*?)```", Path(os.environ["DSIM_HERMITAGE"]).read_text("utf-8"), re.S):
         lines = re.findall(r"^(?!begin)(.*?);\s*-- T(\d)", block.replace("abort;", "rollback;"), re.M)
         cases.append((re.search("level (.*?);", block)[1], [(int(number) - 1, text) for text, number in lines]))
     assert len(cases) == 20 and not [pair for pair in on_both(address, cases) if pair[0] != pair[1]]

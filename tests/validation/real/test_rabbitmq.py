@@ -15,7 +15,7 @@ from sim.engine import Run, simulate
 from sim.scenario import load
 
 FOLDER = Path(__file__).parent
-MEASURED: dict[str, Any] = json.loads((FOLDER / "data" / "rabbitmq.json").read_text())
+MEASURED: dict[str, Any] = json.loads((FOLDER / "data" / "rabbitmq.json").read_text("utf-8"))
 
 
 def simulated(prefetch: int, **changes: str) -> Run:

@@ -12,7 +12,7 @@ import sim
 from sim.engine import simulate
 from sim.engine.measures.lost_writes import lost_writes
 
-MEASURED = json.loads((Path(__file__).parent / "data/redis_load.json").read_text())
+MEASURED = json.loads((Path(__file__).parent / "data/redis_load.json").read_text("utf-8"))
 SYSTEM = """
 run: {{duration: {duration}, warmup: 0s, window: {window}}}
 nodes: {{near: {{zones: [a]}}, far: {{zones: [b]}}, others: {{count: 3, zones: [b]}}}}

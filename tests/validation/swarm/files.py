@@ -46,7 +46,7 @@ def originals() -> tuple[tuple[str, Path], ...]:
     """Texts of valid scenarios, each with its folder."""
     found = [(text, VALID) for text in texts(VALID).values()]
     files = sorted(file for place in ("scenarios", "sim/ui/cli/templates") for file in (ROOT / place).rglob("*.yaml"))
-    found += [(file.read_text(), file.parent) for file in files]
+    found += [(file.read_text("utf-8"), file.parent) for file in files]
     return tuple((text, folder) for text, folder in found if "\nscenario:" in f"\n{text}")
 
 

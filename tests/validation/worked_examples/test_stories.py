@@ -35,7 +35,7 @@ BASE: dict[str, Any] = {
 
 
 def read(path: Path) -> dict[str, Any]:
-    story: dict[str, Any] = data_of(path.read_text())
+    story: dict[str, Any] = data_of(path.read_text("utf-8"))
     return story
 
 

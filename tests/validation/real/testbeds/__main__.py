@@ -116,7 +116,7 @@ def _expanded(phases: Iterable[str], awaited: frozenset[Path] = frozenset()) -> 
                 is_there = file.exists()
                 time.sleep(1.0)  # Its writer may not have finished yet.
                 if is_there:
-                    yield from _expanded(list(map(_phase, file.read_text().split())), awaited | {file})
+                    yield from _expanded(list(map(_phase, file.read_text("utf-8").split())), awaited | {file})
                     break
 
 

@@ -73,7 +73,7 @@ class Servers:
         ticks: dict[int, int] = defaultdict(int)
         for stat in Path("/proc").glob("[0-9]*/stat"):
             with suppress(OSError, IndexError):
-                fields = stat.read_text().rpartition(")")[2].split()
+                fields = stat.read_text("utf-8").rpartition(")")[2].split()
                 children[int(fields[1])].append(int(stat.parent.name))
                 ticks[int(stat.parent.name)] = sum(map(int, fields[11:15]))  # utime, stime, cutime, cstime
 
