@@ -65,9 +65,12 @@ def test_a_file_past_its_size_limit_is_rejected_before_it_is_parsed(tmp_path, pa
 
 
 @pytest.mark.parametrize("chunk", [3, 7, 1 << 22])
-def test_long_lines_are_skipped_wherever_chunks_end(tmp_path, monkeypatch, chunk: int) -> None:
+@pytest.mark.parametrize("newline", ["\n", "\r\n", "\r"])
+def test_long_lines_are_skipped_wherever_chunks_end(tmp_path, monkeypatch, chunk: int, newline: str) -> None:
     monkeypatch.setattr(documents, "CHUNK", chunk)
-    (file := tmp_path / "log").write_text(f"first\n{'x' * 11}\n{chr(0) * 40}0123456789\n{'y' * 30}\nlast\n{'z' * 11}")
+    (file := tmp_path / "log").write_text(
+        f"first\n{'x' * 11}\n{chr(0) * 40}0123456789\n{'y' * 30}\nlast\n{'z' * 11}", newline=newline
+    )
     lines = TextLines(file, None, 10)
     assert "".join(lines).split("\n") == ["first", "", "0123456789", "", "last", ""]
     assert lines.long_lines == 3 and "more than 10 characters, the limit" in next(lines.notes("log"))

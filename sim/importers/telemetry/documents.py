@@ -203,7 +203,7 @@ class TextLines:
         return "\n".join(line if len(line) <= self.max_length else "" for line in lines)
 
     def _decoded_chunks(self) -> Iterator[str]:
-        decoder = None
+        decoder, follows_carriage_return = None, False
         try:
             chunks = unpacked_chunks(self.file, self.limit)
             for chunk in (data[at : at + _TEXT_CHUNK] for data in chunks for at in range(0, len(data), _TEXT_CHUNK)):
@@ -211,6 +211,9 @@ class TextLines:
                 text = decoder.decode(chunk)
                 if "\0" in text:
                     text = "" if text.count("\0") == len(text) else text.replace("\0", "")
+                if text:  # a chunk can end between the two characters of a line break
+                    text = text.removeprefix("\n") if follows_carriage_return else text
+                    follows_carriage_return = text.endswith("\r")
                 yield text.replace("\r\n", "\n").replace("\r", "\n") if "\r" in text else text
         except TruncatedFileError:
             self.is_truncated = True

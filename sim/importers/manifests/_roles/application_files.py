@@ -141,7 +141,7 @@ def _project_label(file: Path) -> str:
     """Return a label that includes the project's folder, because equal labels are taken as one shared file."""
     whole = Path(os.path.abspath(file))
     depth = max((len(Path(inner).parts) for inner in _FOLDERS[1:] if whole.parent.match(inner)), default=0)
-    return file_label(file) if whole.is_relative_to(Path.cwd()) else str(Path(*whole.parts[1:][-depth - 2 :]))
+    return file_label(file) if whole.is_relative_to(Path.cwd()) else "/".join(whole.parts[1:][-depth - 2 :])
 
 
 def _text_values(text: str, label: str, profiles: set[str]) -> Iterator[tuple[str, Variable]]:

@@ -72,7 +72,7 @@ class ManifestMap(dict[str, Any]):
 def file_label(file: Path) -> str:
     """Return a file's name for comments and messages: relative to the working directory if possible, never absolute."""
     whole, here = Path(os.path.abspath(file)), Path.cwd()
-    return str(whole.relative_to(here)) if whole.is_relative_to(here) else str(Path(*whole.parts[1:][-2:]))
+    return (whole.relative_to(here) if whole.is_relative_to(here) else Path(*whole.parts[1:][-2:])).as_posix()
 
 
 def read_manifest_text(file: Path) -> str:

@@ -6,6 +6,7 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
+from pathlib import PurePath
 from typing import Any, TypeVar
 
 from sim.core.errors import DsimError
@@ -80,7 +81,7 @@ def tool_needed(document: ManifestMap, folder: str) -> str:
     """Return a message with the command to run if a document is an input of Kustomize or Helm, else ""."""
     kind, has = document.text("kind"), document.keys()
     is_ours = "kustomize.config" in document.text("apiVersion") or "spec" not in has
-    is_named = document.file.rpartition("/")[2].lower().startswith("kustomization")
+    is_named = PurePath(document.file).name.lower().startswith("kustomization")
     if is_ours and (kind in ("Kustomization", "Component") or (not kind and is_named)):
         return f"is for Kustomize, which dsim does not run; write kubectl kustomize {folder} | dsim fit -"
     if not kind and document.text("name") and document.text("version") and document.file.endswith("Chart.yaml"):
