@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.core.compiled import _code_summaries, compiler, jit, prebuilt
+from sim.core.compiled import _code_summaries, _progress, compiler, jit, prebuilt
 from sim.core.compiled._unit_hash import UnitHasher
 from sim.core.compiled.jit import CompilationUnit, i8, kernel
 
@@ -54,6 +54,27 @@ def compilations(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[str]:
     monkeypatch.setattr(_code_summaries, "_cache_folder", lambda: summaries)
     monkeypatch.setenv("DSIM_CACHE_DIR", str(tmp_path / "cache"))
     return counted
+
+
+def test_a_compilation_reports_its_functions_and_a_cached_unit_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
+    lines: list[str] = []
+    monkeypatch.setattr(jit, "_progress_listener", lines.append)
+    monkeypatch.setattr(_progress, "FUNCTIONS_PER_REPORT", 1)
+
+    @kernel(i8, i8)
+    def increment(number):
+        return number + 1
+
+    def add_two(number):
+        return increment(increment(number))
+
+    for counted in (CompilationUnit("counted"), CompilationUnit("counted")):
+        assert counted.callable(counted.entry(i8, i8)(add_two))(40) == 42
+    assert [line.partition("(counted): ")[2] for line in lines] == [
+        "step 1 of 2, 0 of 2 functions",
+        "step 1 of 2, 1 of 2 functions",
+        "step 2 of 2, optimizing the machine code",
+    ]
 
 
 def test_entry_points_that_come_later(compilations: list[str]) -> None:

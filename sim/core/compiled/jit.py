@@ -65,6 +65,24 @@ def kernel(result: Any = None, *arguments: Any, inline: bool = False) -> Callabl
 C_TYPES: dict[str, Any] = {void: None, i8: ctypes.c_int64, f8: ctypes.c_double, u8: ctypes.c_uint64}
 
 
+def _print_progress(line: str) -> None:
+    """Print a line about a compilation on stderr, unless this is a worker process."""
+    from multiprocessing import parent_process
+
+    if parent_process() is None:
+        with suppress(OSError):
+            print(line, file=sys.stderr, flush=True)
+
+
+_progress_listener: Callable[[str], None] = _print_progress
+
+
+def _send_progress_to(listener: Callable[[str], None]) -> None:
+    """Choose the function that receives this process's lines about the progress of compilations."""
+    global _progress_listener
+    _progress_listener = listener
+
+
 class CompilationUnit:
     """A group of entry points that Numba compiles together. The arguments of the entry points are numbers."""
 
@@ -147,7 +165,10 @@ class CompilationUnit:
         if stored := self._prebuilt_code(unit_hash) or read_cached(self._cache_path(unit_hash)):
             return stored
         self.before_compiling()
-        code = self._compile(hasher)
+        from sim.core.compiled._progress import reporting_progress
+
+        with reporting_progress(self.name, hasher.functions, _progress_listener):
+            code = self._compile(hasher)
         # The compiler is imported late, and may have been edited since this process hashed it.
         if isinstance(code, bytes) and hasher.is_complete and current_generator_hash() == generator_hash():
             _write_object_file(self._cache_path(unit_hash), code)

@@ -42,7 +42,7 @@ def library(progress: Callable[[str], None] = lambda text: None) -> bytes:
     for files in archives:
         if is_current(files, hashes):
             return files[_wasm.LIBRARY.name]
-    progress("compiling the changed parts of the kernel to WebAssembly, which takes up to two minutes")
+    progress("compiling the changed parts of the kernel to WebAssembly")
     files = build_files(hashes, min(archives, key=lambda files: len(stale_units(hashes, files))))
     write_cached(cache_path, pack_archive(files))
     return files[_wasm.LIBRARY.name]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
@@ -32,11 +31,10 @@ _LOGGED_AFTER_S = 2.0
 
 
 def announce_compilation(enabled: bool) -> None:
-    """Arrange for a notice to be printed if the kernel has to be compiled, so that the pause is explained."""
-    from sim.core.compiled.jit import KERNEL
+    """Choose whether the progress of a compilation is printed."""
+    from sim.core.compiled.jit import _print_progress, _send_progress_to
 
-    text = "Compiling the kernel (once; about 25 s) …"
-    KERNEL.before_compiling = lambda: print(text, file=sys.stderr, flush=True) if enabled else None
+    _send_progress_to(_print_progress if enabled else lambda line: None)
 
 
 class ProgressBar:

@@ -48,7 +48,7 @@ Send = Callable[[Line], None]
 
 NOTICE_AFTER_S = 0.5
 """Seconds without progress in the first run after which the page explains the delay."""
-COMPILING = "The simulator is being compiled. This happens once, and takes about 25 s."
+COMPILING = "The simulator is being compiled. This happens only once."
 STARTING = "The simulator is starting."
 SIMULATING = "The first seconds of the run are being simulated. A large system takes a while."
 BUG = "This is a bug in dsim, not in your input. The terminal says more: please report it with the scenario file."
@@ -287,7 +287,8 @@ class PageSession:
         while True:
             await asyncio.sleep(NOTICE_AFTER_S)
             why = SIMULATING if self._ready.done() else STARTING
-            why = COMPILING if self._workers.compiling else why
+            if self._workers.compiling:
+                why = self._workers.compiling_progress or COMPILING
             if why != said:
                 send({"busy": why})
                 said = why

@@ -16,7 +16,7 @@ from queue import SimpleQueue
 from threading import Thread
 from typing import Any, BinaryIO, Literal, NamedTuple
 
-from sim.core.compiled.jit import CompilationUnit
+from sim.core.compiled.jit import CompilationUnit, _send_progress_to
 from sim.core.plugins import Plugin, load_plugin
 from sim.core.startup import enable_garbage_collector
 from sim.engine.observed.run import Run
@@ -42,8 +42,8 @@ class WorkerJob(NamedTuple):
 
 
 class WorkerReply(NamedTuple):
-    """A reply to job `number`. Its payload is the windows so far (`part`), a `Run` or an event log (`run`), or an
-    exception (`error`)."""
+    """A reply to job `number`. Its payload is the windows so far (`part`), a `Run` or an event log (`run`), an
+    exception (`error`), or a line about the progress, if there is one (`compiling`)."""
 
     number: int
     kind: Literal["begun", "compiling", "part", "run", "error"]
@@ -70,6 +70,7 @@ class Worker:
 
     def process_jobs(self) -> None:
         CompilationUnit.before_compiling = staticmethod(lambda: self._reply("compiling"))
+        _send_progress_to(partial(self._reply, "compiling"))
         Thread(target=self._read_jobs, daemon=True).start()
         while True:
             job = self._waiting.get()

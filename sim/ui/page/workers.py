@@ -59,6 +59,11 @@ class WorkerPool:
         return any(process.compiling for process in self._all)
 
     @property
+    def compiling_progress(self) -> str:
+        """Return the latest line about the progress of a worker's compilation, or "" if there is none."""
+        return next((process.compiling_progress for process in self._all if process.compiling), "")
+
+    @property
     def processes(self) -> list[int]:
         """Return the process ids of the workers."""
         return [process.process_id for process in self._all]
@@ -172,6 +177,7 @@ class _WorkerProcess:
     def __init__(self, code_of: _CodeOf) -> None:
         self._code_of = code_of
         self.compiling = self._awake = False
+        self.compiling_progress = ""
         self._process: subprocess.Popen[bytes] | None = None
         self._number = self._heard = 0
         self._answer: asyncio.Future[Run] | None = None
@@ -242,6 +248,8 @@ class _WorkerProcess:
 
     def _handle_reply(self, answer: WorkerReply) -> None:
         self._heard, self._awake, self.compiling = answer.number, True, answer.kind == "compiling"
+        if self.compiling:
+            self.compiling_progress = answer.payload or ""
         if self._answer is None or self._answer.done() or answer.number != self._number:
             return
         if answer.kind == "part":

@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 import sim.experiment
-from sim.core.compiled.jit import KERNEL
+from sim.core.compiled import jit
 from sim.experiment import load_results
 from tests.ui.cli.command import Command
 
@@ -287,9 +287,9 @@ def test_run_handles_a_closed_output_pipe(options: list[str]) -> None:
 @pytest.mark.usefixtures("without_plugins")
 def test_the_compilation_is_announced(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Only where something is compiled: not for runs that come from the store."""
-    monkeypatch.setattr("sim.engine.prepare", lambda: KERNEL.before_compiling())
+    monkeypatch.setattr("sim.engine.prepare", lambda: jit._progress_listener("Compiling"))
     monkeypatch.setenv("DSIM_STORE", str(folder / "store"))
     assert "Compiling" not in dsim.refused("small.yaml", "--replications", "0")
     assert "Compiling" not in dsim("small.yaml", "--quiet", "--seed", "2").output
-    assert dsim("small.yaml").stderr == "Compiling the kernel (once; about 25 s) …\n"
+    assert dsim("small.yaml").stderr == "Compiling\n"
     assert "Compiling" not in dsim("small.yaml").stderr
