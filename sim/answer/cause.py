@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -16,6 +15,7 @@ from sim.answer.backlog_text import backlog_sentence
 from sim.answer.cause_text import problem_sentence
 from sim.answer.harm import MIN_DELAY_S, MIN_TRACED, MIN_TRACED_UNANIMOUS, Backlog, Harm, find_harm  # noqa: F401 (re-exported)
 from sim.answer.queues import QueueSummary
+from sim.core._shell import quote_argument
 from sim.core.words import listed
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
@@ -122,7 +122,7 @@ class Fix:
     @property
     def options(self) -> str:
         """Return the changes as command-line options, quoted for a POSIX shell."""
-        return " ".join(f"--change {shlex.quote(change)}" for change in self.changes)
+        return " ".join(f"--change {quote_argument(change)}" for change in self.changes)
 
 
 @dataclass(frozen=True, slots=True, repr=False)

@@ -38,6 +38,11 @@ def reserve_zeroed(size: int, huge_page_ranges: Iterable[tuple[int, int]] = ()) 
 
 
 def _map_zeroed(size: int, huge_page_ranges: Iterable[tuple[int, int]]) -> mmap.mmap | memoryview:
+    if sys.platform == "win32":
+        from sim.core._sparse_file import map_sparse_file
+
+        with suppress(OSError):  # without a sparse file, all of the memory is committed
+            return map_sparse_file(size)
     if not hasattr(mmap, "MADV_HUGEPAGE"):
         import numpy as np  # `dsim --version` imports this module
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import atexit
+import os
 import subprocess
 import sys
 from collections.abc import Mapping, Sequence
@@ -155,7 +156,10 @@ def _serve_file(file: str | Path, port: int | None, browser: bool) -> subprocess
     options = [*(["--port", str(port)] if port else []), *([] if browser else ["--no-browser"])]
     start = f"import sys; sys.path[:] = {sys.path!r}; from sim.ui.cli import main; main()"
     server = subprocess.Popen(
-        [sys.executable, "-c", start, "play", *options, "--", str(file)], stdout=subprocess.PIPE, text=True
+        [sys.executable, "-c", start, "play", *options, "--", str(file)],
+        stdout=subprocess.PIPE,
+        encoding="utf-8",
+        env=os.environ | {"PYTHONIOENCODING": "utf-8"},
     )
     assert server.stdout is not None
     atexit.register(server.terminate)

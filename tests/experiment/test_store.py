@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import math
+import os
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -168,7 +169,7 @@ def test_what_results_know_of_a_model() -> None:
 def refused(folder: Path) -> str:
     with pytest.raises(DsimError) as caught:
         load_results(folder)
-    return str(caught.value).removeprefix(f"{folder}")
+    return str(caught.value).removeprefix(f"{folder}").replace(os.sep, "/")
 
 
 def test_a_folder_without_results_is_refused(tmp_path: Path) -> None:

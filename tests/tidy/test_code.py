@@ -98,6 +98,26 @@ def test_the_package_makes_no_banned_call() -> None:
     assert hits.keys() == ALLOWED, "\n".join(f"{file} calls {call}: {why}" for (file, call), why in hits.items())
 
 
+def test_the_package_names_the_encoding_of_every_text_file() -> None:
+    """The default of Windows is a code page, which misreads UTF-8."""
+    arguments_without_encoding = {"read_text": 0, "write_text": 1}
+    hits = [
+        f"{name_of(path)}:{node.lineno}"
+        for path in modules().values()
+        for node in nodes_of(path)
+        if isinstance(node, ast.Call) and "encoding" not in {keyword.arg for keyword in node.keywords}
+        if arguments_without_encoding.get(getattr(node.func, "attr", "")) == len(node.args)
+    ]
+    assert not hits
+
+
+def test_printed_commands_are_quoted_for_the_users_shell() -> None:
+    """The two importers write the commands of Linux containers."""
+    quoting = {name_of(path) for path in modules().values() if calls_in(path) & {"shlex.quote", "shlex.join"}}
+    importers = {"sim/importers/command_lines.py", "sim/importers/manifests/_builds/start_scripts.py"}
+    assert quoting == {"sim/core/_shell.py", *importers}
+
+
 def test_the_package_needs_no_posix() -> None:
     """No file imports at its top what Windows lacks, and none uses it without having looked (`hasattr`)."""
     nodes = [(path, node) for path in modules().values() for node in tree_of(path).body]

@@ -16,6 +16,7 @@ from sim.core.plugins import loaded_plugins
 from sim.scenario.gallery import gallery_scenarios, plugins_of
 from sim.ui._mcp.manual import search
 from sim.ui._mcp.worker import Worker, shorten
+from tests.platforms.features import HAS_SYMLINKS, needs_symlinks
 from tests.tidy.sources import ROOT, imports_of, python_files
 from tests.ui.cli.command import Command
 
@@ -44,7 +45,8 @@ def folders(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         for name, text in files.items():
             (tmp_path / folder / name).write_text(text, "utf-8")
     monkeypatch.chdir(tmp_path / "served")
-    Path("link").symlink_to(tmp_path / "served-not", target_is_directory=True)
+    if HAS_SYMLINKS:
+        Path("link").symlink_to(tmp_path / "served-not", target_is_directory=True)
 
 
 def call(tool: str, *arguments: Any) -> dict[str, Any]:
@@ -84,6 +86,7 @@ def test_a_run_gives_a_short_answer() -> None:
     ],
     ids=["scenario", "include", "replay", "distribution", "topology"],
 )
+@needs_symlinks
 def test_a_scenario_reads_nothing_outside(source: str, outside: str) -> None:
     assert "outside the allowed folder" in call("validate", source % outside, [])["answer"]["errors"][0]
 
@@ -100,6 +103,7 @@ def test_a_scenario_reads_nothing_outside(source: str, outside: str) -> None:
     ],
     ids=["include", "extends", "env_file", "Dockerfile", "mounted file", "mounted folder"],
 )
+@needs_symlinks
 def test_a_manifest_reads_nothing_outside(manifest: str, monkeypatch: pytest.MonkeyPatch) -> None:
     from sim.importers.fitting._inputs.sources import read_sources
 
@@ -114,6 +118,7 @@ def test_a_manifest_reads_nothing_outside(manifest: str, monkeypatch: pytest.Mon
     assert "served-not" in opened
 
 
+@needs_symlinks
 def test_fit_takes_only_files_and_overwrites_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("sim.importers.monitoring.reading.MonitoringReader.ask", lambda *_: pytest.fail("it asked"))
     for source, out, error in [
@@ -147,6 +152,7 @@ def test_the_command_explains_what_it_lacks(monkeypatch: pytest.MonkeyPatch) -> 
     assert "pip install" in Command("mcp").refused()
 
 
+@needs_symlinks
 def test_every_tool_answers_the_client_of_the_sdk() -> None:
     import os
 

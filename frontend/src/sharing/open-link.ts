@@ -5,7 +5,7 @@ import type { Page } from "../state/page";
 import { isLink, readLink } from "./link";
 
 const OWN = "The page shows its own scenario.";
-const ELSEWHERE = "dsim play 'LINK' opens it.";
+const ELSEWHERE = 'dsim play "LINK" opens it.';
 
 // Read a shared link before the page opens. Return the link if this data source has its scenario.
 export async function receive(page: Page) {

@@ -8,7 +8,7 @@ import { fragmentOf, isLink, writeLink } from "./link";
 import { availableImages, WHOLE_PAGE } from "./slides";
 
 const HOLDS = "It holds the scenario, your changes and the time on the clock.";
-const OPENS = `${HOLDS} Others open it with dsim play 'LINK', or paste it here.`;
+const OPENS = `${HOLDS} Others open it with dsim play "LINK", or paste it here.`;
 const STAYS =
   "The scenario is too large for a link, or needs a plugin or a data file. The link opens only where it is open already.";
 

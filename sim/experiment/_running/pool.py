@@ -87,6 +87,7 @@ def run_jobs(
                 board = np.memmap(path, float, "r+")
                 with _reusable_processes(min(workers, len(jobs))) as processes:
                     _gather_results(_submit(processes, work, jobs, path), take, board, look, are_killed=True)
+                board = np.array(board)  # closes the mapping: Windows cannot delete a mapped file
     except BrokenExecutor:
         raise DsimError(
             "a worker process was killed, perhaps for lack of memory; use fewer --workers or a shorter run"

@@ -100,15 +100,28 @@ def check_output_folder_free(target: Path) -> None:
 def _move_into_place(partial: Path, target: Path) -> None:
     """Rename the finished folder. If the target has been taken meanwhile, keep it under a similar name and raise."""
     if partial.parent == target:  # a mount point cannot be replaced
-        for entry in partial.iterdir():
-            os.replace(entry, target / entry.name)
-        partial.rmdir()
+        _move_contents(partial, target)
         return
     try:
-        os.replace(partial, target)
+        _rename_folder(partial, target)
     except OSError as error:
         if error.errno not in TAKEN:
             raise
         spare = Path(tempfile.mkdtemp(prefix=f"{target.name}-", dir=target.parent))
-        os.replace(partial, spare)
+        _rename_folder(partial, spare)
         raise DsimError(f"{target}: another process wrote there meanwhile; the results are kept in {spare}") from error
+
+
+def _rename_folder(source: Path, target: Path) -> None:
+    """Rename a folder to a path that is free or an empty folder. Raises: OSError, with an errno of `TAKEN` if not."""
+    if os.name == "nt" and target.is_dir() and not any(target.iterdir()):
+        # Windows never renames onto a folder, and cannot remove one that is a shell's working directory.
+        _move_contents(source, target)
+    else:
+        os.rename(source, target)
+
+
+def _move_contents(source: Path, target: Path) -> None:
+    for entry in list(source.iterdir()):
+        os.replace(entry, target / entry.name)
+    source.rmdir()

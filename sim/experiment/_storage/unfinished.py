@@ -46,8 +46,8 @@ def lock_folder(folder: Path) -> None:
 
 def unlock_folder(folder: Path) -> None:
     """Release the lock of a folder that is finished or about to be removed."""
-    if folder in _held:
-        os.close(_held.pop(folder))
+    if (descriptor := _held.pop(folder, None)) is not None:
+        os.close(descriptor)
         with suppress(OSError):
             (folder / WRITER).unlink()
 
@@ -55,6 +55,7 @@ def unlock_folder(folder: Path) -> None:
 def remove_unfinished_folders() -> None:
     """Remove the folders that this process was still writing; called when it exits."""
     for folder in list(_held):
+        unlock_folder(folder)  # Windows cannot remove an open file
         shutil.rmtree(folder, ignore_errors=True)
 
 
@@ -99,7 +100,8 @@ class ScratchFolder(TemporaryDirectory[str]):
 
     def cleanup(self) -> None:
         self._release()
-        super().cleanup()
+        with suppress(OSError):  # on Windows, a file may still be open after an error
+            super().cleanup()
 
 
 def create_partial_folder(target: Path, beside: Path) -> Path:

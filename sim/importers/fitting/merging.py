@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import math
-import shlex
 from dataclasses import replace
 from typing import Any
 
+from sim.core._shell import quote_argument
 from sim.core.names import Endpoint
 from sim.core.numbers import format_configured_duration
 from sim.core.words import listed, truncate_names
@@ -231,7 +231,7 @@ class SettingsMerger:
         names = sorted((name for name in busy if name and busy[name] >= BUSY_CORES), key=lambda name: -busy[name])
         if names:
             usage = listed(truncate_names([f"{name} ({busy[name]:.2g} cores)" for name in names], 4))
-            hint = f"If one is a service under another name, add --same {shlex.quote(names[0])}=NAME."
+            hint = f"If one is a service under another name, add --same {quote_argument(names[0])}=NAME."
             self.known.notes.append(f"The CPU usage of {usage} is not in the scenario. {hint}")
 
 

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from sim.core._paths import portable_path
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.model.forms.scalar import IncludedText, to_inline_yaml
 from sim.scenario._sections.document import EVIDENCE, FILE_ONLY
@@ -56,7 +57,7 @@ def _relative_to(folder: Path, value: Any) -> Any:
         return value
     before, name, after = found.groups() if (found := re.fullmatch(r"(\w+\()(.*)(\))", value)) else ("", value, "")
     file = value.folder / name.strip()
-    return before + os.path.relpath(file, folder) + after if "." in name and os.path.isfile(file) else str(value)
+    return before + portable_path(file, folder) + after if "." in name and os.path.isfile(file) else str(value)
 
 
 def with_changes(document: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, Any]:

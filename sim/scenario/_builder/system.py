@@ -79,7 +79,7 @@ class System(SystemMethods):
         if path is None:
             return document_text(self.to_dict())
         text = text_for_other_folder(self.to_scenario(), Path(path).parent)
-        Path(path).write_text(text, "utf-8")
+        Path(path).write_text(text, "utf-8", newline="\n")
         return text
 
     def to_scenario(self) -> Scenario:

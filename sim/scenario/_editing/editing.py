@@ -10,6 +10,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from sim.core._paths import portable_path
+from sim.core._shell import quote_argument
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.model import Model
 from sim.model.forms.scalar import to_inline_yaml
@@ -146,7 +148,7 @@ def edited_scenario(
             result = load_text(text, name, folder=scenario.file.folder, tries_play=False)
             if _comparable_model(result.resolve(variant)) == wanted:
                 return result, keeps_layout
-    options = " ".join(f"--set '{key}={value}'" for key, value in changes.items())
+    options = " ".join(f"--set {quote_argument(f'{key}={value}')}" for key, value in changes.items())
     raise DsimError(f"{name}: the new values cannot be written into this file; use {options}")
 
 
@@ -196,7 +198,7 @@ def text_for_other_folder(scenario: Scenario, folder: Path) -> str:
     def moved(name: str) -> str:
         if os.path.isabs(name) or os.path.abspath(home / name) not in included | scenario.named_files:
             return name
-        return Path(os.path.relpath(os.path.realpath(home / name), folder.resolve())).as_posix()
+        return portable_path(os.path.realpath(home / name), folder.resolve())
 
     replacements = []
     for start, end, event in scalar_spans(text):

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import math
-import shlex
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from sim.core._shell import join_command
 from sim.core.errors import DsimError
 from sim.core.words import listed
 from sim.engine.observed._workloads import CheckOutcome
@@ -79,7 +79,7 @@ class Counterexample:
         words = ["dsim", name, _short_path(path), "--variant", model.variant, *options]
         words += [word for plugin in plugins_used_by(self.scenario) for word in ("--plugin", _short_path(plugin.path))]
         words += [word for change in self.scenario.overrides for word in ("--set", change)]
-        return shlex.join(words) if path.is_file() else None
+        return join_command(words) if path.is_file() else None
 
     def events(self) -> EventLog:
         """Replay it, and return its event log."""
@@ -170,7 +170,7 @@ class Counterexamples(NotebookDisplay):
                 title = found.text.partition("\n")[0]
                 claims = [claim.text for one in found.scenario.expectations for claim in one.claims]
                 text = _finding_text(found.scenario, found._model.variant, title, claims, Path(folder))
-                (partial / "counterexample.yaml").write_text(text, encoding="utf-8")
+                (partial / "counterexample.yaml").write_text(text, "utf-8", newline="\n")
         return [Path(folder) / "counterexample.yaml" for _ in self.findings]
 
     def _document(self) -> dict[str, Any]:

@@ -8,7 +8,6 @@ from __future__ import annotations
 import faulthandler
 import json
 import os
-import shlex
 import subprocess
 import sys
 from collections.abc import Callable
@@ -19,6 +18,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from sim.core._confinement import refuse_if_confined
+from sim.core._shell import quote_argument
 from sim.core.compiled.jit import PACKAGE
 from sim.core.errors import DsimError
 from sim.engine import prepare
@@ -57,7 +57,7 @@ def grade_code(
                 on_test(test)
     except DsimError as error:
         return Grade(lab.name, name, seed, problems=(str(error),))
-    plugin = f" --plugin {shlex.quote(name)}"
+    plugin = f" --plugin {quote_argument(name)}"
     tests = tuple(replace(test, command=test.command and test.command + plugin) for test in grade.tests)
     return replace(grade, submission=name, tests=tests)
 

@@ -12,8 +12,10 @@ MAX_MEMORY_BYTES = 10**9
 def resident_bytes() -> int:
     """Return the resident memory of this process plus that of its largest worker, or 0 if it is unknown."""
     with suppress(OSError):  # there is no /proc, or a process has just ended
-        workers = [pid for file in Path("/proc/self/task").glob("*/children") for pid in file.read_text().split()]
-        own, *others = (int(Path("/proc", pid, "statm").read_text().split()[1]) for pid in ("self", *workers))
+        workers = [
+            pid for file in Path("/proc/self/task").glob("*/children") for pid in file.read_text("ascii").split()
+        ]
+        own, *others = (int(Path("/proc", pid, "statm").read_text("ascii").split()[1]) for pid in ("self", *workers))
         return (own + max(others, default=0)) * mmap.PAGESIZE
     return 0
 

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import math
-import shlex
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Literal
 
 from sim.answer.answer import Answer, answer
 from sim.answer.claims import claim_sentence
+from sim.core._shell import join_command
 from sim.core.errors import ScenarioErrors
 from sim.core.words import truncate_names
 from sim.engine import prepare
@@ -253,7 +253,9 @@ def _graded_test(trial: FaultTrial, trials: FaultTrials, claims: Sequence[Claim]
     collapse = f"; {trial.collapsed_runs} of {runs} runs are still failing at the end" if trial.collapsed_runs else ""
     cause = _failure_cause(answer(results, system.variant), judged, trial.runs)
     variant = ["--variant", system.variant] if len(system.scenario.variants) > 1 else []
-    start = shlex.join(["dsim", "run", system.file, *variant, "--seed", str(trials.seed), "--replications", str(runs)])
+    start = join_command(
+        ["dsim", "run", system.file, *variant, "--seed", str(trials.seed), "--replications", str(runs)]
+    )
     changes = {"failures": "null"} | trial.changes
     command = f"{start} {format_set_options(changes)}"
     changes |= {"run.seed": str(trials.seed), "run.replications": str(runs)}

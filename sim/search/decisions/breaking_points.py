@@ -268,7 +268,7 @@ class BreakingPoints(NotebookDisplay):
             texts[f"{number}-{name}.yaml"] = self.scenario_text(finding, Path(folder))
         with atomic_output_folder(Path(folder)) as partial:
             for name, text in texts.items():
-                (partial / name).write_text(text, encoding="utf-8")
+                (partial / name).write_text(text, "utf-8", newline="\n")
         return [Path(folder) / name for name in texts]
 
 

@@ -3,12 +3,12 @@ simulated."""
 
 from __future__ import annotations
 
-import shlex
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 
 import sim.search.linting.rules  # noqa: F401 — registers the rules
+from sim.core._shell import join_command
 from sim.search.linting.rule import RULES, Changes, LintSuspicion, LintTrial
 from sim.search.system import LintedSystem
 from sim.systems._sharding.router import maps_by_shard
@@ -41,12 +41,12 @@ def trial_command(system: LintedSystem, trial: LintTrial, more: Sequence[str] = 
     """Return the `dsim run` shell command for a trial, with the extra options in `more`."""
     variant = ["--variant", system.variant] if len(system.scenario.variants) > 1 else []
     given = [part for change in system.scenario.overrides for part in ("--set", change)]
-    start = shlex.join(["dsim", "run", system.file, *variant, *more, "--replications", str(trial.runs), *given])
+    start = join_command(["dsim", "run", system.file, *variant, *more, "--replications", str(trial.runs), *given])
     return f"{start} {format_set_options(trial.changes)}".rstrip()
 
 
 def format_set_options(changes: Changes) -> str:
-    return shlex.join(part for key, value in changes.items() for part in ("--set", f"{key}={value}"))
+    return join_command(part for key, value in changes.items() for part in ("--set", f"{key}={value}"))
 
 
 def _one_shard_each(suspicions: Sequence[LintSuspicion], system: LintedSystem) -> list[LintSuspicion]:

@@ -88,7 +88,7 @@ def _run_worker(settings: Settings) -> MaelstromResult:
         if not report.exists():
             status = worker.returncode
             raise PluginError(f"{settings.node}: the process of the nodes ended early, with the status {status}")
-        document = json.loads(report.read_text())
+        document = json.loads(report.read_bytes())
     if "error" in document:
         raise PluginError(document["error"])
     return MaelstromResult(**document)

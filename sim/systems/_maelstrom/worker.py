@@ -31,7 +31,7 @@ CLIENTS = {"kafka": KafkaClients, "txn-rw-register": TransactionClients, "txn-li
 
 def _finish(report: Path, document: dict[str, Any]) -> NoReturn:
     """End the process without running the clean-up code of the nodes, which may wait."""
-    report.write_text(json.dumps(document))
+    report.write_text(json.dumps(document), "utf-8")
     _exit(0)
 
 

@@ -17,5 +17,5 @@ def serve(folder: str | Path = ".") -> None:
     try:
         from sim.ui._mcp.server import build_server
     except ImportError as error:
-        raise sim.DsimError(f"mcp: needs the MCP SDK ({error}); install it: pip install 'mcp>=2.4,<3'") from None
+        raise sim.DsimError(f'mcp: needs the MCP SDK ({error}); install it: pip install "mcp>=2.4,<3"') from None
     build_server(Path(folder).resolve()).run("stdio")

@@ -25,13 +25,14 @@ def _run() -> None:
     from sim.core.startup import prepare_for_imports
 
     prepare_for_imports()
+    from sim.core._shell import read_arguments
     from sim.ui.cli.commands import build_app
     from sim.ui.cli.errors import ExitStatus, drop_output, print_os_error
 
     warnings.formatwarning = lambda message, *_: f"{message}\n"  # print the message without its source location
     warnings.filterwarnings("ignore", "Glyph")  # a plot's font lacks a character of a name, which the user cannot fix
     try:
-        build_app(next(iter(sys.argv[1:]), None))()
+        build_app(next(iter(sys.argv[1:]), None))(read_arguments(sys.argv[1:]))
     except OSError as error:  # raised while printing the help or the version
         print_os_error(error, "nothing was done")
         sys.exit(ExitStatus.BAD_INPUT)

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import shlex
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
+from sim.core._shell import join_command
 from sim.core.startup import enable_garbage_collector
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import escape_control_characters
@@ -35,5 +35,5 @@ def site(
         enable_garbage_collector()
         with status_line(False, lambda: None) as show_status:
             write_site(folder, *files or (), progress=show_status)
-        serve = shlex.join(["python", "-m", "http.server", "--bind", "127.0.0.1", "--directory", str(folder)])
+        serve = join_command(["python", "-m", "http.server", "--bind", "127.0.0.1", "--directory", str(folder)])
         print(escape_control_characters(f"Wrote {folder}. Upload it to any file host, or try it with: {serve}"))

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import shlex
 import sys
 from collections.abc import Mapping
 from pathlib import Path
@@ -11,6 +10,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
+from sim.core._shell import join_command, quote_argument, split_command
 from sim.core.errors import DsimError
 from sim.core.startup import enable_garbage_collector
 from sim.ui.cli import options
@@ -132,7 +132,7 @@ def _write_starting_file(exercise: Challenge, name: str, path: Path) -> None:
     print_answer(exercise.sentences)
     steps = [["challenge", "predict", name, "VALUE"]] if exercise.definition.prediction else []
     steps += [run, grade]
-    commands = [f"  {shlex.join(['dsim', *step])}" for step in steps]
+    commands = [f"  {join_command(['dsim', *step])}" for step in steps]
     print(*map(escape_control_characters, ["", f"Wrote {path}. Edit it, and use:", *commands]), sep="\n")
 
 
@@ -169,7 +169,7 @@ def _grade_file(
         return
     can_repeat = grade.repeat_command and isinstance(path, Path) and path.suffix.lower() not in LINK_SUFFIXES
     commands = _repeat_instructions(name, grade.repeat_command) if can_repeat else []
-    commands += [f"For a hint: dsim challenge hint {shlex.quote(name)} 1"] if exercise.definition.hints else []
+    commands += [f"For a hint: dsim challenge hint {quote_argument(name)} 1"] if exercise.definition.hints else []
     print("", *map(escape_control_characters, commands), sep="\n")
     raise typer.Exit(ExitStatus.VIOLATED)
 
@@ -181,13 +181,13 @@ def _print_ended_test(test: GradedTest) -> None:
 
 def _repeat_instructions(name: str, command: str) -> list[str]:
     """Return how to run a failed test's command. A lab is handed in without its scenario, so that may be missing."""
-    program, verb, scenario, *options = shlex.split(command)
+    program, verb, scenario, *options = split_command(command)
     lines = []
     if not Path(scenario).exists():
         starter = "starter_" + re.sub(r"\W", "_", Path(name).stem)
-        command = shlex.join([program, verb, f"{starter}.yaml", *options])
+        command = join_command([program, verb, f"{starter}.yaml", *options])
         if not Path(f"{starter}.yaml").exists():
-            lines.append(f"To write the lab's scenario: dsim challenge start {shlex.quote(name)} --out {starter}.py")
+            lines.append(f"To write the lab's scenario: dsim challenge start {quote_argument(name)} --out {starter}.py")
     return [*lines, f"To repeat the first failed test: {command}"]
 
 

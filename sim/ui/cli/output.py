@@ -24,6 +24,7 @@ def open_streams() -> None:
     """Redirect closed standard streams to the null device, and escape characters that stdout cannot encode.
 
     Otherwise the next file to be opened would take a closed stream's descriptor, and receive the output.
+    On Windows, pipes and files get UTF-8, because the default code page lacks characters such as ✓.
     """
     for number in range(3):
         try:
@@ -32,8 +33,10 @@ def open_streams() -> None:
             os.open(os.devnull, os.O_RDWR)  # takes the lowest number that is free
     sys.stdout = sys.stdout or open(1, "w")  # noqa: SIM115
     sys.stderr = sys.stderr or open(2, "w")  # noqa: SIM115
-    if isinstance(sys.stdout, TextIOWrapper):
-        sys.stdout.reconfigure(errors="backslashreplace")
+    encoding = "utf-8" if os.name == "nt" and not os.environ.get("PYTHONIOENCODING") else None
+    for stream in (sys.stdout, sys.stderr):
+        if isinstance(stream, TextIOWrapper):
+            stream.reconfigure(encoding=encoding, errors="backslashreplace")
 
 
 def is_unicode() -> bool:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 import sys
 import time
 from collections.abc import Sequence
@@ -13,6 +12,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
+from sim.core._shell import join_command
 from sim.core.units import format_duration
 from sim.ui.cli import options
 from sim.ui.cli.errors import CommandStage, exit_status
@@ -94,7 +94,7 @@ def _write_report(
     name, overrides = next(iter(precomputed.scenario.files)), list(precomputed.scenario.overrides)
     command = f"sim.report(sim.load({name!r}, {overrides}), …)"
     if isinstance(file, Path):
-        command = shlex.join(["dsim", "report", _without_folder(file), *words, *(["--ask"] if ask else [])])
+        command = join_command(["dsim", "report", _without_folder(file), *words, *(["--ask"] if ask else [])])
     target = out or Path(f"{precomputed.scenario.name}.html")
     write_atomically(target, written(precomputed, results, command, ask=ask).encode())
     return target

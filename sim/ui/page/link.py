@@ -62,7 +62,7 @@ class LinkedSource:
         """Load the link's scenario. Raises: DsimError."""
         if loaded_plugins() or definitions:  # the scenario could name what they define
             raise DsimError(
-                "A link runs no plugin, but this dsim process has loaded one. Open it with: dsim play 'LINK'"
+                'A link runs no plugin, but this dsim process has loaded one. Open it with: dsim play "LINK"'
             )
         try:
             self.scenario = load_untrusted_text(carried.text, carried.name, carried.changes)

@@ -68,7 +68,7 @@ def rebuild_scenario(results: Results) -> Scenario:
             if not path.is_relative_to(root):  # an untrusted name could point to any file
                 raise DsimError(f"{name}: is not a valid path for a scenario file; run the scenario again")
             path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(text, "utf-8")
+            path.write_text(text, "utf-8", newline="\n")
         try:
             return load(folder / next(iter(files)), given)
         except DsimError as error:

@@ -3,13 +3,13 @@ simulated figures side by side."""
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Callable, Iterator
 from dataclasses import asdict
 from typing import Any
 
 from rich.console import Console
 
+from sim.core._shell import quote_argument
 from sim.core.grid import TextTable
 from sim.core.numbers import MISSING, Kind, format_quantity
 from sim.core.words import listed, truncate_names
@@ -93,7 +93,7 @@ def print_calibration(calibration: Calibration, file: str, console: Console, ful
         for sentence in shown:
             print_paragraph(console, sentence, label, indent=len(label))
     print_parts(console, ["Simulate it:"])
-    print_command(console, "", f"dsim run {shlex.quote(file)}")
+    print_command(console, "", f"dsim run {quote_argument(file)}")
 
 
 def calibration_document(calibration: Calibration, file: str) -> dict[str, Any]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import shlex
 from collections.abc import Iterator
 from dataclasses import asdict
 from html import escape
@@ -11,6 +10,7 @@ from typing import Any
 
 from rich.console import Console
 
+from sim.core._shell import quote_argument
 from sim.core.grid import TextTable, html_paragraph, to_html
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
@@ -193,7 +193,7 @@ def next_commands(found: Fit, file: str) -> list[tuple[str, str]]:
     slowest_s = max(
         (agreement.recorded.p99_s for agreement in found.agreements if agreement.recorded.p99_s > 0.0), default=0.5
     )
-    limit, file = format_duration(2.0 * slowest_s, 1), shlex.quote(file)
+    limit, file = format_duration(2.0 * slowest_s, 1), quote_argument(file)
     lint = f"dsim lint {file}", "what are the weak points? Each finding is simulated, with a fix"
     if math.isinf(found.saturation.low):
         return [
@@ -204,7 +204,7 @@ def next_commands(found: Fit, file: str) -> list[tuple[str, str]]:
     return [
         lint,
         (f"dsim play {file}", "change it in the browser"),
-        (f"dsim capacity {file} 'p99 < {limit}'", "how much load does it carry?"),
+        (f"dsim capacity {file} {quote_argument(f'p99 < {limit}')}", "how much load does it carry?"),
     ]
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 from html import escape
@@ -10,6 +9,7 @@ from typing import Any
 
 from rich.console import Console
 
+from sim.core._shell import quote_argument
 from sim.core.grid import html_paragraph
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
@@ -147,7 +147,9 @@ def untried_and_unexplained_notes(found: Lint) -> list[str]:
     if code := describe_python_code(found.system.model):
         sentences.append(f"The rules cannot see the load, timeouts and retries in {code}, and may miss weaknesses.")
     if others := [name for name in found.system.scenario.variants if name != found.system.variant]:
-        sentences.append(f"This is the variant {found.system.variant}. For another: --variant {shlex.quote(others[0])}")
+        sentences.append(
+            f"This is the variant {found.system.variant}. For another: --variant {quote_argument(others[0])}"
+        )
     return sentences
 
 

@@ -23,7 +23,7 @@ def test_a_missing_path_below_scenarios_is_the_bundled_one() -> None:
 
 def test_the_users_own_file_comes_first() -> None:
     Path("scenarios/django").mkdir(parents=True)
-    with pytest.raises(DsimError, match="scenarios/django"):
+    with pytest.raises(DsimError, match=r"scenarios[/\\]django"):
         read_sources(["scenarios/django"])
 
 

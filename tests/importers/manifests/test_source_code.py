@@ -11,6 +11,7 @@ from sim.importers.manifests._cloud.procfile import read_procfiles
 from sim.importers.manifests._roles.source_code import search_source_code
 from sim.importers.manifests._syntax.dockerfiles import parse_dockerfile
 from tests.importers.manifests.test_platforms import project, write_files
+from tests.platforms.features import needs_symlinks
 
 PAIR = "cart: {build: cart, ports: ['80:80']}, stock: {image: x}"
 
@@ -60,6 +61,7 @@ def test_code_tells_consumers_from_publishers(tmp_path: Path) -> None:
     assert (fitted.entries, fitted.publishers) == (["cart"], {"stock": ["cart"]})
 
 
+@needs_symlinks
 def test_the_search_stays_in_its_confinement(tmp_path: Path) -> None:
     write_files(tmp_path, {"outside.py": "get('http://stock')", "cart/a.py": ""})
     (tmp_path / "cart/b.py").symlink_to(tmp_path / "outside.py")

@@ -52,7 +52,10 @@ def test_directory(tmp_path: Path) -> None:
     (tmp_path / "folder").mkdir()
     assert refusal(tmp_path / "folder") == "folder: is a directory; give one scenario file"
     (tmp_path / "folder" / "a.yaml").write_text(PLAIN)
-    assert refusal(tmp_path / "folder") == "folder: is a directory; give one scenario file, for example folder/a.yaml"
+    assert (
+        refusal(tmp_path / "folder")
+        == f"folder: is a directory; give one scenario file, for example {Path('folder/a.yaml')}"
+    )
 
 
 def test_empty_file(tmp_path: Path) -> None:

@@ -18,6 +18,7 @@ from sim.core.errors import ScenarioErrors
 from sim.scenario import Scenario, load, load_text
 from sim.scenario._variants.includes import MAX_FILES, MAX_INCLUDE_DEPTH, read_document
 from sim.scenario._yaml.files import MAX_FILE_BYTES
+from tests.platforms.features import needs_symlinks
 from tests.scenario.language.test_variants import DOCUMENTS, merged_by_the_rfc
 
 SHOP = """\
@@ -114,6 +115,7 @@ def test_an_error_in_a_file_included_twice_is_reported_once(folder: Path) -> Non
     assert len(told(folder, "include: [parts/shop.yaml, parts/more.yaml]\n")) == 1
 
 
+@needs_symlinks
 def test_symlinks_are_followed(folder: Path) -> None:
     os.symlink(folder / "parts" / "shop.yaml", folder / "linked.yaml")
     os.symlink(folder / "parts", folder / "other")
@@ -122,6 +124,7 @@ def test_symlinks_are_followed(folder: Path) -> None:
     assert sentence == "main.yaml:1: include[1]: got other/shop.yaml a second time; remove one of the two"
 
 
+@needs_symlinks
 def test_a_cycle_through_a_symlink_ends(folder: Path) -> None:
     os.symlink(folder / "main.yaml", folder / "again.yaml")
     [sentence] = told(folder, "include: again.yaml\n")

@@ -12,6 +12,7 @@ import sim
 from sim.core.errors import DsimError
 from sim.search.challenges import grading
 from sim.search.challenges.class_results import escape_cell
+from tests.platforms.features import needs_symlinks
 from tests.ui.cli.command import Command
 
 CHALLENGE = """\
@@ -106,6 +107,7 @@ def test_health_checks_are_limited(challenge, monkeypatch):
     assert "control-plane events" in grade.problems[0]
 
 
+@needs_symlinks
 def test_a_folder_is_graded_into_a_safe_csv_file(challenge):
     Path("class/ada").mkdir(parents=True)
     Path("class/ada/mine.yaml").write_text(challenge.solution_text(SOLVED))

@@ -76,7 +76,7 @@ def test_a_comparison_that_needs_more_runs_than_allowed_is_undecided() -> None:
         (["empty"], "empty: no scenario in this folder has an expect:; name a file, or another folder"),
         (["a.yaml", "--budget", "60"], "--budget: got 60, which has no unit; write 60runs or 60s"),
         (["a.yaml", "--replications", "1"], "--replications: got 1; must be at least 2"),
-        (["a.yaml", "--junit", "no/out.xml"], "--junit no/out.xml: there is no folder no; create it first"),
+        (["a.yaml", "--junit", "no/out.xml"], f"--junit {Path('no/out.xml')}: there is no folder no; create it first"),
     ],
 )
 def test_bad_check_input_gets_a_readable_error(arguments: list[str], sentence: str) -> None:

@@ -12,6 +12,7 @@ import pytest
 from typer.testing import Result
 
 from sim.ui.cli import app
+from tests.platforms.features import needs_symlinks
 from tests.ui.cli.command import CachingRunner
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -31,6 +32,7 @@ def dsim(command: str, *options: str) -> Result:
 
 @pytest.mark.parametrize("command, option, name, begins", WRITES)
 @pytest.mark.parametrize("there", [True, False])
+@needs_symlinks
 def test_links_at_the_output_path_are_preserved(
     folder: Path, command: str, option: str, name: str, begins: bytes, there: bool
 ) -> None:
@@ -63,6 +65,7 @@ def test_folders_are_refused(folder: Path, command: str, option: str, name: str,
 
 
 @pytest.mark.parametrize("there", [True, False])
+@needs_symlinks
 def test_results_go_through_a_link(folder: Path, there: bool) -> None:
     if there:
         (folder / "real").mkdir()

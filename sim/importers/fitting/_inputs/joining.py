@@ -4,11 +4,11 @@ names."""
 from __future__ import annotations
 
 import re
-import shlex
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from sim.core._shell import quote_argument
 from sim.core.names import unique_name
 from sim.core.numbers import format_quantity
 from sim.core.words import service_name_stem
@@ -211,7 +211,7 @@ def _misspelling_warnings(source: SystemFacts, names: Mapping[str, str], before:
     right = SimilarNames([*(name for name in own if names[name] in before), *before])
     for name in sorted((other for other in own if names[other] not in before), key=lambda other: -sizes[other]):
         if meant := next((other for other in right.alike(name) if {name, other} not in calls), None):
-            hint = f"If they are the same service, add --same {shlex.quote(f'{name}={meant}')}."
+            hint = f"If they are the same service, add --same {quote_argument(f'{name}={meant}')}."
             yield f"{name} ({source.parts[name].origin}) and {meant} became two services. {hint}"
         else:
             right.add(name)
