@@ -107,23 +107,39 @@ PARTS := theory reference swarm examples ordinary core engine importers
 VERIFY_tools := $(addprefix --ignore=,$(foreach part,$(PARTS) bounds,$(VERIFY_$(part))))
 VERIFY := $(addprefix verify-,$(PARTS) tools)
 BOUNDS := $(addprefix verify-bounds-,1 2 3 4)
-.PHONY: $(VERIFY) $(BOUNDS)
+PLATFORMS := verify-windows verify-arm
+.PHONY: $(VERIFY) $(BOUNDS) $(PLATFORMS)
+
+# A part skips the cases that have already passed on this commit, unless there are uncommitted changes.
+CLEAN_COMMIT = $(shell test -z "$$(git status --porcelain -- . ':!tests/tiers/costs.json')" && git rev-parse HEAD)
+resume = $(foreach commit,$(CLEAN_COMMIT),--resume=build/verify/$(commit)/$(1).txt)
 
 # Costs are measured with an empty cache of compiled plugins, as on a fresh machine.
 EMPTY_CACHE := rm -rf build/cache && DSIM_CACHE_DIR=$(abspath build/cache)
 
 verify:
-	$(EMPTY_CACHE) $(MAKE) --jobs=1 --keep-going RECORD=--record-costs $(VERIFY) $(BOUNDS) prebuilt-check
+	$(EMPTY_CACHE) $(MAKE) --jobs=1 --keep-going RECORD=--record-costs $(VERIFY) $(BOUNDS) $(PLATFORMS) prebuilt-check
 	$(BIN)/python -m tests.tiers.costs --verified
 
 $(VERIFY): verify-%: kernel $(VENV)/.installed-dev
-	$(PYTEST) $(RECORD) $(VERIFY_$*)
+	$(PYTEST) $(RECORD) $(call resume,native) $(VERIFY_$*)
 
 verify-tools: | $(VENV)/axe
 
 $(BOUNDS): verify-bounds-%: $(VENV)/.installed-dev
 	NUMBA_BOUNDSCHECK=1 $(MAKE) --no-print-directory kernel
-	$(PYTEST) $(VERIFY_bounds) -k part$*
+	$(PYTEST) $(call resume,native) $(VERIFY_bounds) -k part$*
+
+verify-windows: $(VENV)/windows/python
+	$< -m tests.compile_all
+	$< -m pytest -n $(WORKERS) --dist worksteal -rfEs $(call resume,windows) --select=quick
+	$< -m pytest -rfEs $(call resume,windows) tests/platforms
+
+verify-arm: $(VENV)/arm/python
+	$< -m pytest -rfEs $(call resume,arm) tests/kernel/test_digests.py
+
+$(VENV)/windows/python $(VENV)/arm/python: $(VENV)/%/python: tests/platforms/%.sh $(VENV)/.installed-dev
+	PATH="$(abspath $(BIN)):$$PATH" $< $(@D)
 
 # pytest's status 5 means that no test is new.
 costs: kernel $(VENV)/.installed-dev

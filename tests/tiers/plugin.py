@@ -13,6 +13,7 @@ import pytest
 from tests.tiers.changes import ages_of_changes
 from tests.tiers.costs import Costs, function_of
 from tests.tiers.recording import Recorder
+from tests.tiers.resuming import Resumer
 from tests.tiers.rule import BUDGET_S, Table, Tier, choose_slow_cases, read_table, tier_of
 
 FOLDER = Path("tests/tiers")
@@ -33,9 +34,12 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--changed", action="append", metavar="PATH", help="with ci: assume that only these files changed")
     group.addoption("--budget", type=float, default=BUDGET_S, metavar="SECONDS", help="with ci: for the slow cases")
     group.addoption("--record-costs", action="store_true", help=f"write the costs to {FOLDER}/costs.json")
+    group.addoption("--resume", metavar="LOG", help="log each outcome, and leave out the cases that have passed")
 
 
 def pytest_configure(config: pytest.Config) -> None:
+    if log := config.option.resume:
+        config.pluginmanager.register(Resumer(Path(log).absolute(), hasattr(config, "workerinput")))
     if config.option.record_costs:
         config.pluginmanager.register(Recorder(config.rootpath / FOLDER / "costs.json"))
 

@@ -85,6 +85,16 @@ def test_a_selection_runs_its_tiers(project: Path, selection: str, expected: str
     assert run_pytest(project, f"--select={selection}")[0] == set(expected.split())
 
 
+def test_a_resumed_run_repeats_only_what_has_not_passed(project: Path) -> None:
+    options = "-n", "2", "--resume=logs/outcomes.txt"
+    (project / "tests/test_late.py").write_text("def test_late(): open('ready').close()\n")
+    with pytest.raises(subprocess.CalledProcessError):
+        run_pytest(project, *options, "--select=fast")
+    (project / "ready").touch()
+    assert run_pytest(project, *options)[0] == {"late", "slow", "slowest", "statistics", "unaffected"}
+    assert run_pytest(project, *options)[0] == set()
+
+
 def test_a_file_without_quick_tests_is_not_imported_until_it_gets_a_new_test(project: Path) -> None:
     file = project / "tests/test_kernel.py"
     file.write_text(f"{file.read_text('utf-8')}open('imported', 'w').close()\n", "utf-8")
