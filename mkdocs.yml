@@ -25,54 +25,56 @@ validation:
 
 nav:
   - Home: index.md
-  - Guide:
+  - Getting started:
+      - guide/install.md
       - guide/tutorial.md
       - guide/essentials.md
       - guide/reading-results.md
-      - guide/recipes.md
       - guide/page.md
-      - guide/notebooks.md
-      - Model your system:
-          - guide/traces.md
-          - guide/manifests.md
-          - guide/call-graph.md
-          - guide/metrics.md
-          - guide/load-tests.md
-          - guide/unknowns.md
-          - guide/input-limits.md
-      - Analyse it:
-          - guide/why.md
-          - guide/lint.md
-          - guide/capacity.md
-          - guide/decisions.md
-          - guide/correctness.md
-          - guide/keys.md
-          - guide/sharding.md
-          - guide/ticketing.md
-          - guide/job-queues.md
-          - guide/streams.md
-          - guide/sweeps.md
-      - Python:
-          - guide/python.md
-          - guide/from-simpy.md
-          - guide/own-logic.md
-          - guide/stepping.md
-          - guide/processes.md
-          - guide/maelstrom.md
-          - guide/workloads.md
-          - guide/data.md
-          - guide/redis.md
-          - guide/asgi.md
-          - guide/counterexamples.md
-      - Learn and teach:
-          - guide/course.md
-          - guide/teaching.md
-          - guide/lessons.md
-          - guide/challenges.md
-          - guide/site.md
+      - guide/python.md
+      - guide/from-simpy.md
+  - Modelling:
+      - guide/job-queues.md
+      - guide/streams.md
+      - guide/ticketing.md
+      - guide/correctness.md
+      - guide/keys.md
+      - guide/sharding.md
+      - guide/own-logic.md
       - guide/extending.md
+      - Gallery: gallery/index.md  # built by tools/site_gallery.py
+  - Running experiments:
+      - guide/recipes.md
+      - guide/why.md
+      - guide/lint.md
+      - guide/capacity.md
+      - guide/decisions.md
+      - guide/sweeps.md
+      - guide/notebooks.md
+      - guide/stepping.md
       - guide/mcp.md
-  - Gallery: gallery/index.md  # built by tools/site_gallery.py
+  - Testing your code:
+      - guide/processes.md
+      - guide/workloads.md
+      - guide/counterexamples.md
+      - guide/data.md
+      - guide/redis.md
+      - guide/asgi.md
+      - guide/maelstrom.md
+  - Teaching:
+      - guide/course.md
+      - guide/teaching.md
+      - guide/lessons.md
+      - guide/challenges.md
+      - guide/site.md
+  - Modelling a real system:
+      - guide/traces.md
+      - guide/manifests.md
+      - guide/call-graph.md
+      - guide/metrics.md
+      - guide/load-tests.md
+      - guide/unknowns.md
+      - guide/input-limits.md
   - Reference:
       - reference/commands.md
       - reference/formats.md
@@ -126,7 +128,7 @@ nav:
       - Measurements:
           - reference/accuracy.md
           - reference/performance.md
-  - Internals:
+  - Development:
       - internals/design-decisions.md
       - internals/life-of-a-request.md
       - internals/life-of-a-lease.md

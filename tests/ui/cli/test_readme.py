@@ -6,13 +6,12 @@ import re
 import shutil
 import subprocess
 import sys
-from html import unescape
 from pathlib import Path
-from typing import Any
 
 import pytest
 
-from tests.ui.cli.test_examples import ROOT, blocks, commands
+from tests.ui.cli.test_examples import ROOT, blocks
+from tools import start
 
 README = ROOT / "README.md"
 
@@ -21,11 +20,24 @@ def first_block(language: str) -> str:
     return next(text for kind, text in blocks(README) if kind == language)
 
 
-def test_the_first_command_runs_the_comparison_whose_output_is_shown() -> None:
-    assert [line.partition("#")[0].strip() for line in first_block("sh").splitlines()] == ["make demo", "make test"]
-    [(command, _)] = commands(first_block("console"), "$ ")
-    recipe = (ROOT / "Makefile").read_text("utf-8").partition("\ndemo:")[2].partition("\n\n")[0]
-    assert recipe.endswith(f"$(BIN)/{command} --out runs/demo")
+def test_the_first_commands_are_the_demo_and_the_tests_with_and_without_make() -> None:
+    lines = [line for kind, text in blocks(README) if kind == "sh" for line in text.splitlines()]
+    expected = ["make demo", "make test", "python tools/start.py demo test"]
+    assert [line.partition("#")[0].strip() for line in lines] == expected
+
+
+@pytest.mark.skipif(not shutil.which("make"), reason="needs make")
+@pytest.mark.parametrize("goal", ["demo", "test"])
+def test_the_script_runs_what_make_runs(goal: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    steps: list[str] = []
+    monkeypatch.setattr(start, "ROOT", tmp_path)
+    monkeypatch.setattr(start, "install", lambda requirement: None)
+    monkeypatch.setattr(start, "run_module", lambda *arguments: steps.append(" ".join(arguments)))
+    monkeypatch.delenv("MAKEFLAGS", raising=False)
+    getattr(start, goal)()
+    recipe = subprocess.check_output(["make", "--dry-run", "WORKERS=2", goal], cwd=ROOT, text=True)
+    recipe = re.sub(r"(compile_all) \w+", r"\1", recipe.replace("/dsim ", "/python -m sim "))
+    assert set(steps) == set(re.findall(r"/python -m (?!pip|venv)(.*)", recipe))
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="needs bash")
@@ -37,12 +49,6 @@ def test_ci_runs_the_commands_in_one_shell_and_stops_at_a_failure(folder: Path) 
     assert (done.returncode, done.stdout) == (1, "1\n")
 
 
-def test_the_python_example_shows_its_speed_and_its_violation() -> None:
-    *program, last = first_block("python").splitlines()
-    names: dict[str, Any] = {}
-    exec("\n".join(program), names)
-    html = eval(last, names)._repr_html_()
-    printed = " ".join(unescape(re.sub(r"<[^<>]*>", " ", html)).split())
-    shown = [" ".join(line.strip(" …").split()) for line in first_block("text").splitlines()]
-    assert re.search(r"p50 [1-9].* ms, p99 [1-9].* ms.*is stale", " ".join(shown))
-    assert not [line for line in shown if line not in printed], printed
+def test_the_python_example_prints_what_is_shown(capsys: pytest.CaptureFixture[str]) -> None:
+    exec(first_block("python"), {})
+    assert capsys.readouterr().out == first_block("text")
