@@ -8,6 +8,8 @@ import pytest
 
 import sim
 from sim.answer import answer
+from sim.engine.observed.user_load import UserLoad
+from sim.experiment.bottleneck import stations
 from sim.ui.report.capacity import capacity_caveats, capacity_sentences
 
 pytestmark = pytest.mark.usefixtures("short_confirmations")
@@ -118,6 +120,54 @@ def test_run_and_explain_agree_on_the_saturation_load(name: str) -> None:
     assert what in measured.what and what in explained.verdict[0]
     assert explained.source("users").saturation_per_s == pytest.approx(full_at_per_s, rel=0.01)
     assert measured.full_at_per_s == pytest.approx(full_at_per_s, rel=0.05)
+
+
+JOBS = """
+stores: {bus: {%(broker)s}}
+services:
+  web:
+    endpoints:
+      view: [{io: 1ms}]
+      invite: [{publish: bus.tasks, endpoint: mail}]
+      remind: [{publish: bus.tasks, endpoint: mail}, {publish: bus.tasks, endpoint: mail}]
+      upload: [{publish: bus.tasks, endpoint: thumbnail}]
+  worker:
+    concurrency: {threads: {workers: 2}}
+    consume: {bus.tasks: {%(consume)s}}
+    endpoints: {mail: [{io: 20ms}], thumbnail: [{io: 140ms}]}
+traffic:
+  users: {to: {web.view: 70%%, web.invite: 10%%, web.remind: 10%%, web.upload: 10%%}, arrivals: poisson(150/s)}
+"""
+BROKERS = {
+    "rabbitmq": {"broker": "rabbitmq: {queues: {tasks: {}}}", "consume": "prefetch: 8"},
+    "kafka": {"broker": "kafka: {topics: {tasks: {partitions: 4}}}", "consume": "consumers: 4"},
+}
+
+
+@pytest.mark.parametrize("broker", BROKERS)
+def test_each_kind_of_job_has_its_share_of_a_queue_that_falls_behind(broker: str) -> None:
+    """The runs finish over 1,000 thumbnails, so their share has a standard error of 3 %."""
+    results = sim.run(scenario(JOBS % BROKERS[broker]), workers=1)
+    capacity_per_s = pytest.approx(2 / (0.3 * 0.02 + 0.1 * 0.14), rel=0.1)
+    workers = next(one for one in stations(results, "baseline") if one.what == "2 workers of worker")
+    assert workers.full_at_per_s == capacity_per_s
+    without_analysis = UserLoad(results.runs)
+    assert without_analysis.completed_per_s(["worker.mail", "worker.thumbnail"]) == capacity_per_s
+
+
+def test_the_load_of_a_batch_consumer_that_falls_behind_is_counted_in_messages() -> None:
+    text = """
+    stores: {bus: {rabbitmq: {queues: {rows: {}}}}}
+    services:
+      web: {steps: [{publish: bus.rows}]}
+      writer: {consume: {bus.rows: {prefetch: 20, batch: {size: 10, wait: 1s}}}, steps: [{call: db}]}
+      db: {cpu: 100ms}
+    traffic: {users: {to: web, arrivals: constant(150/s)}}
+    """
+    results = sim.run(scenario(text), replications=1, workers=1)
+    load = UserLoad(results.runs, lambda: results.outlook("baseline").attempts)
+    for endpoint in "writer.main", "db.main":
+        assert load.completed_per_s([endpoint]) == pytest.approx(10 / 0.1, rel=0.01), endpoint
 
 
 @pytest.mark.parametrize("name", ["a bulkhead", "a server's rate limit"])

@@ -12,7 +12,7 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import cached_property
 
-from sim.core.names import BacklogName, Endpoint
+from sim.core.names import BacklogName, Endpoint, _FlowName
 from sim.core.station_kinds import ComputedLimit
 from sim.engine.observed.run import CALLS, Run, Scope
 
@@ -135,10 +135,22 @@ class UserLoad:
                     failed = sum(scope.cohort.outcomes.values()) - scope.cohort.outcomes["ok"]
                     ended = scope.throughput_per_s + failed / run.measured_s
                     calls = ended / self._completed[caller] if self._completed.get(caller) else 0.0
-                found[ends] += (max(calls, 1.0) if caller in backlogs else calls) * sent / len(self._measured)
+                if caller in backlogs:  # the messages that still wait also need a delivery
+                    calls = max(calls, self._job_shares.get(ends, 1.0))
+                found[ends] += calls * sent / len(self._measured)
                 if is_behind or caller in backlogs or ("endpoint", caller) in self._behind:
                     distorted.add(ends)
         return {ends: declared.get(ends, count) if ends in distorted else count for ends, count in found.items()}
+
+    @cached_property
+    def _job_shares(self) -> dict[tuple[str, str], float]:
+        """The share of a queue's messages that are jobs for a handler, by (queue, handler)."""
+        shares = {}
+        for name, jobs_per_s in self._rates("flow", lambda run, scope: scope.cohort.offered).items():
+            flow = _FlowName.parse(name)
+            if published_per_s := self._arrived.get(flow.origin):
+                shares |= {(flow.origin, str(handler)): jobs_per_s / published_per_s for handler in flow.handlers}
+        return shares
 
     def _ends(self, scope: Scope) -> tuple[str, str]:
         """Return the caller and the callee of a call. Channel workers count as their service's busiest endpoint."""
