@@ -7,8 +7,11 @@ A feature is called `dimension=name`. Its fragment in `features.yaml` is a merge
     entry, before       the step by which `front` reaches `api`; steps before it
     steps, around       further steps of `api`; a step that contains all of them as `$steps`
     fault               an entry of `failures`
+    postgres            a patch on the store `s`, if that is PostgreSQL
     needs               features that are added unless the system has another one of their dimension
     excludes            dimensions or features that write the same keys
+
+`$instance` stands for an instance of `api`, and `$read` for the endpoint that reads from the store `s`.
 
 A dimension lists whole fragments under `features`. Its `fragment` is a template for the entries of `values`, and for
 every other kind that the product registers, whose value is its name.
@@ -60,6 +63,8 @@ REGISTERED: dict[str, Any] = FILTERS | {
 """The registrations whose kinds join a dimension by themselves."""
 REGISTERED_KEYS = (STEP_FORMS, STORES, FILTERS["cache"])
 """The registrations whose kinds need a fragment that has their name as a key."""
+READS = {"postgres": "s.read", "cassandra": "s.read", "redlock": "back"}
+"""The value of `$read` where it is not `s.get`. No step can call Redlock, so a service stands in for it."""
 
 
 def built_in(kinds: dict[str, Any]) -> list[str]:
@@ -135,6 +140,11 @@ def handlers(fragments: list[dict[str, Any]]) -> dict[str, Any]:
     return {"services": {"front": {"endpoints": {"main": front}}, "api": {"endpoints": {"main": api}}}}
 
 
+def store_kind(row: Row) -> str:
+    """Return the kind of the store `s`, or "" if the system has none."""
+    return next((kind for one in row if dimension_of(one) == "store" for kind in FRAGMENTS[one]["stores"]["s"]), "")
+
+
 def patch_for(key: str, value: Any, row: Row) -> dict[str, Any]:
     match key:
         case "api" | "front":
@@ -147,6 +157,8 @@ def patch_for(key: str, value: Any, row: Row) -> dict[str, Any]:
             return {"services": {"front": {"calls": {"api": value}}}}
         case "fault":
             return {"failures": {"fault": {"at": "5s", "for": "6s"} | value}}
+        case "postgres":
+            return {"stores": {"s": {key: value}}} if store_kind(row) == key else {}
         case "needs" | "excludes":
             return {}
     return {key: value}
@@ -155,7 +167,8 @@ def patch_for(key: str, value: Any, row: Row) -> dict[str, Any]:
 def tree_of(features: Iterable[str]) -> dict[str, Any]:
     row = completed(features)
     instance = "api-s1-1" if matches(row, ["shards", "neutral=one shard"]) else "api-1"
-    fragments = [substitute(fragment, instance=instance) for name, fragment in FRAGMENTS.items() if name in row]
+    values = {"instance": instance, "read": READS.get(store_kind(row), "s.get")}
+    fragments = [substitute(fragment, **values) for name, fragment in FRAGMENTS.items() if name in row]
     tree = merged(BASE, handlers(fragments))
     for fragment in fragments:
         for key, value in fragment.items():

@@ -83,6 +83,11 @@ def test_a_new_feature_only_adds_rows(monkeypatch):
     assert extended[: len(kept)] == kept and any("balance=new" in row for row in extended[len(kept) :])
 
 
+def test_no_listed_error_comes_from_fragments_that_do_not_fit_together():
+    """The manual presents these errors as limits of dsim."""
+    assert not {error for error in REFUSED.values() if "got the unknown" in error or "keep one key" in error}
+
+
 def test_one_combination_of_each_listed_error_is_refused():
     examples = {error: row for row, error in REFUSED.items()}
     assert [checks.refusal(row) for row in examples.values()] == list(examples), RENEW
