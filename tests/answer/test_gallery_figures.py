@@ -6,6 +6,7 @@ from collections import Counter
 from contextlib import suppress
 from dataclasses import replace
 
+import numpy as np
 import pytest
 
 import sim
@@ -26,7 +27,7 @@ ALWAYS = {
     "queue-or-call": {"title": 2},
     "watch-raft": {"timeline": 2},
     "retry-storm": {"timeline": 3, "bar": 6},
-    "resharding": {"period": 6, "percentile": 12},
+    "resharding": {"period": 4, "percentile": 12},
 }
 """The scenarios that never rotate, with the least number of checks of each kind."""
 
@@ -97,6 +98,21 @@ def check_saturation(name: str, results: Results) -> bool:
 @pytest.mark.parametrize("name", ALWAYS)
 def test_scenarios_with_waiting_retries_and_periods(name: str) -> None:
     assert check_figures(short_runs(name, 3)) >= Counter(ALWAYS[name])
+
+
+def test_the_utilization_during_the_harm_is_that_of_the_windows_with_late_requests() -> None:
+    """The first variant has no period with a start and an end, which `check_bottleneck` could check."""
+    results = short_runs("resharding", 1)
+    station, table = answer(results, "modulo").bottleneck, recomputed.recorded_requests(results)
+    assert station.period == "during the harm"
+    utilizations = []
+    for run in results.runs:
+        late = recomputed.within(
+            table[(table.replication == run.replication) & ~table.good], "end_s", (run.warmup_s, run.end_s)
+        )
+        ((_, columns),) = run.windows.columns_of_scopes("instance", station.members)
+        utilizations += list(columns["utilization"][np.searchsorted(run.windows.start_s, late.end_s) - 1])
+    assert station.busy == pytest.approx(np.mean(utilizations))
 
 
 @pytest.mark.parametrize("name", [name for name in gallery_scenarios() if name not in ALWAYS])
