@@ -72,10 +72,12 @@ def _extending(folder: Path) -> None:
 @pytest.mark.usefixtures("short_confirmations", "unrendered_pictures")
 def test_every_block_runs(document: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """With two replications and short runs, whatever the document says. Another test runs the blocks as written."""
-    run = sim.run
+    run, shorter = sim.run, {}
+    # A module that is first imported during this test keeps `run_briefly`. Later it must not shorten any run.
+    monkeypatch.setitem(shorter, "replications", 2)
 
     def run_briefly(scenario: Any, **plan: Any) -> Any:
-        return run(scenario, **plan | {"replications": 2})
+        return run(scenario, **plan | shorter)
 
     monkeypatch.setattr(sim.experiment, "run_scenario", run_briefly)
     monkeypatch.setattr(sim, "run", run_briefly)
