@@ -35,7 +35,7 @@ def duration_text(runs: Sequence[Run], source: str) -> str:
         waited = format_quantity(max(run.stopped_at_s for run in runs), "time", 3)
         clauses.append(f"the simulation ended at {waited}, so raise run.duration or run.drain")
     elif any(_ended_in_drain(run, runs[0].all_work, source) for run in runs):
-        clauses.append("it ended after run.duration, when no more requests arrived, so raise that")
+        clauses.append("it ended after run.duration, when new requests were no longer measured, so raise that")
     return "; ".join(clauses)
 
 
@@ -57,6 +57,6 @@ def _outcomes(jobs: Scope, run_count: int) -> Iterator[str]:
 
 
 def _ended_in_drain(run: Run, kind: ScopeKind, source: str) -> bool:
-    """Return whether a job succeeded after the time series, which end with the arrivals."""
+    """Return whether a job succeeded after the time series, which end at `run.duration`."""
     in_time = sum(columns["ok"].sum() for _, columns in run.windows.columns_of_scopes(kind, [source]))
     return bool(run.scope(kind, source).total.outcomes["ok"] > in_time)

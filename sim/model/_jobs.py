@@ -45,7 +45,7 @@ class JobRetry(Settings):
         "integer", "all attempts, the first included", at_least=2, at_most=1000, example="5"
     )
     backoff: JobBackoff = setting(
-        "settings", "the delays between them", JobBackoff(), of=JobBackoff, example="{initial: 10s, max: 10min}"
+        "settings", "the delays between the attempts", JobBackoff(), of=JobBackoff, example="{initial: 10s, max: 10min}"
     )
 
 

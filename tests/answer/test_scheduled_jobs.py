@@ -83,6 +83,15 @@ def test_the_answer_says_how_the_job_ended(job: str, arrivals: str, run: str, sa
     assert [clause[: len(start)] for clause, start in zip(clauses, said, strict=True)] == said
 
 
+def test_requests_keep_arriving_unmeasured_while_a_late_job_runs() -> None:
+    users = "users: {to: api, arrivals: constant(2/s)}"
+    results = sim.run(scenario("io: 140s", run="warmup: 0s", users=users), workers=1)
+    requests = results.runs[0].scope("source", "users")
+    assert requests.cohort.offered == pytest.approx(2 * 150, abs=1)
+    assert requests.total.offered >= 2 * (30 + 140) - 1
+    assert f"{LATE}, when new requests were no longer measured" in answer(results, "baseline").lines["Jobs"]
+
+
 def test_a_long_job_leaves_the_headline_alone() -> None:
     found = answer_of(scenario("io: 100s", run="warmup: 20s", users=USERS.replace("2/s", "0.3/s")))
     assert found.all_traffic.estimates["latency_mean_s"].value == pytest.approx(0.010)

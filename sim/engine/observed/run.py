@@ -315,7 +315,7 @@ class Run:
 
     @property
     def end_s(self) -> float:
-        """The time at which arrivals ended: the run's duration, or the time of an early stop."""
+        """The time at which the measurement ended: the run's duration, or the time of an early stop."""
         return min(self.duration_s, self.stopped_at_s)
 
     @property

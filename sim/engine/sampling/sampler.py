@@ -55,7 +55,7 @@ class PeriodSampler:
         heappush(self._readings, (time_s, self._env.next_sequence_number(), read))
 
     def run_until_end(self, *last_readings: Callable[[], object]) -> int | None:
-        """Simulate until the arrivals end, then take the `last_readings` of the counters. Return the kernel's status
+        """Simulate until `run.duration`, then take the `last_readings` of the counters. Return the kernel's status
         if the run stopped early."""
         env, status, check_s = self._env, None, CHECK_EVERY_S
         self._handle_due_events()

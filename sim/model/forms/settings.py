@@ -15,6 +15,7 @@ from sim.model.forms.parameters import (
     IDENTIFIER_SCHEMA,
     READERS,
     ValueReader,
+    default_as_yaml,
     example_value,
     parameters_schema,
     read_parameters,
@@ -98,7 +99,16 @@ def settings_field(cls: type[Settings]) -> Any:
     return parameter_field(Parameter("settings", of=cls))
 
 
-READERS["settings"] = ValueReader("", _read_settings_value, lambda rule: settings_schema(rule.of))
+def _show_settings(settings: Settings | None) -> str:
+    """Return settings as the mapping that a scenario file would have for them."""
+    if not isinstance(settings, Settings):
+        return show(settings)
+    rules = {key: replace(rule, default=getattr(settings, rule.attribute)) for key, rule in settings.parameters.items()}
+    entries = (f"{key}: {default_as_yaml(rule)}" for key, rule in rules.items() if rule.default is not None)
+    return f"{{{', '.join(entries)}}}"
+
+
+READERS["settings"] = ValueReader("", _read_settings_value, lambda rule: settings_schema(rule.of), _show_settings)
 READERS["named"] = ValueReader(
     "", _read_named_settings, lambda rule: _NAMES | {"additionalProperties": settings_schema(rule.of)}
 )

@@ -148,7 +148,11 @@ WarmUp = Annotated[float | Literal["auto"], *parameter_field(Parameter("duration
 class RunForm(Form):
     shape = "a mapping such as {duration: 1min, warmup: 10s}"
 
-    duration: Duration = declare_optional("simulated time in which requests arrive", "1min", "1min")
+    duration: Duration = declare_optional(
+        "simulated time, including the warm-up; requests that arrive later, during the drain, are not measured",
+        "1min",
+        "1min",
+    )
     warmup: WarmUp | None = declare_optional(
         "time at the start that is not measured; shorter than `duration`; or `auto`",
         "10s",

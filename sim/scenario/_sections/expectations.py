@@ -17,7 +17,7 @@ from sim.core.distributions import Parameter
 from sim.core.names import _FlowName
 from sim.core.units import format_duration
 from sim.core.words import listed
-from sim.engine.measures import CLAIMED
+from sim.engine.measures import CLAIMED, MEASURES
 from sim.engine.measures._names import claim_name
 from sim.engine.measures._workloads import guarantees
 from sim.engine.measures.latency import QUANTILES
@@ -130,12 +130,18 @@ class ExpectForm(Form):
 
 def claim_schema() -> dict[str, Any]:
     """Return the JSON schema of an expectation: one claim, or several joined by `and`."""
-    claimed = dict(sorted(CLAIMED.items()))
+    claimed = {_metric_pattern(name): measure for name, measure in sorted(CLAIMED.items())}
     quantities = [rf"{name}\s*[<>]=?\s*{quantity_pattern(measure.limit)}" for name, measure in claimed.items()]
     share = rf"(?:{'|'.join(claimed)})\s*[<>]=?\s*{quantity_pattern(_FACTOR)}\s+of\s+{IDENTIFIER.pattern}"
     one = rf"(?:(?:[^\s<>=]+\s*(?:→|->)\s*)?[^\s<>=]+\.)?(?:{'|'.join([*quantities, share])})"
     one = rf"(?:{one}|{IDENTIFIER.pattern})"  # a plugin's workload can define any guarantee
     return pattern_schema(rf"(?:{one}(?:\s+and\s+(?=\S)|(?=\s*$)))+", f"a claim such as {_EXAMPLE}")
+
+
+def _metric_pattern(metric: str) -> str:
+    """Return the regular expression for the names of a metric: that in claims, that of its column, and `p99.9`."""
+    names = {metric, *(name for name in (*MEASURES, "p99.9") if claim_name(name) == metric)}
+    return f"(?:{'|'.join(map(re.escape, sorted(names)))})" if len(names) > 1 else metric
 
 
 def parse_claims(text: str) -> tuple[Claim, ...]:

@@ -15,12 +15,13 @@ from pydantic import ValidationError
 from sim.core.distributions import DISTRIBUTIONS
 from sim.core.errors import ScenarioErrors
 from sim.core.traffic import ARRIVALS
-from sim.engine.measures import CLAIMED
+from sim.engine.measures import CLAIMED, MEASURES
 from sim.model.balancing import POLICIES
-from sim.model.forms import STEP_FORMS
+from sim.model.forms import STEP_FORMS, MistakeError
 from sim.model.forms.declared import ARRIVAL, DISTRIBUTION, ClassFamily, canonical_example
 from sim.scenario import load_text, schema
 from sim.scenario._sections.document import FILE_ONLY, ScenarioForm
+from sim.scenario._sections.expectations import parse_claims
 from sim.scenario._yaml.reader import parse_yaml_value
 from tests.scenario.files.texts import IDLE, INVALID, VALID, data_of, texts
 
@@ -100,6 +101,27 @@ def test_the_schema_has_every_registered_name() -> None:
     text = json.dumps(schema())
     for registry in (POLICIES, DISTRIBUTIONS, ARRIVALS, STEP_FORMS, CLAIMED):
         assert all(name in text for name in registry)
+
+
+def is_claim(text: str) -> bool:
+    try:
+        return bool(parse_claims(text))
+    except MistakeError:
+        return False
+
+
+def test_the_schema_and_the_parser_accept_the_same_names_of_metrics() -> None:
+    validator = Draft202012Validator(schema()["$defs"]["Claim"])  # anew, with the measures of plugins
+    claims = [f"{name} < 50% of plain" for name in (*CLAIMED, *MEASURES, "p99.9", "p99.9_ok", "latency_p98_s")]
+    assert not [claim for claim in claims if validator.is_valid(claim) != is_claim(claim)]
+    assert not complaints(scenario("expect: [latency_p99_s < 1s and users.latency_mean_s < 5ms]"))
+    assert complaints(scenario("expect: [latency_p99_s < 1%]"))
+
+
+def test_defaults_are_shown_in_the_syntax_of_scenarios() -> None:
+    defaults = re.findall(r'"x-defaults": (\{.*?"\})', json.dumps(schema(), ensure_ascii=False))
+    assert not [text for text in defaults if re.search(r"[A-Z]\w+\(|…", text)]
+    assert '{"": "{initial: 1s, factor: 2, max: 10min, jitter: full}"}' in defaults
 
 
 @pytest.mark.parametrize("balance", ["my_policy", "{my_policy: {}}", "{my_policy: {patience: 5ms}}"])
