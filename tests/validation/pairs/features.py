@@ -7,7 +7,7 @@ A feature is called `dimension=name`. Its fragment in `features.yaml` is a merge
     entry, before       the step by which `front` reaches `api`; steps before it
     steps, around       further steps of `api`; a step that contains all of them as `$steps`
     fault               an entry of `failures`
-    postgres            a patch on the store `s`, if that is PostgreSQL
+    if_store            further patches, by the kind of the store `s`
     needs               features that are added unless the system has another one of their dimension
     excludes            dimensions or features that write the same keys
 
@@ -63,7 +63,7 @@ REGISTERED: dict[str, Any] = FILTERS | {
 """The registrations whose kinds join a dimension by themselves."""
 REGISTERED_KEYS = (STEP_FORMS, STORES, FILTERS["cache"])
 """The registrations whose kinds need a fragment that has their name as a key."""
-READS = {"postgres": "s.read", "cassandra": "s.read", "redlock": "back"}
+READS = {"postgres": "s.read", "cassandra": "s.read", "redlock": "reader"}
 """The value of `$read` where it is not `s.get`. No step can call Redlock, so a service stands in for it."""
 
 
@@ -157,8 +157,8 @@ def patch_for(key: str, value: Any, row: Row) -> dict[str, Any]:
             return {"services": {"front": {"calls": {"api": value}}}}
         case "fault":
             return {"failures": {"fault": {"at": "5s", "for": "6s"} | value}}
-        case "postgres":
-            return {"stores": {"s": {key: value}}} if store_kind(row) == key else {}
+        case "if_store":
+            return value.get(store_kind(row), {})
         case "needs" | "excludes":
             return {}
     return {key: value}

@@ -29,7 +29,7 @@ step:
     effect: {effect: charge}
   features:
     crash: {api: {endpoints: {poison: [{crash: 100%}]}}, traffic: {poison: {to: api.poison, timeout: 1s, arrivals: {every: {period: 1h, at: 7s}}}}}
-    server_cpu: {steps: [{call: $read, server_cpu: 3ms}], needs: [store=postgres]}
+    server_cpu: {steps: [{call: $read, server_cpu: 3ms}], if_store: {redlock: {services: {reader: {nodes: app, instances: 3, cpu: 1ms}}}}, needs: [store=postgres]}
     undo: {steps: [{effect: hold}, {undo: hold}]}
     purge: {steps: [{purge: self}], api: {calls: {back: {cache: {local: {entries: 100}}}}}}
     read_model: {steps: [{read_model: {read: index}}, {read_model: {outdate: index}}, {io: 5ms}, {read_model: {update: index}}]}
@@ -244,7 +244,7 @@ fault:
     slow_disk: {fault: {slow_disk: app-1, factor: 0.1}, steps: [{disk: sync}]}
     memory_pressure: {fault: {memory_pressure: $instance, bytes: 2GB}, api: {memory: {limit: 1GB, base: 50MB}, start: {boot: 2s}}}
     dns_outage: {fault: {dns_outage: api, at: 0s}, needs: [transport=tcp]}
-    replica_lag: {fault: {replica_lag: s, by: 500ms}, postgres: {synchronous: remote_apply}, needs: [store=postgres]}
+    replica_lag: {fault: {replica_lag: s, by: 500ms}, if_store: {postgres: {stores: {s: {postgres: {synchronous: remote_apply}}}}}, needs: [store=postgres]}
     clock_jump: {fault: {clock_jump: app-1, by: 5s}, needs: [code=process]}
     duplicate: {fault: {duplicate: 50%}, needs: [code=process]}
     intercept: {fault: {intercept: note, from: $instance, to: $instance}, needs: [code=process]}
