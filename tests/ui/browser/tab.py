@@ -76,7 +76,8 @@ class Server:
 
     def show(self, text: str) -> None:
         """Write a scenario to the file, and wait until the server has loaded it."""
-        self.file.write_bytes(text.encode())
+        if self.file.read_bytes() != text.encode():  # otherwise the server could reload it during the test
+            self.file.write_bytes(text.encode())
         deadline = time.monotonic() + PATIENCE_S
         while self._loaded_text() != text:
             assert time.monotonic() < deadline, "the server did not load the file"

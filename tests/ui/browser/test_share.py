@@ -31,30 +31,20 @@ IS_WHOLE = """(part) => {
 }"""
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def address(server: Server) -> str:
+    """Restore the server's file, which some tests change."""
     server.show(STOREFRONT.read_text("utf-8"))
     return server.address
 
 
-@pytest.fixture(scope="module")
-def browser_tab(browser: Browser, address: str) -> Iterator[tuple[Page, list[str]]]:
-    with opened(f"{address}#answer", (1280, 720), motion=False, browser=browser) as found:
-        yield found
-
-
 @pytest.fixture
-def tab(browser_tab: tuple[Page, list[str]], address: str) -> Iterator[Page]:
-    """A new one, in a browser that has kept nothing."""
-    first, wrong = browser_tab
-    first.evaluate("localStorage.clear()")
-    new = first.context.new_page()
-    new.goto(f"{address}#answer")
-    wait_for_runs(new, 3)
-    new.wait_for_selector(".opener")
-    yield new
-    new.close()
-    assert wrong == []
+def tab(browser: Browser, address: str) -> Iterator[Page]:
+    """Open a new tab with an empty profile."""
+    with opened(f"{address}#answer", (1280, 720), motion=False, browser=browser) as (page, _):
+        wait_for_runs(page, 3)
+        page.wait_for_selector(".opener")
+        yield page
 
 
 def press(tab: Page, name: str) -> None:
@@ -186,25 +176,22 @@ def test_a_link_opens_in_a_dsim_with_another_file_and_in_a_report(tab: Page, ser
         with_link.close()
 
     other = "{scenario: other, services: {api: {cpu: 1ms}}, traffic: {users: {to: api, arrivals: poisson(9/s)}}}"
-    try:
-        server.show(other)
-        tab.goto(link.partition("#")[0] + "#answer")
-        wait_for_runs(tab, 1)
-        press(tab, "Share")
-        for given in ("no link", link.replace("127.0.0.1", "somebody.example")):
-            assert ("This is not a dsim link" in tab.inner_text("dialog[open]")) == (given != "no link")
-            tab.get_by_label("Or open a link that somebody sent you:").fill(given)
-            tab.keyboard.press("Enter")
-        tab.locator("#notices", has_text="This is the scenario of a link").wait_for()
-        wait_until(tab, "window.page?.state?.set['run.load'] === '50%'")
-        wait_for_runs(tab, 3)
-        assert (tab.inner_text("#main-figure"), tab.evaluate("page.can.save"), file.read_text("utf-8")) == (
-            answer,
-            False,
-            other,
-        )
-    finally:
-        server.show(STOREFRONT.read_text("utf-8"))
+    server.show(other)
+    tab.goto(link.partition("#")[0] + "#answer")
+    wait_for_runs(tab, 1)
+    press(tab, "Share")
+    for given in ("no link", link.replace("127.0.0.1", "somebody.example")):
+        assert ("This is not a dsim link" in tab.inner_text("dialog[open]")) == (given != "no link")
+        tab.get_by_label("Or open a link that somebody sent you:").fill(given)
+        tab.keyboard.press("Enter")
+    tab.locator("#notices", has_text="This is the scenario of a link").wait_for()
+    wait_until(tab, "window.page?.state?.set['run.load'] === '50%'")
+    wait_for_runs(tab, 3)
+    assert (tab.inner_text("#main-figure"), tab.evaluate("page.can.save"), file.read_text("utf-8")) == (
+        answer,
+        False,
+        other,
+    )
 
 
 def test_tabs_keep_their_own_changes_and_the_evidence_leaves_the_curves_their_room(tab: Page, address: str) -> None:

@@ -36,6 +36,11 @@ pytestmark = pytest.mark.skipif(not (chromium() and shutil.which("npm")), reason
 MARKUP = "<img src=x onerror=alert(1)>"
 SHARES = 32
 IDLE = "run: {replications: 1}\nservices: {api: {cpu: 1ms}}\ntraffic: {users: {to: api, arrivals: poisson(1/s)}}"
+HOLD_WORKER = """{
+  const send = Worker.prototype.postMessage, held = [];
+  Worker.prototype.postMessage = function (...message) { held.push(() => send.apply(this, message)) };
+  window.releaseWorker = () => { Worker.prototype.postMessage = send; held.splice(0).forEach((post) => post()) };
+}"""
 SHOWN = itemgetter("answer", "lines", "course", "cells")
 
 
@@ -60,12 +65,43 @@ def address(challenge: Path) -> Iterator[str]:
 
 
 @pytest.fixture(scope="module")
-def tab(address: str, browser: Browser) -> Iterator[Page]:
+def shared_tab(address: str, browser: Browser) -> Iterator[Page]:
     with opened(address, motion=False, browser=browser) as (page, _):
         page.context.route(lambda url: not url.startswith((address, "blob:")), lambda route: route.abort())
+        page.add_init_script(HOLD_WORKER)
         check_access(page)
-        page.click("[data-name=quickstart] a")
         yield page
+
+
+def open_quickstart(tab: Page, address: str) -> None:
+    """Open the quickstart as a new visitor. Its worker gets no request until the test calls `releaseWorker()`."""
+    tab.goto(address)
+    tab.evaluate("localStorage.clear(); sessionStorage.clear()")
+    tab.click("[data-name=quickstart] a")
+    tab.wait_for_url("**/play.html*")
+    wait_until(tab, "page.last")
+
+
+@pytest.fixture
+def tab(shared_tab: Page, address: str) -> Page:
+    """Return a tab whose worker is ready, and has simulated an almost idle system."""
+    if "play.html" not in shared_tab.url:
+        open_quickstart(shared_tab, address)
+    shared_tab.evaluate("releaseWorker()")
+    wait_until(shared_tab, f"{IS_LIVE} && window.draft")
+    if shared_tab.evaluate("draft.settled()") != IDLE:
+        if shared_tab.get_by_role("button", name="Show what happens").is_visible():
+            press(shared_tab, "Show what happens")
+        shared_tab.evaluate("(text) => draft.startNew(text)", IDLE)
+    wait_until(shared_tab, "!draft.isBusy && page.isAnswered && page.last")
+    return shared_tab
+
+
+@pytest.fixture
+def _discard_worker(tab: Page, address: str) -> Iterator[None]:
+    """Leave the page after a test that makes its worker unfit for others."""
+    yield
+    tab.goto(address)
 
 
 def opened_by(link: str, tab: Page) -> Any:
@@ -83,22 +119,25 @@ def next_simulated(tab: Page, condition: str) -> Any:
     tab.evaluate(
         f"void (window.unlisten = page.on('result', () => {{ if ({condition}) window.simulated ??= page.last }}))"
     )
+    tab.evaluate("releaseWorker()")
     wait_until(tab, "window.simulated")
     return tab.evaluate("(unlisten(), simulated)")
 
 
-def test_the_native_result_is_shown_until_the_browser_has_simulated_the_same(tab: Page) -> None:
-    wait_until(tab, "page.last")
+def test_the_native_result_is_shown_until_the_browser_has_simulated_the_same(shared_tab: Page, address: str) -> None:
+    open_quickstart(tab := shared_tab, address)
     assert "stored result" in tab.text_content("#notices")
     assert SHOWN(tab.evaluate("page.last")) == SHOWN(next_simulated(tab, IS_LIVE))
 
 
-def test_the_lecturers_link_opens_the_challenge(tab: Page, address: str, challenge: Path) -> None:
+def test_the_lecturers_link_opens_the_challenge(shared_tab: Page, address: str, challenge: Path) -> None:
     link = CliRunner().invoke(app, ["challenge", "share", str(challenge), address]).output.strip()
-    assert opened_by(link, tab)["file"]["text"] == challenge.read_text("utf-8")
+    assert opened_by(link, shared_tab)["file"]["text"] == challenge.read_text("utf-8")
 
 
-def test_the_question_stands_beside_the_drawing_and_leads_to_both_designs(tab: Page) -> None:
+def test_the_question_stands_beside_the_drawing_and_leads_to_both_designs(shared_tab: Page, address: str) -> None:
+    open_quickstart(tab := shared_tab, address)
+    tab.evaluate("releaseWorker()")
     tab.wait_for_selector(".card")
     assert (
         tab.locator(".card").first.is_visible()
@@ -149,11 +188,6 @@ def test_a_challenge_is_predicted_replayed_solved_and_regraded(student: Page, ch
 
 
 def test_the_browser_records_the_event_log(tab: Page) -> None:
-    wait_until(tab, "!draft.isBusy && page.isAnswered && page.last")
-    if tab.get_by_role("button", name="Show what happens").is_visible():  # unless an earlier test has pressed it
-        press(tab, "Show what happens")
-        tab.evaluate("(text) => draft.startNew(text)", IDLE)
-        wait_until(tab, "!draft.isBusy && page.isAnswered && page.last")
     tab.evaluate("page.seek(0)")
     tab.locator("#selected .opener").first.click()
     tab.get_by_label("Next event").click()
@@ -214,8 +248,9 @@ def values_read_back() -> list:
     return found[:6]
 
 
+@pytest.mark.usefixtures("_discard_worker")
 def test_stores_hold_the_data_of_a_process(tab: Page) -> None:
-    """This comes late, because a worker that has run code opens no more links."""
+    """A worker that has run code opens no more links."""
     assert in_worker(tab, values_read_back) == ["1", "1", {"n": 1}, {"n": 1}, "1", 7]
 
 
@@ -244,6 +279,7 @@ def reply_from_high_memory() -> None:
     next(one for one in gc.get_objects() if isinstance(one, SiteWorker))._send(-1, replies[-1])
 
 
+@pytest.mark.usefixtures("_discard_worker")
 def test_the_worker_avoids_the_bugs_of_pyodide(tab: Page) -> None:
     assert in_worker(tab, collect_a_methodcaller)
     worker = tab.workers[-1]
