@@ -161,9 +161,22 @@ def renumbered(tree: Tree, depth: int) -> Tree:
     return renumbered(tree, depth - 1) if depth > 1 else tree
 
 
+def with_delayed_batches(tree: Tree) -> Tree:
+    """Return a system whose channel batches wait briefly before their steps.
+
+    A handler's last step can fill a batch at the instant at which it frees its thread. The batch and the next request
+    then tie for the core, and a block around that step changes which of them comes first.
+    """
+    tree = substitute(tree)
+    for pool in (pool for service in tree["services"].values() for pool in service.get("workers", {}).values()):
+        if "batch" in pool:
+            pool["steps"].insert(0, {"io": "1us"})
+    return tree
+
+
 def differences(first: Tree, second: Tree) -> list[object]:
     one_caller = {"services": {"front": {"instances": 1}}}  # a second one starts its round robin at random
-    one, other = (measurements(run_tree(merged(tree, one_caller))) for tree in (first, second))
+    one, other = (measurements(run_tree(merged(with_delayed_batches(tree), one_caller))) for tree in (first, second))
     return [(name, one.get(name), other.get(name)) for name in one | other if one.get(name) != other.get(name)]
 
 

@@ -9,7 +9,7 @@ A feature is called `dimension=name`. Its fragment in `features.yaml` is a merge
     fault               an entry of `failures`
     if_store            further patches, by the kind of the store `s`
     needs               features that are added unless the system has another one of their dimension
-    excludes            dimensions or features that write the same keys
+    excludes            dimensions or features that write the same keys, or with which dsim refuses it
 
 `$instance` stands for an instance of `api`, and `$read` for the endpoint that reads from the store `s`.
 

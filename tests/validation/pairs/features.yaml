@@ -288,6 +288,6 @@ neutral:
     shared mutex: {around: {mutex: {key: readers, mode: shared, steps: $steps}}}
     idle client limit: {call: {limit: {fixed: {concurrent: 10000}}}, excludes: [client limit]}
     idle breaker: {call: {breaker: {gobreaker: {failures: 10000}}}, excludes: [breaker]}
-    idle limit: {api: {limit: {token_bucket: {rate: 10000/s, burst: 10000}}}, excludes: [limit]}
+    idle limit: {api: {limit: {token_bucket: {rate: 10000/s, burst: 10000}}}, excludes: [limit, jobs=batch]}
     idle deadline: {users: {deadline: 1h}}
     idle memory: {api: {memory: {limit: 1GB, per_request: 1kB}}, excludes: [service, fault=memory_pressure]}
