@@ -44,9 +44,11 @@ def jobs_grid(jobs: Sequence[FlowSummary], *, has_queues: bool, full: bool) -> l
     if any(map(_events_text, shown)):
         columns["in each run"] = _events_text
     slowest = shown if full else sorted(shown, key=lambda job: -job.backlog_s)[:MOST_ROWS]
-    rows = [[text(job) for text in columns.values()] for job in shown if full or job in slowest]
-    left_out = f"{len(shown) - len(rows)} flows with shorter backlogs are left out" if len(shown) > len(rows) else ""
-    return [TextTable(left_out, list(columns), rows)]
+    kept = {job.flow for job in slowest}
+    rows = [[text(job) for text in columns.values()] for job in shown if job.flow in kept]
+    caption = "backlog: the longest wait in any run"
+    caption += f"; {len(shown) - len(rows)} flows with shorter backlogs are left out" if len(shown) > len(rows) else ""
+    return [TextTable(caption, list(columns), rows)]
 
 
 def compared_jobs_grid(jobs_by_variant: Mapping[str, Sequence[FlowSummary]]) -> list[TextTable]:
@@ -63,7 +65,7 @@ def compared_jobs_grid(jobs_by_variant: Mapping[str, Sequence[FlowSummary]]) -> 
         for flow, found in by_flow.items()
         if flow in slowest
     ]
-    caption = "mean time of successful items from their request; in brackets, the longest wait"
+    caption = "mean time of successful items from their request; in brackets, the longest wait in any run"
     caption += f"; {len(by_flow) - len(rows)} flows with shorter waits are left out" if len(by_flow) > len(rows) else ""
     return [TextTable(caption, ["background work", *jobs_by_variant], rows)]
 

@@ -8,7 +8,9 @@ import pytest
 
 import sim
 from sim.answer._outcome import outcome_sentence
+from sim.experiment._verdicts.judging import judge_claim
 from sim.experiment._verdicts.scorecard.verdict import OverallVerdict
+from sim.scenario._sections.expectations import parse_claims
 from sim.ui.report import comparison_document
 from sim.ui.report.finding.selection import plan_picture
 from sim.ui.report.finding.title import finding_title
@@ -127,6 +129,16 @@ traffic: {devices: {to: api, arrivals: poisson(6000/s), key: uniform(50000)}}
 """)
     assert sim.answer.answer(results, "baseline").queues[0].longest > 20
     assert not re.search("Outcome|Why|not by the end", printed_text(results))
+
+
+def test_the_backlog_is_labelled_as_that_of_the_worst_run_and_its_claim_takes_the_mean() -> None:
+    results = run(JOBS.replace("{bus.rows: {}}", "{bus.rows: {prefetch: 15}}"), more="expect: [backlog < 1min]")
+    waits_s = results.flows(each=True).backlog_s.groupby("replication").max()
+    text = printed_text(results)
+    assert f"reaches {waits_s.max():.1f} s in the worst run" in text and "backlog: the longest wait in any run" in text
+    (claim,) = parse_claims("backlog < 1min")
+    assert judge_claim(results, claim, "baseline").value.value == pytest.approx(waits_s.mean())
+    assert waits_s.mean() < waits_s.max()
 
 
 def test_a_few_messages_that_wait_for_minutes_are_harm() -> None:

@@ -49,14 +49,16 @@ def _failed_job_clauses(results: Replications, variant: str) -> Iterator[tuple[f
 
 
 def _backlog_clauses(results: Replications, variant: str) -> Iterator[tuple[float, str]]:
+    # A claim about `backlog` reports the mean over the runs, which is lower.
+    which = " in the worst run" if len(results.of(variant)) > 1 else ""
     for name, wait_s in notable_backlogs(results.of(variant), results.models[variant]).items():
-        yield wait_s, f"the backlog of {name} reaches {format_quantity(wait_s, 'time', 2)}"
+        yield wait_s, f"the backlog of {name} reaches {format_quantity(wait_s, 'time', 2)}{which}"
     if not job_flows(runs := results.of(variant)):  # results of 0.5.0 and earlier know only the age of messages
         for queue in consumed_backlogs(runs[0]):
             if (
                 age_s := max(consumed_backlogs(run)[queue]["oldest_s"].max(initial=0.0) for run in runs)
             ) > NOTABLE_WAIT_S:
-                yield age_s, f"the backlog of {queue} reaches {format_quantity(age_s, 'time', 2)}"
+                yield age_s, f"the backlog of {queue} reaches {format_quantity(age_s, 'time', 2)}{which}"
 
 
 def _worst_flow_clause(clauses: Iterator[tuple[float, str]]) -> str:
