@@ -145,7 +145,7 @@ class UserLoad:
     @cached_property
     def _job_shares(self) -> dict[tuple[str, str], float]:
         """The share of a queue's messages that are jobs for a handler, by (queue, handler)."""
-        shares = {}
+        shares: dict[tuple[str, str], float] = {}
         for name, jobs_per_s in self._rates("flow", lambda run, scope: scope.cohort.offered).items():
             flow = _FlowName.parse(name)
             if published_per_s := self._arrived.get(flow.origin):
