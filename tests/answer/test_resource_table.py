@@ -163,6 +163,23 @@ def test_why_names_the_burst_of_jobs_that_holds_the_consumers() -> None:
     assert found.wait_mean_s.tolist() == pytest.approx(waits_s.tolist(), rel=0.02)
 
 
+@pytest.mark.parametrize("rate, bottleneck", [("5/s", "rate limit of provider"), ("50/s", "prefetch of jobs.tasks")])
+def test_a_rate_limit_is_the_bottleneck_of_workers_that_retry_its_rejections(rate: str, bottleneck: str) -> None:
+    """Four workers could finish 20 of the 30 jobs a second."""
+    text = """
+    stores: {jobs: {rabbitmq: {queues: {tasks: {}}}}}
+    services:
+      web: {steps: [{publish: jobs.tasks}]}
+      worker:
+        consume: {jobs.tasks: {prefetch: 4}}
+        steps: [{call: provider, retry: {attempts: 50, on: [shed], backoff: {initial: 200ms, max: 200ms}}}]
+      provider: {io: exponential(200ms)}
+    traffic: {users: {to: web, arrivals: poisson(30/s)}}
+    """
+    results = run(text, f"services.provider.limit={{token_bucket: {{rate: {rate}, burst: 5}}}}")
+    assert answer(results, "baseline").lines["Bottleneck"].startswith(bottleneck)
+
+
 def test_the_bottleneck_is_no_bystander() -> None:
     line = answer(run_file("autoscaler-catches-up"), "baseline").lines["Bottleneck"]
     assert line.startswith("CPU of web: ") and "during the harm" in line and "saturates at" not in line

@@ -14,6 +14,7 @@ from sim.engine.observed.run import Run
 from sim.experiment.bottleneck._activity import activities
 from sim.experiment.bottleneck._table import MAJORITY, ResourceUse
 from sim.experiment.bottleneck.extrapolation import TOLERANCE
+from sim.experiment.bottleneck.measure import rejected_share
 from sim.experiment.bottleneck.ranking import _waits_for
 from sim.experiment.bottleneck.station import CPU_BOUND, MeasuredStation
 
@@ -95,6 +96,11 @@ def _holds_up(inner: ResourceUse, outer: ResourceUse, run: Run, outline: Outline
             one.name in inner.station.members and one.client in outer.station.services for one in outline.pools
         )
         return is_own_pool and inner.waiting > outer.held / 2.0
+    if inner.station.kind == "rate limit" and outer.holder and outer.holder.awaited in inner.station.services:
+        # Nothing queues at a rate limit. If it rejects most attempts, the holders wait between their retries instead.
+        service = outer.holder.awaited
+        is_retried = any(one.service == service and one.client in outer.station.services for one in outline.retries)
+        return is_retried and rejected_share([run], service) > MAJORITY
     is_saturated = inner.utilization >= min(CPU_BOUND, 0.99 * outer.utilization)
     # Most holders of the outer resource must queue at the inner one. Cores are shared, so there they are in service.
     delayed = inner.waiting + (inner.held if inner.station.kind in ("cpu", "node") else 0.0)
