@@ -11,6 +11,7 @@ import re
 import shlex
 import sys
 from collections.abc import Iterable
+from pathlib import PurePath
 
 IS_WINDOWS = sys.platform == "win32"
 _PLAIN_ARGUMENT = re.compile(r"-[\w-]*|[\w./\\][\w./\\:=+-]*")
@@ -27,8 +28,9 @@ _CODE_POINT = re.compile(r"<U\+([0-9A-F]{4})>")
 _WINDOWS_ARGUMENT = re.compile(r'(?:"[^"]*"|[^\s"])+')
 
 
-def quote_argument(argument: str) -> str:
+def quote_argument(argument: str | PurePath) -> str:
     """Return the text that this platform's shells pass to dsim as one argument."""
+    argument = str(argument)
     if not IS_WINDOWS:
         return shlex.quote(argument)
     if _PLAIN_ARGUMENT.fullmatch(argument):

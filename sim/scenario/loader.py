@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any, NamedTuple, Protocol, TypeAlias
 
 from sim.core._memory import paused_garbage_collection
+from sim.core._shell import quote_argument
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.plugins import load_plugin
 from sim.model import Model
@@ -290,7 +291,9 @@ def load(path: ScenarioLike, overrides: Overrides = (), *, plugins: Iterable[str
         return load_text(text, str(file), overrides, folder=file.parent)
     except ScenarioErrors:
         if kind := manifest_kind(text):
-            raise ScenarioErrors([f"{file}: is {kind}, not a scenario; dsim fit {file} converts it"]) from None
+            raise ScenarioErrors(
+                [f"{file}: is {kind}, not a scenario; dsim fit {quote_argument(file)} converts it"]
+            ) from None
         raise
 
 

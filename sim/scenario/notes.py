@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
+from sim.core._shell import quote_argument
 from sim.core.errors import ScenarioErrors
 from sim.core.words import listed
 from sim.scenario._yaml.tree import Path, path_text
@@ -81,7 +82,7 @@ def summarize_notes(notes: Sequence[Note], file: str) -> list[str]:
     notes = notes if len(notes) <= MAX_PRINTED + 1 else _grouped_notes(notes)
     few = notes if len(notes) <= MAX_PRINTED + 1 else notes[:MAX_PRINTED]
     more = len(notes) - len(few)
-    return [*map(str, few), *([f"and {more} more: dsim explain {file}"] if more else [])]
+    return [*map(str, few), *([f"and {more} more: dsim explain {quote_argument(file)}"] if more else [])]
 
 
 def _grouped_notes(notes: Sequence[Note]) -> list[Note]:

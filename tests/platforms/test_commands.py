@@ -95,7 +95,7 @@ def test_a_lab_passes_its_solution_and_fails_its_starter() -> None:
     dsim("challenge", "grade", "unique-ids", "solved.py", "--run-code", "--workers", "2")
     dsim("challenge", "start", "unique-ids", "--out", "starter.py")
     printed = dsim("challenge", "grade", "unique-ids", "starter.py", "--run-code", "--workers", "2", status=1)
-    assert "✗" in paste(re.search(r"dsim run .*", printed)[0], status=1)
+    assert "repeats generate()" in paste(re.search(r"dsim run .*", printed)[0])
 
 
 def test_play_serves_the_page_and_simulates() -> None:
@@ -121,7 +121,7 @@ def test_site_writes_the_pages_and_the_simulator() -> None:
 
 
 def test_a_notebook_runs_its_own_class_in_two_workers() -> None:
-    sources = PLUGIN, "results = sim.run('my ids.yaml', workers=2)\nresults.compare()", "results.plot.over_time();"
+    sources = PLUGIN, "results = sim.run('my ids.yaml', workers=2)\nresults.compare()", "results.plot.over_time()"
     notebook = nbformat.v4.new_notebook(cells=list(map(nbformat.v4.new_code_cell, sources)))
     NotebookClient(notebook, timeout=PATIENCE_S, kernel_name="python3").execute()
     _, comparison, plot = notebook.cells

@@ -38,13 +38,15 @@ x86_64-w64-mingw32-ld -shared -e 0 -o "$WINEPREFIX/drive_c/windows/system32/bcry
   "$folder/empty.o" "$folder/forward.def"
 
 # NumPy needs Microsoft's own C runtime, which the environment has. Python needs pipes as its standard streams.
+# Wine's device manager is switched off, because it slows down every access to a file.
 cat > "$folder/python" <<END
 #!/usr/bin/env bash
 set -o pipefail
-export WINEPREFIX="$folder/prefix" WINEDEBUG=-all WINEDLLOVERRIDES="mscoree,mshtml=;winedbg.exe=d;ucrtbase=n,b"
+export WINEPREFIX="$folder/prefix" WINEDEBUG=-all
+export WINEDLLOVERRIDES="mscoree,mshtml=;winedbg.exe,winedevice.exe=d;ucrtbase=n,b"
 export WINEPATH="Z:$folder/py;Z:$folder/py/Library/bin" DSIM_CACHE_DIR="Z:$folder/cache" LC_ALL=C.UTF-8
 export npm_config_cache="Z:$folder/npm-cache" npm_config_offline=true npm_config_update_notifier=false
-export npm_config_registry="\$(npm config get registry)"
+export npm_config_registry="$(npm config get registry)"
 unset DSIM_SERVERS DSIM_NEEDS_SERVERS DSIM_NEEDS_GO
 true | wine "$folder/py/python.exe" "\$@" 2>&1 | cat
 END

@@ -12,6 +12,7 @@ from hashlib import sha256
 from pathlib import Path
 from threading import Lock
 
+from sim.core._paths import distinct_stems
 from sim.core.compiled.jit import KERNEL
 from sim.core.errors import DsimError
 from sim.core.plugins import Plugin, _reload_changed_plugins, load_plugin, loaded_plugins
@@ -74,13 +75,13 @@ def run_groups(
 
 
 def _replication_jobs(models: Sequence[Model], folder: Path | None, first: int) -> list[ReplicationJob]:
-    jobs = []
+    jobs, stems = [], distinct_stems(model.variant for model in models)
     for model in models:
         for replication in range(first, model.run.replications):
             path = None
             if model.run.record != "none":
                 assert folder is not None
-                path = folder / "requests" / f"{model.variant}-{replication}.parquet"
+                path = folder / "requests" / f"{stems[model.variant]}-{replication}.parquet"
                 path.parent.mkdir(exist_ok=True)
             jobs.append(ReplicationJob(model, replication, path))
     return jobs

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+from sim.core._paths import is_device_name
 from sim.core.errors import ScenarioErrors
 from sim.model.forms import show
 from sim.model.forms.parameters import as_identifier
@@ -153,7 +154,8 @@ def read_document(text: str, name: str, folder: Path | None, *, is_foreign: bool
     """Parse a scenario's text with the files that it includes, relative to `folder`. Raises: ScenarioErrors."""
     base = folder or Path()
     relative = Path(Path(name).name)
-    file = _IncludedFile(name, relative, os.path.realpath(base / relative) if "\0" not in name else name)
+    is_path = "\0" not in name and not is_device_name(relative)
+    file = _IncludedFile(name, relative, os.path.realpath(base / relative) if is_path else name)
     includer = _IncludeResolver(base, name, is_foreign)
     tree = includer.merged_tree(text, (file,))
     if includer.messages:

@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import islice
 
+from sim.core._shell import quote_argument
 from sim.core.errors import DsimError
 from sim.scenario._yaml.layout import with_replacements
 from sim.scenario._yaml.reader import read_tree
@@ -37,7 +38,7 @@ def apply_renames(tree: YamlMapping, file: str) -> Iterator[RenamedKeyNote]:
         if old not in reported:
             reported.add(old)
             text = mapping.marks[old].message_prefix(file)
-            yield RenamedKeyNote(old, f"is called {new} now", f"dsim upgrade {file} writes it", text)
+            yield RenamedKeyNote(old, f"is called {new} now", f"dsim upgrade {quote_argument(file)} writes it", text)
         mapping.rename(old, new)
 
 

@@ -9,6 +9,7 @@ import sys
 from pathlib import Path
 
 from sim.core._confinement import check_readable
+from sim.core._shell import quote_argument
 from sim.core.encodings import encoding_of
 from sim.core.errors import ScenarioErrors
 
@@ -64,7 +65,7 @@ def decode_scenario_text(data: bytes, name: str) -> str:
         line = data[: error.start].count(b"\n") + 1
         kind = "UTF-8" if encoding == "utf-8-sig" else encoding.upper()
         problem = f"{name}:{line}: byte {error.start + 1} is not {kind}"
-        raise ScenarioErrors([f"{problem}; must be a text file in UTF-8; is it the right file?"]) from None
+        raise ScenarioErrors([f"{problem}; must be a text file in UTF-8; save it in that encoding"]) from None
     if "\0" in text:
         line = text[: text.index("\0")].count("\n") + 1
         raise ScenarioErrors([f"{name}:{line}: has a zero byte; must be a text file; is it the right file?"])
@@ -73,7 +74,7 @@ def decode_scenario_text(data: bytes, name: str) -> str:
 
 def _example_file_hint(folder: Path) -> str:
     if (folder / "manifest.json").is_file():
-        return f"; this one has results, which dsim compare {folder} shows"
+        return f"; this one has results, which dsim compare {quote_argument(folder)} shows"
     found = sorted(entry.name for entry in folder.iterdir() if entry.suffix in SUFFIXES)
     return f", for example {folder / found[0]}" if found else ""
 

@@ -22,7 +22,13 @@ def run_program(
     if program is None:
         raise DsimError(f"cannot {purpose}: {command[0]} is not installed; building a site needs Node.js with npm")
     ended = subprocess.run(
-        [program, *command[1:]], cwd=folder, env=variables, capture_output=True, encoding="utf-8", errors="replace"
+        [program, *command[1:]],
+        input="",
+        cwd=folder,
+        env=variables,
+        capture_output=True,
+        encoding="utf-8",
+        errors="replace",
     )
     if ended.returncode:
         lines = [line[:200] for line in ended.stderr.strip().splitlines()[-SHOWN_LINES:]]

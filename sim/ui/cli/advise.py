@@ -7,6 +7,7 @@ from typing import Annotated
 
 import typer
 
+from sim.core._shell import quote_argument
 from sim.ui.cli import options
 from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import print_answer, print_json
@@ -74,4 +75,5 @@ def advise(
         if out is not None:
             advice.save(out)
             if not (as_json or given.quiet):
-                print_answer([f"{out} has this design; dsim diff {file} {out} --as kubernetes gives its patches"])
+                command = f"dsim diff {quote_argument(file)} {quote_argument(out)} --as kubernetes"
+                print_answer([f"{out} has this design; {command} gives its patches"])

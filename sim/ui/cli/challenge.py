@@ -183,12 +183,15 @@ def _repeat_instructions(name: str, command: str) -> list[str]:
     """Return how to run a failed test's command. A lab is handed in without its scenario, so that may be missing."""
     program, verb, scenario, *options = split_command(command)
     lines = []
+    if options[-2:-1] == ["--plugin"] and not (code := Path(options[-1])).stem.isidentifier():
+        options[-1] = str(code.with_stem("solution_" + re.sub(r"\W", "_", code.stem)))
+        lines.append(f"Python cannot import a file named {code.name}, so first rename it to {options[-1]}")
     if not Path(scenario).exists():
         starter = "starter_" + re.sub(r"\W", "_", Path(name).stem)
-        command = join_command([program, verb, f"{starter}.yaml", *options])
-        if not Path(f"{starter}.yaml").exists():
+        scenario = f"{starter}.yaml"
+        if not Path(scenario).exists():
             lines.append(f"To write the lab's scenario: dsim challenge start {quote_argument(name)} --out {starter}.py")
-    return [*lines, f"To repeat the first failed test: {command}"]
+    return [*lines, f"To repeat the first failed test: {join_command([program, verb, scenario, *options])}"]
 
 
 def _grade_folder(

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
+from sim.core._shell import quote_argument
 from sim.ui._gallery_folders import GALLERY_FOLDERS
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
@@ -303,7 +304,9 @@ def _folder_to_list(given: str) -> Path:
     if Path(given).is_dir():
         return Path(given)
     if Path(given).exists():
-        raise DsimError(f"{given}: is a file; give a folder, or look into the file with dsim explain {given}")
+        raise DsimError(
+            f"{given}: is a file; give a folder, or look into the file with dsim explain {quote_argument(given)}"
+        )
     kinds = ", ".join(KINDS)
     meant = "; did you mean filters?" if given.removesuffix("s") in FILTERS else suggestion(given, KINDS)
     raise DsimError(f"{given}: there is no such folder; give one, or one of {kinds}{meant}")

@@ -9,6 +9,8 @@ from typing import Annotated
 
 import typer
 
+from sim.core._paths import is_device_name
+from sim.core._shell import quote_argument
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.fit import fit
 
@@ -36,7 +38,7 @@ def new(
         *others, file = _create_scenario(name, source, lambda file: fit([source], file))
         if source not in TEMPLATES and _is_fit_input(Path(source)):
             return
-        command = " --plugin ".join(map(str, [file, *(path for path in others if path.suffix == ".py")]))
+        command = " --plugin ".join(map(quote_argument, [file, *(path for path in others if path.suffix == ".py")]))
         print(f"{file} is written. Open it in an editor, then:")
         print(f"  dsim run {command}        simulate it")
         print(f"  dsim play {command}       explore it in the browser; the page reloads when the file changes")
@@ -73,6 +75,8 @@ def _scenario_name(file: Path) -> str:
     from sim.core.errors import DsimError
     from sim.model.forms.fields import read_identifier
 
+    if is_device_name(file):
+        raise DsimError(f"{file}: Windows reserves this name for a device; choose another name")
     try:
         return read_identifier(file.stem)
     except ValueError as error:

@@ -7,6 +7,7 @@ from typing import Annotated
 
 import typer
 
+from sim.core._shell import quote_argument
 from sim.core.errors import DsimError
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
@@ -62,7 +63,7 @@ def trace(
             )
             print(
                 escape_control_characters(
-                    f"Open it in Jaeger (Search, Upload), or get the scenario back: dsim fit {out}"
+                    f"Open it in Jaeger (Search, Upload), or get the scenario back: dsim fit {quote_argument(out)}"
                 )
             )
 

@@ -8,6 +8,7 @@ from io import BytesIO
 from pathlib import Path
 
 from sim.answer.traffic import display_order
+from sim.core._paths import distinct_stems
 from sim.core.errors import DsimError
 from sim.experiment import Results
 from sim.experiment._storage.folder import write_atomically
@@ -33,17 +34,17 @@ def write_pictures(results: Results, comparison: Comparison, folder: Path) -> li
     """
     results = results.only(display_order(results))
     drawings: dict[str, Callable[[], Picture]] = {"answer.png": partial(answer, results, comparison=comparison)}
-    for source in results.sources:
-        name = f"time-{source}.png" if len(results.sources) > 1 else "time.png"
+    for source, stem in distinct_stems(results.sources).items():
+        name = f"time-{stem}.png" if len(results.sources) > 1 else "time.png"
         drawings[name] = partial(time_series, results, source)
     drawings |= {"latency.png": partial(latency_ccdf, results), "differences.png": partial(forest, comparison)}
     drawings["overview.png"] = partial(overview, results)
     if results.has_queues:
         drawings["queues.png"] = partial(lag, results)
-    for variant in variants_with_views(results):
-        drawings[f"views-{variant}.png"] = partial(views, results, variant)
-    for variant in variants_with_elections(results):
-        drawings[f"elections-{variant}.png"] = partial(elections, results, variant)
+    for variant, stem in distinct_stems(variants_with_views(results)).items():
+        drawings[f"views-{stem}.png"] = partial(views, results, variant)
+    for variant, stem in distinct_stems(variants_with_elections(results)).items():
+        drawings[f"elections-{stem}.png"] = partial(elections, results, variant)
     try:
         folder.mkdir(parents=True, exist_ok=True)
         return [write_picture(draw(), folder / name) for name, draw in drawings.items()]

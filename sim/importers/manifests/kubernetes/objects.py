@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import PurePath
 from typing import Any, TypeVar
 
+from sim.core._shell import quote_argument
 from sim.core.errors import DsimError
 from sim.core.units import format_duration
 from sim.core.words import listed, truncate_names
@@ -83,9 +84,11 @@ def tool_needed(document: ManifestMap, folder: str) -> str:
     is_ours = "kustomize.config" in document.text("apiVersion") or "spec" not in has
     is_named = PurePath(document.file).name.lower().startswith("kustomization")
     if is_ours and (kind in ("Kustomization", "Component") or (not kind and is_named)):
-        return f"is for Kustomize, which dsim does not run; write kubectl kustomize {folder} | dsim fit -"
+        return (
+            f"is for Kustomize, which dsim does not run; write kubectl kustomize {quote_argument(folder)} | dsim fit -"
+        )
     if not kind and document.text("name") and document.text("version") and document.file.endswith("Chart.yaml"):
-        return f"is a Helm chart, which dsim does not run; write helm template {folder} | dsim fit -"
+        return f"is a Helm chart, which dsim does not run; write helm template {quote_argument(folder)} | dsim fit -"
     return ""
 
 
