@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ctypes
 import gc
 import os
 import sys
@@ -34,6 +35,9 @@ os.environ["DSIM_STORE"] = "off"
 sys.modules.setdefault("rfc3987_syntax", None)
 settings.register_profile("dsim", deadline=None)  # how long an example takes says how busy the machine is
 settings.load_profile("dsim")
+
+if sys.platform == "win32" and hasattr(ctypes.windll.ntdll, "wine_get_version"):
+    vars(sys.modules["_winapi"]).pop("CopyFile2", None)  # Wine 8 crashes in it; `shutil` then copies in Python
 
 if "PYTEST_XDIST_WORKER" in os.environ:
     sim.experiment._running.jobs.available_cores = lambda: 1  # the others are busy with other tests

@@ -21,10 +21,13 @@
 - `numbers`: Format numbers for display: `9.96 ms`, `1.2 s`, `99.49 %`, `160/s`, `89,000`, or with an interval `313 ±9
   ms`.
 - `parameters`: Declarations of scenario parameters: their kinds, defaults and allowed values.
+- `_paths`: File names that work on every platform.
 - `readings`: Interpret other tools' spellings of numbers and units, such as `1m30s`, `PT1M30S`, `900 rps`, `512Mi` or
   `0,5%`.
 - `_scipy`: Substitutes for the parts of SciPy that lie between a scenario and its answer, because a site has no
   SciPy.
+- `_shell`: Write commands that users can paste into their shell.
+- `_sparse_file`: Zeroed memory that does not count against the commit limit of Windows.
 - `startup`: Settings for the processes that dsim owns: the command line and its workers.
 - `station_kinds`: The kinds of resource (station) that limit throughput, shared by the measured bottleneck and by
   `dsim explain`.

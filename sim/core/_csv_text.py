@@ -17,7 +17,7 @@ _SIGNED_NUMBER = re.compile(r"[-+](?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?%?")
 def csv_bytes(table: pd.DataFrame) -> bytes:
     """Return a table as CSV in UTF-8, with an apostrophe before any text that could be read as a formula."""
     escaped = table.apply(lambda column: column if column.dtype.kind in "biuf" else column.astype(object).map(_escape))
-    text: str = escaped.rename(columns=_escape).to_csv(index=False, lineterminator="\n")
+    text: str = escaped.rename(columns=_escape).to_csv(index=False)
     return text.encode()
 
 

@@ -116,7 +116,7 @@ def test_play_serves_the_page_and_simulates() -> None:
 def test_site_writes_the_pages_and_the_simulator() -> None:
     dsim("site", "public", "quickstart", "watch-raft")
     dsim("site", "public", "quickstart")  # replaces the first site
-    assert Path("public/play.html").is_file() and list(Path("public").rglob("*.wasm*"))
+    assert Path("public/play.html").is_file() and list(Path("public").rglob("packages.bin"))
     assert list(Path("public").rglob("quickstart*")) and not list(Path("public").rglob("watch-raft*"))
 
 

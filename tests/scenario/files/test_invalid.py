@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 
 import pytest
@@ -25,7 +26,8 @@ def test_each_error_has_its_expected_message(name: str) -> None:
     assert expected, "nothing is expected"
     with pytest.raises(ScenarioErrors) as caught:
         load_text(CASES[name], f"{name}.yaml", folder=INVALID)
-    told = [message.replace(f"{INVALID}/", "") for message in caught.value.messages]
+    in_folder = re.compile(re.escape(f"{INVALID}{os.sep}") + r"(\S*)")
+    told = [in_folder.sub(lambda path: path[1].replace(os.sep, "/"), message) for message in caught.value.messages]
     assert len(told) == len(expected), "\n".join(told)
     for sentence, pattern in zip(told, expected, strict=True):
         assert re.match(rf"({name}|parts/[\w-]+)\.yaml:\d+: \S", sentence)
