@@ -49,7 +49,7 @@ def use_plugin(job: str, report: Report) -> str:
 
 
 def die(job: int, report: Report) -> int:
-    os.kill(os.getpid(), signal.SIGKILL)
+    os.kill(os.getpid(), getattr(signal, "SIGKILL", signal.SIGTERM))
     return job
 
 

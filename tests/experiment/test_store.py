@@ -178,7 +178,7 @@ def test_a_folder_without_results_is_refused(tmp_path: Path) -> None:
     assert refused(tmp_path / "file").startswith(": is a file; give a folder")
     assert refused(tmp_path).startswith(": holds no manifest.json, so it is not a results folder")
     (tmp_path / "inner").mkdir()
-    assert refused(saved(tmp_path / "inner").parent).endswith(f", such as {tmp_path / 'inner'}")
+    assert refused(saved(tmp_path / "inner").parent).endswith(f", such as {tmp_path.as_posix()}/inner")
 
 
 def change_manifest(folder: Path, **changes: Any) -> None:

@@ -85,6 +85,12 @@ def test_compare_prints_the_same_with_one_worker_and_with_two() -> None:
     assert one == two and re.search(r"worse +slow", two)
 
 
+def test_a_comparison_can_be_written_as_json() -> None:
+    """Since Python 3.12, a weighted `fmean` of NumPy numbers is one too, and `json` refuses its comparisons."""
+    cells = json.loads(dsim("compare", *FILES, "--workers", "1", "--json"))["comparison"]["scorecard"]
+    assert any(cell["metric"] == "latency_mean_s" and cell["is_large"] is True for cell in cells)
+
+
 def test_break_prints_a_command_that_replays_its_finding() -> None:
     printed = dsim("break", *FILES, "--workers", "2", status=1)
     assert "✗" in paste(re.search(r"dsim run .*", printed)[0], status=1)

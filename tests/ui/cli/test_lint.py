@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 import sim
+from sim.core._shell import quote_argument
 from sim.search.linting.rule import RULES
 from tests.search.linting.test_rules import USERS, WEAK
 from tests.ui.cli.command import Command
@@ -93,7 +94,7 @@ def test_failures_that_no_rule_explains_are_reported() -> None:
     result = dsim(
         "my shop.yaml", "--variant", "two", "--set", "services.web.fail=100%", "--set", "design.choices=[services.web]"
     )
-    assert "Fix it:  add --set services.web.fail=0%" in result.stdout
+    assert f"Fix it:  add --set {quote_argument('services.web.fail=0%')}" in result.stdout
     result = dsim("my shop.yaml", "--variant", "two", "--set", "services.web.fail=100%", "--rule", "overload")
     assert "its availability is 0 %. No rule has a fix" in result.stdout
 

@@ -45,6 +45,7 @@ def test_links_at_the_output_path_are_preserved(
 
 
 @pytest.mark.parametrize("command, option, name, begins", WRITES)
+@pytest.mark.skipif(not hasattr(os, "mkfifo"), reason="needs named pipes")
 def test_pipes_are_written_to(folder: Path, command: str, option: str, name: str, begins: bytes) -> None:
     os.mkfifo(name)
     read: list[bytes] = []

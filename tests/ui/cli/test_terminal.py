@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 import pytest
@@ -36,7 +37,7 @@ def output(*arguments: str, status: int = 0) -> str:
 def test_names_are_not_interpreted_as_markup(command: str) -> None:
     said = output(command, "strange.yaml", "--full", "--out", "[/results]")
     assert "[/x] dies" in said
-    assert "Results are in [/results]" in said
+    assert f"Results are in {Path('[/results]')}" in said
 
 
 def test_titles_are_not_interpreted_as_markup() -> None:
@@ -52,6 +53,7 @@ def test_control_characters_of_texts_and_names_are_refused(folder: Path) -> None
         assert RED not in said
 
 
+@pytest.mark.skipif(os.name == "nt", reason="needs control characters in file names")
 def test_control_characters_of_files_and_options_stay_off_the_terminal(folder: Path) -> None:
     (folder / f"{RED}.yaml").write_text(STRANGE)
     assert "\\x1b[31m.yaml" in output("list", ".")

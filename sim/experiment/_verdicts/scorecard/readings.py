@@ -153,7 +153,7 @@ def _flow_readings(name: str, kind: FlowKind, scopes: Sequence[Scope]) -> FlowRe
             for p in PERCENTILES
         }
     means_s, counts = tuple(one.latency.mean_s for one in scopes), [one.latency.count for one in scopes]
-    mean_s = fmean(np.nan_to_num(means_s), counts) if any(counts) else math.nan
+    mean_s = float(fmean(np.nan_to_num(means_s), counts)) if any(counts) else math.nan
     label = f"mean time{suffix}" if kind in ("job", "all work") else "mean latency"
     mean = Reading(name, f"{family}_mean_s", label, "time", "latency", mean_s, means_s, is_of_survivors=True)
     return FlowReadings(name, kind, sum(offered), succeeded, percentiles, mean, list(_flow_shares(name, kind, scopes)))
