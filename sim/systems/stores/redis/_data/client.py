@@ -68,7 +68,8 @@ class Commands(AsyncCoreCommands):
         if not isinstance(script, str | bytes) and (not callable(script) or iscoroutinefunction(script)):
             allowed = "Lua, or a plain function of (redis, keys, args)"
             end_run(DsimError(f"register_script: got {script!r:.40}; must be {allowed}"))
-        return partial(self._run_script, script)
+        # redis-py's Lock keeps its scripts in class attributes, where Python 3.14 binds a bare `partial` like a method.
+        return staticmethod(partial(self._run_script, script))
 
     async def _run_script(
         self,
