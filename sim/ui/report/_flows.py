@@ -46,8 +46,7 @@ def jobs_grid(jobs: Sequence[FlowSummary], *, has_queues: bool, full: bool) -> l
     slowest = shown if full else sorted(shown, key=lambda job: -job.backlog_s)[:MOST_ROWS]
     kept = {job.flow for job in slowest}
     rows = [[text(job) for text in columns.values()] for job in shown if job.flow in kept]
-    caption = "backlog: the longest wait in any run"
-    caption += f"; {len(shown) - len(rows)} flows with shorter backlogs are left out" if len(shown) > len(rows) else ""
+    caption = f"{len(shown) - len(rows)} flows with shorter backlogs are left out" if len(shown) > len(rows) else ""
     return [TextTable(caption, list(columns), rows)]
 
 

@@ -135,7 +135,7 @@ def test_the_backlog_is_labelled_as_that_of_the_worst_run_and_its_claim_takes_th
     results = run(JOBS.replace("{bus.rows: {}}", "{bus.rows: {prefetch: 15}}"), more="expect: [backlog < 1min]")
     waits_s = results.flows(each=True).backlog_s.groupby("replication").max()
     text = printed_text(results)
-    assert f"reaches {waits_s.max():.1f} s in the worst run" in text and "backlog: the longest wait in any run" in text
+    assert f"reaches {waits_s.max():.1f} s in the worst run" in text
     (claim,) = parse_claims("backlog < 1min")
     assert judge_claim(results, claim, "baseline").value.value == pytest.approx(waits_s.mean())
     assert waits_s.mean() < waits_s.max()
