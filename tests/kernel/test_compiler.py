@@ -90,7 +90,8 @@ def test_another_version_that_calls_functions_in_another_way(monkeypatch: pytest
 
 
 def test_only_one_file_looks_inside_numba() -> None:
-    inside = [path.name for path in modules().values() if re.search(r"numba\.(core|np)\b", path.read_text("utf-8"))]
+    private = re.compile(r"numba\.(core|np)\b(?! import event\n)")  # Numba offers its events to applications
+    inside = [path.name for path in modules().values() if private.search(path.read_text("utf-8"))]
     assert inside == ["internals.py"]
 
 

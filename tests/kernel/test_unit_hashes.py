@@ -211,7 +211,7 @@ def test_every_module_that_generates_code_is_hashed() -> None:
         path for path in modules().values() if "_legacy" not in path.parts and uses_compiler(path.read_text("utf-8"))
     }
     hashed = {_unit_hash.FOLDER / name for name in (*_unit_hash.GENERATOR_FILES, "_wasm.py")}
-    assert users - hashed == {Path(jit.__file__)}  # it only loads object files
+    assert users - hashed == {Path(jit.__file__), _unit_hash.FOLDER / "_progress.py"}  # they only load and count
 
 
 def uses_compiler(source: str) -> bool:
