@@ -40,7 +40,7 @@ def jobs_grid(jobs: Sequence[FlowSummary], *, has_queues: bool, full: bool) -> l
         "backlog": lambda job: _time_text(job.backlog_s),
     }
     if has_batches:
-        columns["per batch"] = lambda job: _count_text(job.batch_size_mean)
+        columns["per batch"] = lambda job: _count_text(job.batch_size_mean) if job.batch_size_mean > 0 else ""
     if any(map(_events_text, shown)):
         columns["in each run"] = _events_text
     slowest = shown if full else sorted(shown, key=lambda job: -job.backlog_s)[:MOST_ROWS]
