@@ -102,6 +102,8 @@ class ScratchFolder(TemporaryDirectory[str]):
         self._release()
         with suppress(OSError):  # on Windows, a file may still be open after an error
             super().cleanup()
+        with suppress(OSError):  # if the folder is left, a later process removes it as abandoned
+            Path(self.name, WRITER).touch()
 
 
 def create_partial_folder(target: Path, beside: Path) -> Path:

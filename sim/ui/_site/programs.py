@@ -8,6 +8,8 @@ import sys
 from collections.abc import Mapping, Sequence
 from importlib.util import find_spec
 from pathlib import Path
+from tempfile import TemporaryFile
+from typing import IO
 
 from sim.core.errors import DsimError
 
@@ -21,19 +23,20 @@ def run_program(
     program = shutil.which(command[0])
     if program is None:
         raise DsimError(f"cannot {purpose}: {command[0]} is not installed; building a site needs Node.js with npm")
-    ended = subprocess.run(
-        [program, *command[1:]],
-        input="",
-        cwd=folder,
-        env=variables,
-        capture_output=True,
-        encoding="utf-8",
-        errors="replace",
-    )
-    if ended.returncode:
-        lines = [line[:200] for line in ended.stderr.strip().splitlines()[-SHOWN_LINES:]]
-        raise DsimError("\n".join([f"cannot {purpose}:", *lines]))
-    return ended.stdout
+    # The output goes to files. A pipe stays open while any process that inherited it lives, such as Wine's desktop.
+    with _temporary_text_file() as output, _temporary_text_file() as errors:
+        arguments = [program, *command[1:]]
+        ended = subprocess.run(arguments, input=b"", stdout=output, stderr=errors, cwd=folder, env=variables)
+        if ended.returncode:
+            errors.seek(0)
+            lines = [line[:200] for line in errors.read().strip().splitlines()[-SHOWN_LINES:]]
+            raise DsimError("\n".join([f"cannot {purpose}:", *lines]))
+        output.seek(0)
+        return output.read()
+
+
+def _temporary_text_file() -> IO[str]:
+    return TemporaryFile("w+", encoding="utf-8", errors="replace")
 
 
 def pip_command(scratch: Path) -> list[str]:
