@@ -16,7 +16,7 @@ import sim
 from sim.core.compiled import jit
 
 ROOT = Path(__file__).resolve().parents[2]
-ANNOUNCEMENT = "Compiling the kernel"
+ANNOUNCEMENT = "Compiling the simulator for its first use (kernel)"
 SCENARIO = """
 scenario: small
 run: {duration: 10s, warmup: 0s, replications: 1}
