@@ -58,8 +58,9 @@ test: ruff quick-tests
 quick-tests: kernel $(VENV)/.installed-dev
 	$(PYTEST) --select=quick
 
+# The output ends with one line for each failure. By default, pytest would repeat whole messages there in CI.
 affected: kernel $(VENV)/.installed-dev | $(VENV)/axe
-	$(PYTEST) --select=ci -rfEs --durations=25
+	$(PYTEST) --select=ci -rsfE --force-short-summary --durations=25
 
 notebooks: kernel $(VENV)/.installed-dev
 	$(BIN)/python -m pytest tests/ui/notebooks

@@ -67,6 +67,16 @@ def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> 
 
 @pytest.fixture(autouse=True)
 def forget_plugins() -> Iterator[None]:
+    yield from _restore_registrations()
+
+
+@pytest.fixture(autouse=True, scope="module")
+def forget_plugins_of_shared_fixtures() -> Iterator[None]:
+    """A module's fixtures are set up before `forget_plugins`. A fixture of a wider scope must not load plugins."""
+    yield from _restore_registrations()
+
+
+def _restore_registrations() -> Iterator[None]:
     hooked = (
         POLICIES,
         *FILTERS.values(),

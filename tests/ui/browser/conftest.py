@@ -32,7 +32,7 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
         yield Server(file, address)
 
 
-@pytest.fixture(scope="package")
+@pytest.fixture(scope="module")
 def bundled() -> dict[Path, Scenario]:
     """The gallery and two large systems, by their files."""
     root = Path(__file__).parents[3]
