@@ -10,6 +10,7 @@ import threading
 import weakref
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
+from itertools import count
 from types import AsyncGeneratorType, CoroutineType, FrameType
 from typing import Any
 
@@ -17,6 +18,9 @@ from sim.engine._processes.patches import call_c_api
 
 YOUNG_TURNS, FULL_TURNS = 1 << 10, 1 << 17
 """The turns between two collections of the newest objects, and of all objects."""
+RUNS_PER_FULL_COLLECTION = 100
+"""The runs between two collections of all objects. Each run resets Python's count of allocations, so in a series of
+short runs Python would never collect the finished ones."""
 EMERGENCY_THRESHOLD = 1_000_003
 """The number of new objects at which Python collects by itself, so that memory stays bounded without any turns."""
 
@@ -26,6 +30,7 @@ class _AutomaticCollection:
 
     def __init__(self) -> None:
         self._lock, self._runs, self._thresholds = threading.RLock(), 0, gc.get_threshold()
+        self._run_numbers = count(1)
 
     def defer(self, run: object) -> Callable[[], object]:
         """Defer it until the returned function is called or `run` is freed. That includes the pauses of the run."""
@@ -34,7 +39,7 @@ class _AutomaticCollection:
             if gc.get_threshold()[0] != EMERGENCY_THRESHOLD:
                 self._thresholds = gc.get_threshold()
                 gc.set_threshold(EMERGENCY_THRESHOLD, 0, 0)
-        gc.collect(0)
+        gc.collect(0 if next(self._run_numbers) % RUNS_PER_FULL_COLLECTION else 2)
         return weakref.finalize(run, self._resume)
 
     def _resume(self) -> None:

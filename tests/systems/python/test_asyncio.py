@@ -12,7 +12,7 @@ import pytest
 import sim
 from sim.core._memory import paused_garbage_collection
 from sim.engine import Simulation
-from sim.engine._processes import isolation
+from sim.engine._processes import cleanup, isolation
 from tests.systems.python import programs
 from tests.systems.python.test_processes import failure, lab, node_class, processes, result
 
@@ -159,6 +159,21 @@ def test_the_settings_of_the_garbage_collector_and_pauses_do_not_change_a_run():
         assert result(script) == stepped() == expected and len(expected) > 2000
     finally:
         gc.set_threshold(*thresholds)
+
+
+def test_a_series_of_short_runs_frees_the_finished_ones(monkeypatch):
+    monkeypatch.setattr(cleanup, "RUNS_PER_FULL_COLLECTION", 4)
+
+    async def script(self):
+        await asyncio.sleep(0.01)
+
+    model, alive = lab(node_class(script)).resolve("baseline"), weakref.WeakSet()
+    with paused_garbage_collection():
+        for _ in range(8):
+            simulation = Simulation(model)
+            simulation.run()
+            alive.add(simulation.cluster)
+        assert 1 <= len(alive) <= cleanup.RUNS_PER_FULL_COLLECTION
 
 
 async def ignoring_all(action):
