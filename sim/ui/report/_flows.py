@@ -47,7 +47,7 @@ def jobs_grid(jobs: Sequence[FlowSummary], *, has_queues: bool, full: bool) -> l
     kept = {job.flow for job in slowest}
     rows = [[text(job) for text in columns.values()] for job in shown if job.flow in kept]
     caption = f"{len(shown) - len(rows)} flows with shorter backlogs are left out" if len(shown) > len(rows) else ""
-    return [TextTable(caption, list(columns), rows)]
+    return [TextTable(caption, list(columns), rows, caption=_dash_caption(rows, "no item succeeded"))]
 
 
 def compared_jobs_grid(jobs_by_variant: Mapping[str, Sequence[FlowSummary]]) -> list[TextTable]:
@@ -66,7 +66,13 @@ def compared_jobs_grid(jobs_by_variant: Mapping[str, Sequence[FlowSummary]]) -> 
     ]
     caption = "mean time of successful items from their request; in brackets, the longest wait in any run"
     caption += f"; {len(by_flow) - len(rows)} flows with shorter waits are left out" if len(by_flow) > len(rows) else ""
-    return [TextTable(caption, ["background work", *jobs_by_variant], rows)]
+    dashes = _dash_caption(rows, "no such item succeeded, or the variant has none")
+    return [TextTable(caption, ["background work", *jobs_by_variant], rows, caption=dashes)]
+
+
+def _dash_caption(rows: Sequence[Sequence[str]], reason: str) -> str:
+    has_dash = any(cell.startswith(MISSING) for row in rows for cell in row[1:])
+    return f"{MISSING}: {reason}" if has_dash else ""
 
 
 def _times_text(job: FlowSummary) -> str:
