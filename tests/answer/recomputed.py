@@ -52,7 +52,9 @@ def recorded_requests(results: Results) -> pd.DataFrame:
     )
     table["end_s"] = table.intended_s + table.latency_s
     table["ok"] = table["good"] = table.outcome == "ok"
+    table["scheduled"] = False
     for variant, model in results.models.items():
+        table.loc[(table.variant == variant) & table.source.isin(model._scheduled), "scheduled"] = True
         for source in (source for source in model.sources if source.slo_latency_s):
             is_own = (table.variant == variant) & (table.source == source.name)
             table.loc[is_own & (table.latency_s > source.slo_latency_s), "good"] = False
@@ -99,7 +101,8 @@ def check_traffic(summary: Answer, table: pd.DataFrame) -> Iterator[str]:
         assert_prints(traffic.offered_load_text, len(own) / summary.failures.runs / np.ptp(summary.window_s or ()))
         assert_prints(traffic.availability_text, mean_share(own, own.good))
         yield from ("load", "availability")
-        timed = own[own.ok] if "of successful" in traffic.latency_text else own
+        timed = own[~own.scheduled]  # a scheduled job has a duration, and is left out of the percentiles
+        timed = timed[timed.ok] if "of successful" in traffic.latency_text else timed
         for percent, text in re.findall(r"p(\d\d) (\d[^p]*)", traffic.latency_text):
             assert_prints(text, percentile_s(timed, int(percent) / 100), rel=0.002)  # the width of a histogram's bin
             yield "percentile"

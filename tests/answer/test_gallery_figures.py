@@ -78,6 +78,8 @@ def check_saturation(name: str, results: Results) -> bool:
         return False
     drops_messages = "dropped_messages" in summary.extras and not run.faults  # as it does at any load
     usual_share = summary.done["done_share"].low if drops_messages else 1.0
+    services = summary.bottleneck.services
+    workers = model.service(services[0]).workers if summary.bottleneck.kind == "workers" else None
     for factor in (1.0 - TOLERANCE, 1.0 + TOLERANCE):
         tree = sim.load(name, results.origin.overrides).forms[variant]
         overrides = [
@@ -87,7 +89,10 @@ def check_saturation(name: str, results: Results) -> bool:
         ]
         probe = replace(sim.load(name, overrides).models[variant], faults=())
         loaded = simulate(probe, 0)  # one saturated instance among many hardly lowers the throughput
-        is_full = any(one.utilization >= FULL for one in loaded.gauges if one.name in summary.bottleneck.members)
+        gauges = [one for one in loaded.gauges if one.name in summary.bottleneck.members]
+        is_full = any(one.utilization >= FULL for one in gauges)
+        if workers:  # the utilization of an instance is that of its CPU
+            is_full |= any(one.in_system_mean - one.queue_mean >= FULL * workers for one in gauges)
         assert (is_full or not runs_keep_up([loaded], usual_share)) == (factor > 1.0), (
             factor,
             summary.lines["Bottleneck"],
