@@ -198,6 +198,21 @@ def test_a_disk_that_only_flushes_is_not_the_bottleneck_however_idle_the_rest_is
     assert answer(sim.run(scenario(text), workers=1), "baseline").bottleneck.what == "CPU of web"
 
 
+@pytest.mark.parametrize("rate", [300, 700])
+def test_a_utilization_is_not_extrapolated_across_changes_of_the_leader(rate: int) -> None:
+    """The leader serves at most 500 reads a second. Above that, its heartbeats are late, and another takes over."""
+    text = f"""
+    stores: {{kv: {{consul@1.17: {{servers: 3, read_cpu: 2ms, raft_multiplier: 1}}}}}}
+    services: {{monitor: {{steps: [{{call: kv.get, timeout: 1s}}]}}}}
+    traffic: {{users: {{to: monitor, arrivals: poisson({rate}/s)}}}}
+    """
+    bottleneck = stations(sim.run(scenario(text), workers=1), "baseline")[0]
+    if rate < 500:
+        assert bottleneck.full_at_per_s == pytest.approx(500, rel=0.1)
+    else:
+        assert bottleneck.nonlinear == "the leader of kv changes while it is measured"
+
+
 def test_closed_loop_users_are_limited_by_flushes() -> None:
     text = """
     nodes: {db: {count: 2, cores: 4, disk: {fsync: 4ms}}}

@@ -36,7 +36,7 @@ def nonlinearity_reason(runs: Sequence[Run], outline: Outline, ranked: Sequence[
     """Return why the demand on the bottleneck, or its capacity, can change with the load; "" if neither can."""
     if not ranked[0].full_at_per_s > 0.0 or not all(run.measured_s > 0.0 for run in runs):
         return ""
-    conditions = _repeated_work, _changing_hit_ratio, _changing_cost, _changing_capacity
+    conditions = _repeated_work, _changing_hit_ratio, _changing_cost, _changing_capacity, _changing_leader
     return next((reason for condition in conditions for reason in condition(runs, outline, ranked)), "")
 
 
@@ -94,6 +94,20 @@ def _changing_capacity(runs: Sequence[Run], outline: Outline, ranked: Sequence[M
     for service in map(outline.service, bottleneck.services if bottleneck.reserve > 1.0 else ()):
         if service.is_elastic and (bottleneck.kind == "workers" or bottleneck.busy >= FULL):
             yield f"the capacity of {service.name} depends on its autoscaler"
+
+
+def _changing_leader(runs: Sequence[Run], outline: Outline, ranked: Sequence[MeasuredStation]) -> Iterator[str]:
+    """If instances lead in turn, the mean utilization of each is lower than that of the leader."""
+    for service in map(outline.service, ranked[0].services if ranked[0].busy < FULL else ()):
+        if any(len(_measured_leaders(run, set(service.all_instances))) > 1 for run in runs):
+            yield f"the leader of {service.name} changes while it is measured"
+
+
+def _measured_leaders(run: Run, instances: set[str]) -> set[str]:
+    """Return the instances that lead at some time of the measurement; "" stands for a leader that was never elected."""
+    takeovers = [line for line in run.journal if line.event in ("elected", "promoted") and line.subject in instances]
+    first = next((line.subject for line in reversed(takeovers) if line.time_s <= run.warmup_s), "")
+    return {first, *(line.subject for line in takeovers if run.warmup_s < line.time_s < run.end_s)}
 
 
 def overload_reason(inputs: StationInputs, bottleneck: MeasuredStation) -> str:
