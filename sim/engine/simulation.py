@@ -21,6 +21,7 @@ from sim.core.errors import DsimError, PluginError
 from sim.core.names import EarlyStop
 from sim.engine import loop
 from sim.engine._callbacks import bind_python_hooks
+from sim.engine._late_jobs import has_late_jobs
 from sim.engine._lifecycle.episodes import fault_episodes
 from sim.engine._locks.deadlocks import find_deadlock
 from sim.engine._lowering.lower import build_kernel_tables
@@ -49,6 +50,9 @@ from sim.engine.sampling.eligibility import is_sampled
 from sim.engine.sampling.sampler import PeriodSampler
 from sim.kernel.state.codes import BROKEN, DONE, FREE, FULL, LIMIT, NONE
 from sim.model import Fault, Model
+
+_FIRST_CHECK_S = 0.05
+"""The first interval between checks for abandoned work. Each further interval is twice as long."""
 
 Progress = Callable[[float, int], None]
 """Progress callback, called periodically with the simulated time in seconds and the number of events handled so far."""
@@ -236,10 +240,23 @@ class Simulation:
             env.run()
         [status] = env._end
         self._end_measurement()
-        if status == DONE and self.cluster.effects:
-            status = self.cluster.effects.settle(self._drain_end_s)
+        if status == DONE:
+            status = self._drain_abandoned_work()
         env.apply_control_action(loop.FLUSH, 0)
         return status
+
+    def _drain_abandoned_work(self) -> int:
+        """Go on while work that nobody waits for, such as an attempt that has timed out, can still cause effects or
+        jobs of measured requests. Return the kernel's status."""
+        env, effects = self.env, self.cluster.effects
+        self.tables.state["draining"], began_s = 0, env.now
+        while env.now < self._drain_end_s and (
+            effects.has_unfinished_work() if effects else has_late_jobs(self.tables)
+        ):
+            status: int | None = env.run(until=min(2.0 * env.now - began_s + _FIRST_CHECK_S, self._drain_end_s))
+            if status is not None:
+                return status
+        return DONE
 
     def _step(self, action: Callable[[], Any]) -> Any:
         """Carry out a caller's `env.run` or `env.step`."""

@@ -60,6 +60,21 @@ def test_work_in_a_channel_is_timed_from_its_request() -> None:
     assert results.runs[0].scope("done", "users").latency.mean_s == pytest.approx(0.206, abs=5e-4)
 
 
+@pytest.mark.parametrize("is_nested", [False, True], ids=["own handler", "later call"])
+@pytest.mark.parametrize("broker", [RABBITMQ, SQS, KAFKA, {}], ids=lambda broker: next(iter(broker), "channel"))
+def test_the_drain_waits_for_the_job_of_a_request_that_has_timed_out(broker: dict, is_nested: bool) -> None:
+    tree, name = system(broker, {}, [{"io": "4s"}]), JOBS
+    if not broker:
+        workers = {"scorers": {"range": "work", "steps": [{"io": "4s"}]}}
+        api = {"channels": {"work": {}}, "workers": workers, "steps": [{"send": "work"}]}
+        tree, name = tree | {"stores": {}, "services": {"api": api}}, "api.work → api.scorers"
+    entry = "web" if is_nested else "api"
+    tree["services"].setdefault(entry, {"steps": [{"call": "api"}]})["steps"].insert(0, {"io": "3s"})
+    tree["traffic"] = {"users": {"to": entry, "arrivals": {"once": "99.5s"}, "timeout": "1s"}}
+    found = flow(tree, name)
+    assert (found.offered, found.ok, found.unfinished) == (1, 1, 0)
+
+
 @BROKERS
 def test_a_batch_runs_once_and_its_rest_waits_for_the_time_limit(broker: dict) -> None:
     found = flow(system(broker, {"batch": {"size": 4, "wait": "2s"}}, [{"io": "100ms", "each": "50ms"}], 6))

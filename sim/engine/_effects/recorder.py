@@ -18,7 +18,6 @@ from sim.engine.observed import _processes
 from sim.kernel._effects import entry
 from sim.kernel._effects.log import SPARE_ENTRIES
 from sim.kernel.state import _effect_tables as fx
-from sim.kernel.state.codes import DONE
 from sim.kernel.state.tables import annex
 
 if TYPE_CHECKING:
@@ -27,7 +26,6 @@ if TYPE_CHECKING:
 RECOVERY_EVERY_S = 1.0
 """The interval at which processes look for relays, sagas and two-phase commits that nobody runs."""
 FIRST_ENTRIES, MAX_ENTRIES, GROWTH = 1 << 20, 1 << 26, 4
-SETTLE_S = 0.05
 _spare_logs: dict[int, np.ndarray] = {}
 """A finished run's log, by its length. Reusing it saves the page faults, which cost a third as much as filling it."""
 
@@ -61,15 +59,9 @@ class EffectRecorder:
         if self._tables.state["effect_log_full"]:
             self._allocate(GROWTH * len(self._log))
 
-    def settle(self, until_s: float) -> int | None:
-        """Go on while measured requests have work that nobody waits for, such as attempts that have timed out or
-        compensations. Return the kernel's status."""
-        self._tables.state["draining"], began_s = 0, self._env.now
-        while self._env.now < until_s and (self.control(entry.COUNT_UNFINISHED) or self._unfinished_in_code()):
-            status: int | None = self._env.run(until=min(2.0 * self._env.now - began_s + SETTLE_S, until_s))
-            if status is not None:
-                return status
-        return DONE
+    def has_unfinished_work(self) -> bool:
+        """Return whether a measured request can still cause or undo an effect."""
+        return bool(self.control(entry.COUNT_UNFINISHED) or self._unfinished_in_code())
 
     def _unfinished_in_code(self) -> set[tuple[int, int]]:
         runtime = self._cluster.components.get("processes")
