@@ -30,6 +30,7 @@ from sim.scenario.diagnostics import scenario_notes
 from sim.scenario.notes import Note
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.scaling import Autoscaling
+from sim.ui.report.summary import print_summary
 from tests.tiers.meter import shared
 from tests.validation.pairs.covering import recorded_rows
 from tests.validation.pairs.features import (
@@ -140,7 +141,11 @@ def check_row(row: Row) -> None:
     tree = tree_of(row)
     scenario, run, share = conserving_run(tree)
     print_explanation(explain_scenario(scenario, "baseline"), Console(file=io.StringIO()))
-    answer = str(build_results(scenario, Experiment([scenario.resolve("baseline")], [run], None), 0.0))
+    results = build_results(scenario, Experiment([scenario.resolve("baseline")], [run], None), 0.0)
+    answer = str(results)
+    if "Not shown: the traffic table" in answer:  # it did not fit on one screen
+        print_summary(results, Console(file=(full_text := io.StringIO())), full=True)
+        answer += full_text.getvalue()
     assert "users" in answer and not re.search(r"\bnan\b", answer), f"answer: {answer}"
 
     @cache
