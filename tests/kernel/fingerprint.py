@@ -121,7 +121,8 @@ def fingerprint(run: Run) -> Fingerprint:
 
 def columns_of(requests: Path) -> dict[str, np.ndarray]:
     """Recorded requests, in the order in which they ended."""
-    table = pq.read_table(requests)
+    with pq.ParquetFile(requests) as file:  # closed explicitly, because Windows cannot delete an open file
+        table = file.read()
     plain = [c.cast(pa.string()) if pa.types.is_dictionary(c.type) else c for c in table.columns]
     return {name: column.to_numpy() for name, column in zip(table.column_names, plain, strict=True)}
 
