@@ -43,11 +43,21 @@ def _waiting_single_flight_leaders(S: Any, call: int) -> list[int]:
     that has a timeout or deadline."""
     calls, tasks, found = S["call"], S["task"], []
     while calls["due"][call] == np.inf and (task := int(calls["task"][call])) != NONE:
-        while tasks["parent"][task] != NONE:
-            task = int(tasks["parent"][task])
+        while (waiting := _waiting_task(tasks, task)) != NONE:
+            task = waiting
         call = int(tasks["call"][task])
         if call == NONE or S["edge"]["timer"][calls["edge"][call]] != NONE:
             break
         if S["flight"]["role"][call] == LEADS:
             found.append(call)
     return found
+
+
+def _waiting_task(tasks: np.ndarray, row: int) -> int:
+    """Return the parent of a branch, or the sender that awaits the reply to a channel's work item; otherwise NONE."""
+    task = tasks[row]
+    if task["parent"] != NONE:
+        return int(task["parent"])
+    is_work_item, sender = task["edge"] == NONE and task["holds_worker"] > 0, int(task["carries"])
+    is_awaited = is_work_item and sender != NONE and tasks["generation"][sender] == task["carries_generation"]
+    return sender if is_awaited else NONE

@@ -308,3 +308,21 @@ def test_a_call_that_comes_back_waits_for_itself(timeout: str, is_deadlock: bool
     assert (ran.scope("source", "users").cohort.unfinished > 0) == is_deadlock
     assert ("a.main → b.main" in deadlock_sentence(ran)) == is_deadlock
     assert sum("Only a timeout ends that" in sentence for sentence in explain(model).verdict) == 2
+
+
+@pytest.mark.parametrize("reply", [True, False])
+def test_a_deadlock_is_followed_through_a_channel_if_the_sender_waits(reply: bool) -> None:
+    text = f"""
+    run: {{duration: 10s, warmup: 0s, drain: 1s, replications: 1}}
+    services:
+      a: {{steps: [{{choose: [{{weight: 50%, steps: [{{call: b}}]}}, {{weight: 50%, steps: []}}]}}]}}
+      b:
+        channels: {{work: {{}}}}
+        workers: {{callers: {{count: 20, range: work, steps: [{{io: 5ms}}, {{call: a}}]}}}}
+        steps: [{{send: work, reply: {str(reply).lower()}}}]
+    defaults: {{calls: {{cache: {{local: {{entries: 5, ttl: 1ms}}}}, timeout: none}}}}
+    traffic: {{users: {{to: a, key: uniform(9), arrivals: constant(10/s)}}}}
+    """
+    ran = Simulation(load_text(text, "s.yaml").resolve("baseline")).run()
+    assert (ran.scope("source", "users").cohort.unfinished > 0) == reply
+    assert ("a.main → b.main" in deadlock_sentence(ran)) == reply
