@@ -21,6 +21,7 @@ one at a time.
 - `_event_log`: Record the messages, state changes and faults in windows of a run, by simulating it again.
 - `_inspection`: The detailed event log: the state of every instance, the messages of compiled protocols, and
   requests.
+- `_late_jobs`: Find the jobs that a request can still cause after it has timed out.
 - `_log_entries`: The entries of an event log.
 - `_message_fates`: Say what had become of a traced message by a given time.
 - `_processes`: Runs the code of `sim.Process` objects in simulated time.
