@@ -251,7 +251,7 @@ class Simulation:
         env, effects = self.env, self.cluster.effects
         self.tables.state["draining"], began_s = 0, env.now
         while env.now < self._drain_end_s and (
-            effects.has_unfinished_work() if effects else has_late_jobs(self.tables)
+            (effects and effects.has_unfinished_work()) or has_late_jobs(self.tables)
         ):
             status: int | None = env.run(until=min(2.0 * env.now - began_s + _FIRST_CHECK_S, self._drain_end_s))
             if status is not None:

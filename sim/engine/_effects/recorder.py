@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import math
 from collections.abc import Callable
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 
 import numpy as np
 
@@ -60,8 +60,9 @@ class EffectRecorder:
             self._allocate(GROWTH * len(self._log))
 
     def has_unfinished_work(self) -> bool:
-        """Return whether a measured request can still cause or undo an effect."""
-        return bool(self.control(entry.COUNT_UNFINISHED) or self._unfinished_in_code())
+        """Return whether a measured request can still cause or undo an effect, or has a row waiting in an outbox."""
+        has_open_effects = self.control(entry.COUNT_UNFINISHED) or self._unfinished_in_code()
+        return bool(has_open_effects or self._oldest_waiting_rows("handled"))
 
     def _unfinished_in_code(self) -> set[tuple[int, int]]:
         runtime = self._cluster.components.get("processes")
@@ -97,17 +98,24 @@ class EffectRecorder:
         self.control(entry.RECOVER)
         self._env.call_later(RECOVERY_EVERY_S, self._recover)
 
-    def _count_waiting_rows(self, log: np.ndarray) -> None:
-        """Count the wait so far of the oldest measured row of each outbox on which its relay has not started."""
-        state = self._tables.state
-        blocks, flows = annex(state)["effect_block"], annex(state)["flow"]
-        for relay in blocks[blocks["last"] != blocks["started"]]:
-            row = log[relay["started"]]["next"] if relay["started"] else relay["first"]
+    def _oldest_waiting_rows(self, progress: Literal["started", "handled"]) -> list[int]:
+        """Return the log entry of each outbox's oldest measured row that its relay has not yet started, or handled."""
+        log, blocks, rows = self._log, annex(self._tables.state)["effect_block"], []
+        for relay in blocks[blocks["last"] != blocks[progress]]:
+            row = log[relay[progress]]["next"] if relay[progress] else relay["first"]
             while row and not log[row]["owner"] % 2:
                 row = log[row]["next"]
             if row:
-                flow = flows[flows[log[row]["position"]]["counted_at"]]
-                flow["wait_max"] = max(flow["wait_max"], state["now"] - log[row]["time"])
+                rows.append(int(row))
+        return rows
+
+    def _count_waiting_rows(self, log: np.ndarray) -> None:
+        """Count the wait so far of the oldest measured row of each outbox on which its relay has not started."""
+        state = self._tables.state
+        flows = annex(state)["flow"]
+        for row in self._oldest_waiting_rows("started"):
+            flow = flows[flows[log[row]["position"]]["counted_at"]]
+            flow["wait_max"] = max(flow["wait_max"], state["now"] - log[row]["time"])
 
     def _log_verdicts(self) -> None:
         model, state = self._tables.model, self._tables.state
