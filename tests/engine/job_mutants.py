@@ -21,7 +21,12 @@ MUTANTS = {
         examples.test_requests_are_done_when_the_work_that_their_batch_hands_on_is,
     ),
     "a channel restarts the clock": (
-        Mutant("sim.kernel.messaging._work_items", "accept_work_item", "S.origin[job.origin].started", "S.now"),
+        Mutant(
+            "sim.kernel.messaging._work_items",
+            "accept_work_item",
+            "job.origin, work.source, work.index",
+            "NONE, NONE, 0",
+        ),
         examples.test_work_in_a_channel_is_timed_from_its_request,
     ),
     "delays have no limit": (Mutant(DELIVERIES, "begin_retry", "consumer.longest_backoff", "1e9"), RETRIES),

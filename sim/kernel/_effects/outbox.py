@@ -21,6 +21,7 @@ from sim.kernel._effects.log import (
     work_for,
 )
 from sim.kernel._effects.visibility import current_state
+from sim.kernel.messaging._request_starts import start_of_request
 from sim.kernel.messaging.completion import find_completion_tracker, finish_async_part
 from sim.kernel.metrics._flows import count_wait
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
@@ -83,7 +84,7 @@ def finish_row(S, relay, is_handled):
         entry.ended = S.now
         S.edge[entry.position].attempt[outcome] += 1
         count_outcome(S, S.edge[entry.position].stat, outcome, entry.owner % 2, S.now - entry.time, np.inf, -1)
-        sent_s = entry.time if entry.task == NONE else S.origin[entry.task].started
+        sent_s = start_of_request(S, entry.task, int(entry.owner) // 2 - 1, entry.index, entry.time)
         count_outcome(
             S, S.edge[flow_of_row(S, relay.handled)].stat, outcome, entry.owner % 2, S.now - sent_s, np.inf, -1
         )

@@ -5,6 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.messaging._request_starts import start_of_request
 from sim.kernel.messaging.completion import find_completion_tracker, finish_async_part
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.state.codes import ERROR, NONE, OK
@@ -17,10 +18,10 @@ def accept_work_item(S, row):
     work, job = S.task[row], annex(S).job[row]
     job.flow, job.has_worker, job.batch = S.go_channel[work.holds_worker - 1].flow, 1, NONE
     job.origin = find_completion_tracker(S, work.source, work.index)
-    job.since = job.sent = S.now
+    job.since = S.now
+    job.sent = start_of_request(S, job.origin, work.source, work.index, S.now)
     if job.origin != NONE:
         S.origin[job.origin].open += 1
-        job.sent = S.origin[job.origin].started
     count_offered_request(S, S.edge[job.flow].stat, work.measured)
 
 

@@ -12,6 +12,7 @@ import numpy as np
 
 from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.jit import f8, i8, kernel, void
+from sim.kernel.messaging._request_starts import remember_start
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.state._flow_tables import FIRST_BATCH_INDEX
 from sim.kernel.state.codes import ERROR, NONE, OK
@@ -86,6 +87,7 @@ def finish_completion_tracking(S, row):
     if origin.index < FIRST_BATCH_INDEX:
         stat = S.source[origin.source].done
         count_outcome(S, stat, origin.failed, origin.measured, S.now - origin.started, np.inf, -1)
+    remember_start(S, row)
     message = origin.messages
     while message != NONE:
         following = S.message[message].kin

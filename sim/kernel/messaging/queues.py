@@ -29,6 +29,7 @@ from __future__ import annotations
 from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.jit import CompilationUnit, f8, i8, kernel, void
 from sim.kernel.messaging._deliveries import count_delivery, flow_of
+from sim.kernel.messaging._request_starts import start_of_request
 from sim.kernel.messaging.completion import (
     find_completion_tracker,
     finish_async_part,
@@ -116,6 +117,7 @@ def copy_message(S, original_row, q):
     message.fresh = original.fresh
     message.kept = original.kept
     message.bytes = original.bytes
+    annex(S).delivery[m].sent = annex(S).delivery[original_row].sent
     annex(S).delivery[m].payload = annex(S).delivery[original_row].payload
     annex(S).delivery[m].job = annex(S).delivery[original_row].job
     call_compiled_unit(S, S.tracer, COPIED, m, original_row)
@@ -140,6 +142,7 @@ def publish_message(S, task_row):
     message.kept = task.kept
     call_compiled_unit(S, S.tracer, PUBLISHED, m, task_row)
     message.bytes = _payloads.request_bytes(S, task_row)
+    annex(S).delivery[m].sent = start_of_request(S, message.origin, task.source, task.index, S.now)
     annex(S).delivery[m].payload = max(task.carries, 0)
     annex(S).delivery[m].job = S.edge[task.edge].job
     task.pc += 1

@@ -83,20 +83,28 @@ def unlink_write(state, writes, buckets, row):
 
 
 @kernel()
-def insert_write(state, writes, buckets, tag):
-    """Return an empty row for a tag that a hash table lacks. `buckets` has as many items as `writes`."""
-    row = 1 + state.inserted % (len(writes) - 1)
+def _insert_tag(state, rows, buckets, tag):
+    """Return a row for a tag that a hash table lacks. Its rows need only the fields `tag` and `next`."""
+    row = 1 + state.inserted % (len(rows) - 1)
     if state.inserted >= row:
-        unlink_write(state, writes, buckets, row)
+        unlink_write(state, rows, buckets, row)
     elif row > state.mask:
         state.mask = 2 * state.mask + 1
         for bucket in range(state.mask + 1):
             buckets[bucket] = 0
         for other in range(1, row):
-            link_write(state, writes, buckets, other)
+            link_write(state, rows, buckets, other)
     state.inserted += 1
-    writes[row].tag, writes[row].log_index = tag, 0
-    link_write(state, writes, buckets, row)
+    rows[row].tag = tag
+    link_write(state, rows, buckets, row)
+    return row
+
+
+@kernel()
+def insert_write(state, writes, buckets, tag):
+    """Return an empty row for a tag that a hash table lacks. `buckets` has as many items as `writes`."""
+    row = _insert_tag(state, writes, buckets, tag)
+    writes[row].log_index = 0
     return row
 
 

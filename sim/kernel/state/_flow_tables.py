@@ -63,5 +63,12 @@ COLLECTOR = row(
 )
 """The items that wait for the next batch of one consumer, or of one instance's channel workers."""
 
+REQUEST_START = row(
+    ("tag", "i8"),  # identifies the traffic source and the request
+    ("started", "f8"),  # s
+    ("next", "i4"),  # next row of the same hash bucket; 0: none
+)
+"""When a completed request began. Row 0 of the table stays empty."""
+
 FIRST_BATCH_INDEX = 1 << 40
 """The steps of a batch work for several requests. They get a request number of their own, from this one upwards."""

@@ -20,7 +20,7 @@ DIVISORS |= {"delivery": DIVISORS["message"], "origin_version": DIVISORS["origin
 DIVISORS |= {"tenant": 1}  # the scenario language allows as many as the native table holds
 DENSE = frozenset(
     {"task", "call", "packet", "connection", "peer_message", "proposal", "message", "origin", "key_write"}
-    | {"heap", "ready", "held", "armed", "outbox", "instance", "node", "edge", "tried_server"}
+    | {"heap", "ready", "held", "armed", "outbox", "instance", "node", "edge", "tried_server", "request_start"}
 )
 """Tables that are filled from their first row on, with rows that are not all zero. Listing one only saves time."""
 

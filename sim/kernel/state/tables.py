@@ -23,7 +23,7 @@ from sim.kernel.state._calendar_tables import CALENDAR, CALENDAR_TABLES
 from sim.kernel.state._client_tables import CLIENT_CLASS, MAX_TENANTS, SESSION, SLOTS, TENANT, UPSTREAM
 from sim.kernel.state._common_path import INLINED_CALLS, USUAL_IN_STATE, USUAL_IN_TABLES
 from sim.kernel.state._effect_tables import BLOCK, EFFECT_TOTALS, EFFECTS, MAX_EFFECTS
-from sim.kernel.state._flow_tables import COLLECTOR, DELIVERY_CALL, FLOW, JOB
+from sim.kernel.state._flow_tables import COLLECTOR, DELIVERY_CALL, FLOW, JOB, REQUEST_START
 from sim.kernel.state.codes import PENDING
 from sim.kernel.state.log_tables import EPOCH, GROUP, PEER, PEER_MESSAGE, PROPOSAL, REPLICA
 from sim.kernel.state.metric_tables import LOAD_STATS, RANGES, RECENT, RECORD, REPORT, SIGNAL, STAT  # noqa: F401 (re-exported)
@@ -203,6 +203,7 @@ STATE_FIELDS = (
     ("tried_servers", ROWS),
     ("jobs_unit", "u8"),  # address of `sim.kernel.messaging._jobs.handle_job_operation`; 0: there are none
     ("batches", "i8"),  # started so far
+    ("request_starts", WRITE_INDEX),
 )
 
 TABLES: dict[str, tuple[Any, Any]] = {
@@ -309,6 +310,8 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "delivery_call": (DELIVERY_CALL, TABLES["call"][1]),
     "job": (JOB, TASKS),
     "collector": (COLLECTOR, 1 << 17),
+    "request_start": (REQUEST_START, 1 << 19),
+    "request_start_bucket": ("i4", 1 << 19),
 }
 """Tables in a second record directly after the state, because NumPy limits a record to 2 GiB: `annex(S).connection`."""
 if _wasm.IS_TARGET:
