@@ -156,7 +156,7 @@ class Results(Replications, NotebookDisplay):
     def scopes(self) -> pd.DataFrame:
         """Return counts, rates (per second) and latencies (in seconds), one row per run and measured object (scope).
 
-        A scope is a traffic class, call edge, endpoint, service, instance or node.
+        A scope is a traffic class, call edge, endpoint, service, instance, node or flow; `kind` says which.
         """
         return tables.scopes_table(self.runs)
 
