@@ -1,4 +1,4 @@
-"""The objects that the functions of 3e33b6a4 and 30509f43 return: their members, and their tables' columns and dtypes.
+"""What the functions of 3e33b6a4, 30509f43 and 0.6.0 return: members, and the columns and dtypes of tables.
 
 `returned.txt.xz` has one entry per line: `call:member`, or `call:method() column dtype`. To add a release:
 

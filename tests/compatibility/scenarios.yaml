@@ -2359,3 +2359,137 @@ expect:
   - {variant: edges, that: readers.p50 < 20% of no_cache}
   - {variant: shield, that: readers.stale > 5%}
   - {variant: purges, that: readers.stale < 1%}
+---
+# saas-0.6.0
+scenario: saas
+run: {duration: 150s, warmup: 10s, replications: 3}
+registry: kubernetes
+judge_by: delivery_p99
+nodes:
+  dbhost: {count: 2, cores: 4}
+stores:
+  db: {postgres: {nodes: dbhost, replicas: 1, read_cpu: 1.5ms, write_cpu: 2ms, pgbouncer: {pool_mode: transaction, default_pool_size: 20, max_client_conn: 1000}}}
+  redis: {redis: {memory: 1GB, evict: allkeys-lru}}
+  celery: {rabbitmq: {queues: {fast: {}, slow: {}}}}
+services:
+  web:
+    instances: 6
+    cores: {request: 2, limit: 2}
+    concurrency: {threads: {workers: 5, queue: 2048}}
+    endpoints:
+      page:
+        - call: redis.get
+        - cached: {in: redis, hits: 85%, steps: [{repeat: {times: 8, steps: [{call: db.read_stale}]}}]}
+        - cpu: {p50: 15ms, p99: 80ms}
+      save:
+        - call: redis.get
+        - cpu: {p50: 15ms, p99: 80ms}
+        - transaction: {store: db, steps: [{call: db.read}, {call: db.read}, {call: db.write}]}
+        - {publish: celery.fast, endpoint: notify}
+        - io: 50ms
+        - call: db.read_stale
+      search:
+        - {call: db.read_stale, server_cpu: {p50: 40ms, p99: 400ms}}
+        - cpu: 20ms
+      upload: [{cpu: 10ms}, {call: s3}, {call: db.write}, {publish: celery.slow, endpoint: thumbnail}]
+      invite: [{cpu: 15ms}, {call: db.write}, {publish: celery.fast, endpoint: mail}]
+      import: [{cpu: 500ms}, {repeat: {times: 300, steps: [{publish: celery.slow, endpoint: chunk}]}}]
+  fast_worker:
+    instances: 2
+    cores: 2
+    concurrency: {threads: {workers: 8}}
+    consume: {celery.fast: {prefetch: 32, retry: {attempts: 5, backoff: {initial: 1s, max: 60s}}}}
+    endpoints:
+      notify: [{cpu: 5ms}, {call: db.read}]
+      mail: [{cpu: 5ms}, {call: email, timeout: 5s}]
+  slow_worker:
+    cores: 2
+    concurrency: {threads: {workers: 4}}
+    consume: {celery.slow: {prefetch: 4}}
+    endpoints:
+      thumbnail: [{call: s3}, {cpu: 80ms}]
+      chunk: [{repeat: {times: 100, steps: [{cpu: 1ms}, {call: db.write}]}}, {publish: celery.fast, endpoint: mail}]
+  report: {steps: [{parallel: {times: 4, of: [{call: db.read_stale, server_cpu: 30s}]}}]}
+  s3: {io: {p50: 150ms, p99: 1s}}
+  email: {io: 200ms, limit: {token_bucket: {rate: 14/s, burst: 14}}}
+traffic:
+  users:
+    to: {web.page: 70%, web.save: 20%, web.search: 6%, web.upload: 3%, web.invite: 1%}
+    arrivals: poisson(150/s)
+    key: zipf(20000)
+    balance: least_outstanding
+    timeout: 30s
+    slo: {latency: 1s}
+variants:
+  normal: {}
+  nightly_report: {traffic.nightly: {to: report, arrivals: {once: 30s}}}
+  big_import: {traffic.big_customer: {to: web.import, arrivals: {once: 30s}}}
+  replica_lags: {failures.lag: {at: 30s, for: 30s, replica_lag: db, by: 5s}}
+expect:
+  - users.p99 < 400ms
+  - {variant: normal, that: slow_worker.thumbnail.mean < 1s}
+  - {variant: big_import, that: slow_worker.thumbnail.backlog > 15s}
+  - {variant: replica_lags, that: stale > 3%}
+---
+# iot-0.6.0
+scenario: iot
+run: {duration: 30s, warmup: 5s, replications: 3}
+judge_by: done_p50
+nodes:
+  gw: {count: 6, zones: [a, b, c], cores: 2}
+  app: {count: 3, zones: [a, b, c], cores: 8}
+  brokers: {count: 3, zones: [a, b, c], cores: 4}
+  ctl: {count: 3, zones: [a, b, c], cores: 2}
+  tsdb_host: {count: 1, zones: [b], cores: 4}
+  gpu: {count: 2, zones: [a, b], cores: 1}
+network: {same_zone: {latency: 0.2ms}, across_zones: {latency: 1ms}}
+registry: {consul: {nodes: ctl, interval: 10s}}
+stores:
+  kafka: {kafka: {nodes: brokers, controller_nodes: ctl, topics: {readings: {partitions: 12, acks: all, min_insync: 2, linger: 5ms, size: 200B}}}}
+services:
+  gateway:
+    nodes: gw
+    instances: 6
+    endpoints:
+      connect: [{cpu: 5ms}]
+      reading: [{cpu: 50us}, {publish: kafka.readings}]
+  writer:
+    nodes: app
+    instances: 3
+    consume: {kafka.readings: {commit: after, batch: {size: 500, wait: 200ms}}}
+    steps: [{cpu: 1ms, each: 10us}, {call: tsdb.insert}]
+  tsdb:
+    nodes: tsdb_host
+    endpoints:
+      insert: [{cpu: 10ms, each: 0.05ms}]
+      query: [{cpu: {p50: 8ms, p99: 60ms}}]
+  alerting:
+    nodes: app
+    instances: 3
+    consume: {kafka.readings: {concurrent: 64}}
+    steps:
+      - cpu: 50us
+      - choose: [{weight: 5%, steps: [{call: model}]}, {weight: 95%, steps: []}]
+    calls: {model: {timeout: 1s, retry: {attempts: 2}}}
+  model:
+    nodes: gpu
+    instances: 2
+    batch: {size: 32, wait: 10ms, takes: 15ms, each: 0.5ms}
+  dashboard:
+    nodes: app
+    instances: 2
+    steps: [{cpu: 1ms}, {parallel: {times: 4, of: [{call: tsdb.query, timeout: 2s}]}}]
+traffic:
+  devices:
+    to: gateway.connect
+    arrivals: {closed: {users: 50000, think: exponential(24h)}}
+    timeout: 5s
+    long_lived: {backoff: {initial: 1s, factor: 1, jitter: none}}
+  readings: {to: gateway.reading, arrivals: poisson(5000/s), over: devices, key: connection, timeout: 10s}
+  viewers: {to: dashboard, arrivals: poisson(30/s), timeout: 5s, slo: {latency: 500ms}}
+variants:
+  large_batches: {}
+  small_batches: {services.writer.consume: {kafka.readings: {commit: after, batch: {size: 10, wait: 200ms}}}}
+expect:
+  - {variant: large_batches, that: writer.main.p99 < 400ms}
+  - {variant: small_batches, that: writer.main.backlog > 10s}

@@ -29,7 +29,7 @@ from tests.ui.cli.command import CachingRunner
 
 FOLDER = Path(__file__).parent / "results"
 FORMATS = sorted(int(folder.name.removeprefix("format")) for folder in FOLDER.glob("format*"))
-RELEASES = "6d931c04", "54cff5c2", "30509f43"
+RELEASES = "6d931c04", "54cff5c2", "30509f43", "0.6.0"
 by_folder = pytest.mark.parametrize("folder", sorted(FOLDER.iterdir()), ids=lambda folder: folder.name)
 
 
