@@ -1,7 +1,7 @@
 # A fresh machine needs only make and Python 3.11 or newer with venv. CONTRIBUTING.md says when to run each goal.
 #
 #   make demo       compare the variants of the quickstart; results and plots go to runs/demo
-#   make test       Ruff and the quick tests
+#   make test       Ruff and the quick tests, which follow the main path; installs only the `test` extra
 #   make lint       Ruff, import-linter and mypy
 #   make affected   the other fast tests, and the slow ones that your changes can affect
 #   make generated  renew all generated files, in the right order
@@ -14,7 +14,7 @@
 #   make verify     all tests, and renew the record of their costs; CONTRIBUTING.md lists its parts
 #   make costs      record the costs of new tests
 #   make lock       renew requirements-dev.lock; UPGRADE=--upgrade takes the newest versions
-#   make digests    renew the stored digests of seeded results
+#   make digests    renew the stored digests of seeded results, and the stored outputs of the main path
 #   make docs       build the manual as a searchable site in build/site; fails on broken links
 #   make reference  regenerate the typed builder, and the parts of docs/ that come from the code
 #   make results    run the gallery, and renew its index and digests in results/
@@ -55,7 +55,7 @@ demo: $(VENV)/.installed-run
 
 test: ruff quick-tests
 
-quick-tests: kernel $(VENV)/.installed-dev
+quick-tests: kernel $(VENV)/.installed-test
 	$(PYTEST) --select=quick
 
 # The output ends with one line for each failure. By default, pytest would repeat whole messages there in CI.
@@ -159,8 +159,9 @@ generated: $(VENV)/.installed-dev
 	$(BIN)/python -m tests.tiers.costs
 	git diff --quiet HEAD -- frontend || $(MAKE) --no-print-directory bundle
 
-digests: $(VENV)/.installed-dev
+digests: $(VENV)/.installed-test
 	$(BIN)/python -m tests.kernel.digests
+	$(BIN)/python -m tests.ui.cli.main_path
 
 results: $(VENV)/.installed-dev
 	$(BIN)/python -m benchmarks.gallery
@@ -190,11 +191,11 @@ prebuilt-check: $(VENV)/.installed-dev
 wheel: $(VENV)/.installed-dev
 	$(BIN)/python -m tools.wheel
 
-ruff: $(VENV)/.installed-dev
+ruff: $(VENV)/.installed-test
 	$(BIN)/python -m ruff check .
 	$(BIN)/python -m ruff format --check .
 
-lint: ruff
+lint: ruff $(VENV)/.installed-dev
 	$(BIN)/lint-imports --no-cache
 	$(BIN)/python -m mypy
 
@@ -214,7 +215,11 @@ $(VENV)/.installed-run: pyproject.toml $(LOCK) | $(BIN)/pip
 	$(INSTALL) .
 	touch $@
 
-$(VENV)/.installed-dev: $(VENV)/.installed-run
+$(VENV)/.installed-test: $(VENV)/.installed-run
+	$(INSTALL) '.[test]'
+	touch $@
+
+$(VENV)/.installed-dev: $(VENV)/.installed-test
 	$(INSTALL) '.[dev,docs]'
 	touch $@
 

@@ -39,7 +39,7 @@ def demo() -> None:
 
 
 def test() -> None:
-    install(".[dev,docs]")
+    install(".[test]")
     run_module("ruff", "check", ".")
     run_module("ruff", "format", "--check", ".")
     run_module("tests.compile_all")

@@ -12,13 +12,12 @@ import sys
 from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass
-from functools import cached_property
 from pathlib import Path
 from statistics import median
 
 RECORD = Path(__file__).with_name("costs.json")
-QUICK_S = 0.01
-"""`make test` runs the cases that cost at most this."""
+MEASURABLE_S = 0.01
+"""Costs up to this are mostly noise, and say nothing about the speed of a machine."""
 FAST_S = 1.0
 """`.ci/run` always runs the cases that cost at most this."""
 NOISE = 1.5
@@ -51,19 +50,11 @@ class Costs:
         record = {"verified_commit": self.verified_commit, "cpu_seconds": files}
         path.write_text(json.dumps(record, indent=1) + "\n", "utf-8")
 
-    @cached_property
-    def entries_by_file(self) -> dict[str, list[str]]:
-        """The recorded functions and cases of each test file, as they were at the first use."""
-        files = defaultdict(list)
-        for test in self.seconds:
-            files[test.partition("::")[0]].append(test)
-        return files
-
     def is_known(self, case: str) -> bool:
         return function_of(case) in self.seconds
 
     def cost_s(self, case: str) -> float:
-        """Return the cost of a case. A new test costs nothing until it is recorded, so that it runs at once."""
+        """Return the cost of a case. A new test costs nothing until it is recorded, so that CI runs it."""
         return self.seconds.get(case, self.seconds.get(function_of(case), 0.0))
 
     def update(self, measured_s: Mapping[str, float]) -> None:
@@ -82,7 +73,7 @@ class Costs:
                         self.seconds[case] = cost_s
 
     def _speed_ratio(self, measured_s: Mapping[str, float]) -> float:
-        ratios = [self.cost_s(case) / s for case, s in measured_s.items() if s and self.cost_s(case) > QUICK_S]
+        ratios = [self.cost_s(case) / s for case, s in measured_s.items() if s and self.cost_s(case) > MEASURABLE_S]
         return median(ratios) if len(ratios) >= FEWEST_COMPARISONS else 1.0
 
     def _stable_cost_s(self, case: str, seconds: float) -> float:
@@ -108,7 +99,7 @@ class Costs:
 def _are_alike(one_s: float, other_s: float) -> bool:
     """Return whether one cost can stand for another: they are in one tier, and close unless both are negligible."""
     low_s, high_s = sorted((one_s, other_s))
-    if any(low_s <= limit_s < high_s for limit_s in (QUICK_S, FAST_S)):
+    if low_s <= FAST_S < high_s:
         return False
     return high_s <= FAST_S or high_s <= low_s * NOISE
 

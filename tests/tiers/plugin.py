@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from functools import cache
@@ -45,16 +44,17 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Do not even import a file that has no quick test, if only those are selected."""
-    is_test_file = collection_path.match("test_*.py") and collection_path.is_relative_to(config.rootpath)
-    if config.option.select != "quick" or not is_test_file:
+    """If only the quick tests are selected, import no other test file, and no `conftest.py` of another folder."""
+    if config.option.select != "quick" or not collection_path.is_relative_to(config.rootpath):
         return None
-    file = collection_path.relative_to(config.rootpath).as_posix()
-    costs, table = _read_rule(config.rootpath)
-    functions = re.findall(r"def (test\w*)\(", collection_path.read_text("utf-8"))
-    cases = [*(f"{file}::{function}" for function in functions), *costs.entries_by_file.get(file, ())]
-    is_listed = any(pattern.startswith(file) for pattern in table.quick)
-    return None if is_listed or any(tier_of(case, costs, table) == Tier.QUICK for case in cases) else True
+    return None if collection_path in _quick_files_and_folders(config.rootpath) else True
+
+
+@cache
+def _quick_files_and_folders(root: Path) -> set[Path]:
+    _, table = _read_rule(root)
+    files = {root / file for file in table.quick_files}
+    return files | {folder for file in files for folder in file.parents}
 
 
 @cache
@@ -76,7 +76,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         case "fast":
             selected = {*tiers[Tier.QUICK], *tiers[Tier.FAST]}
         case "new":
-            selected = {case for case in tiers[Tier.QUICK] if not costs.is_known(case)}
+            selected = {case for case in (*tiers[Tier.QUICK], *tiers[Tier.FAST]) if not costs.is_known(case)}
         case _:
             selected = _select_for_ci(config, tiers, costs, table)
     config.hook.pytest_deselected(items=[item for item in items if item.nodeid not in selected])
@@ -136,7 +136,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
     if report := config.stash.get(REPORT, None):
         terminalreporter.section("selection by recorded costs")
         terminalreporter.line("\n".join(report))
-    if config.option.select == "quick":
+    if config.option.select in ("quick", "ci"):
         _point_out_expensive_new_tests(terminalreporter, _read_rule(config.rootpath)[0])
 
 

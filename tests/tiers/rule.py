@@ -1,4 +1,4 @@
-"""The rule for when a test case runs. "Tests" in CONTRIBUTING.md states it in one paragraph.
+"""The rule for when a test case runs. "Tests" in CONTRIBUTING.md states it.
 
 Costs are CPU seconds from `costs.json`, and the lists of paths are in `paths.toml`.
 """
@@ -15,11 +15,11 @@ from functools import cache
 from pathlib import Path, PurePosixPath
 from zlib import crc32
 
-from tests.tiers.costs import FAST_S, QUICK_S, Costs, function_of
+from tests.tiers.costs import FAST_S, Costs, function_of
 
-BUDGET_S = 1200.0
+BUDGET_S = 250.0
 """What `.ci/run` spends on slow cases, on all cores together."""
-FUNCTION_BUDGET_S = 60.0
+FUNCTION_BUDGET_S = 20.0
 """The most that one test function gets of the budget, so that a long series cannot displace all other tests."""
 
 
@@ -47,9 +47,15 @@ class Table:
     """The content of `paths.toml`, which explains the fields."""
 
     quick: list[str]
+    quick_at_any_cost: list[str]
     always: list[str]
     verify_only: list[str]
     affected: dict[str, dict[str, str]]
+
+    @property
+    def quick_files(self) -> set[str]:
+        """The only test files that `make test` imports."""
+        return {entry.partition("::")[0] for entry in (*self.quick, *self.quick_at_any_cost)}
 
     def tests_affected_by(self, path: str) -> dict[Relation, list[str]]:
         """Return the tests that a change of this file can affect, as patterns for `matches`."""
@@ -83,10 +89,10 @@ def _compiled(pattern: str) -> re.Pattern[str]:
 def tier_of(case: str, costs: Costs, table: Table) -> Tier:
     if matches(case, table.verify_only):
         return Tier.VERIFY_ONLY
-    cost_s = costs.cost_s(case)
-    if cost_s <= QUICK_S or matches(case, table.quick):
+    is_fast = costs.cost_s(case) <= FAST_S
+    if matches(case, table.quick_at_any_cost) or (is_fast and case.startswith(tuple(table.quick))):
         return Tier.QUICK
-    if cost_s <= FAST_S or matches(case, table.always):
+    if is_fast or matches(case, table.always):
         return Tier.FAST
     return Tier.SLOW
 

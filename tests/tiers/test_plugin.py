@@ -15,16 +15,17 @@ from tests.tiers.changes import ages_of_changes
 from tests.tiers.costs import Costs
 
 TABLE = """
-quick = []
+quick = ["tests/test_main.py"]
+quick_at_any_cost = []
 always = []
 verify_only = ["*test_statistics"]
 affected = {"ui.py" = {direct = "test_ui.py"}, "tests/tiers/" = {}}
 """
 SECONDS = {
-    "tests/test_ui.py::test_quick": 0.0,
+    "tests/test_main.py::test_quick": 0.5,
     "tests/test_ui.py::test_fast": 0.2,
     "tests/test_ui.py::test_slow": 5.0,
-    "tests/test_ui.py::test_slowest": 50.0,
+    "tests/test_ui.py::test_slowest": 15.0,
     "tests/test_ui.py::test_statistics": 1.0,
     "tests/test_kernel.py::test_unaffected": 2.0,
 }
@@ -80,7 +81,7 @@ def run_pytest(project: Path, *options: str) -> tuple[set[str], str]:
     return set(re.findall(r"^PASSED \S+::test_(\w+)", output, re.MULTILINE)), output
 
 
-@pytest.mark.parametrize("selection, expected", [("quick", "quick new"), ("fast", "quick new fast"), ("new", "new")])
+@pytest.mark.parametrize("selection, expected", [("quick", "quick"), ("fast", "quick new fast"), ("new", "new")])
 def test_a_selection_runs_its_tiers(project: Path, selection: str, expected: str) -> None:
     assert run_pytest(project, f"--select={selection}")[0] == set(expected.split())
 
@@ -95,26 +96,27 @@ def test_a_resumed_run_repeats_only_what_has_not_passed(project: Path) -> None:
     assert run_pytest(project, *options)[0] == set()
 
 
-def test_a_file_without_quick_tests_is_not_imported_until_it_gets_a_new_test(project: Path) -> None:
-    file = project / "tests/test_kernel.py"
-    file.write_text(f"{file.read_text('utf-8')}open('imported', 'w').close()\n", "utf-8")
-    assert run_pytest(project, "--select=quick")[0] == {"quick", "new"} and not (project / "imported").exists()
-    file.write_text(f"{file.read_text('utf-8')}def test_added(): pass\n", "utf-8")
-    assert run_pytest(project, "--select=quick")[0] == {"quick", "new", "added"}
+def test_the_quick_selection_imports_only_listed_files_and_runs_their_new_tests(project: Path) -> None:
+    (project / "tests/browser").mkdir()
+    for file in ("tests/test_kernel.py", "tests/browser/conftest.py"):
+        (project / file).write_text("import a_missing_package\n")
+    with (project / "tests/test_main.py").open("a") as stream:
+        stream.write("def test_added(): pass\n")
+    assert run_pytest(project, "--select=quick")[0] == {"quick", "added"}
 
 
 def test_ci_runs_the_affected_tests_and_prints_what_it_left_out(project: Path) -> None:
     commit(project, "ui.py")
     passed, output = run_pytest(project, "--select=ci", "--budget=10", "-n2")
-    assert passed == {"fast", "slow"}
-    assert re.search(r"Left out.*\n +1 cases +50 CPU s  tests/test_ui.py\n", output), output
+    assert passed == {"new", "fast", "slow"}
+    assert re.search(r"Left out.*\n +1 cases +15 CPU s  tests/test_ui.py\n", output), output
     assert re.search(r"1 cases +2 CPU s  slow, not affected", output), output
 
 
 def test_without_history_every_test_counts_as_affected(project: Path) -> None:
     Costs("0" * 40, SECONDS).write(project / "tests/tiers/costs.json")
     passed, output = run_pytest(project, "--select=ci")
-    assert passed == {"fast", "slow", "slowest", "unaffected"} and "git does not know 00000000" in output
+    assert passed == {"new", "fast", "slow", "slowest", "unaffected"} and "git does not know 00000000" in output
 
 
 def test_the_age_of_a_change_counts_commits(project: Path) -> None:

@@ -7,7 +7,7 @@ import re
 import pytest
 
 from tests.tidy.sources import ROOT
-from tests.tiers.costs import FAST_S, QUICK_S, RECORD, Costs
+from tests.tiers.costs import FAST_S, RECORD, Costs
 from tests.tiers.rule import (
     FUNCTION_BUDGET_S,
     Choice,
@@ -21,11 +21,13 @@ from tests.tiers.rule import (
 )
 
 TABLE = Table(
-    quick=["tests/a.py::test_readme"],
+    quick=["tests/test_main.py"],
+    quick_at_any_cost=["tests/a.py::test_readme"],
     always=["tests/compatibility/"],
     verify_only=["tests/theory/*[slow"],
     affected={"sim/ui/": {"direct": "ui/", "indirect": "answer/"}, "sim/answer/": {"direct": "answer/"}, "NEWS": {}},
 )
+LISTED = "tests/test_main.py::test_a"
 UI, ANSWER, KERNEL = (f"tests/{folder}/test_a.py::test_a" for folder in ("ui", "answer", "kernel"))
 PROJECT_TABLE, PROJECT_COSTS = read_table(RECORD.with_name("paths.toml")), Costs.read(RECORD)
 PACKAGES = [folder.parent.name for folder in sorted(ROOT.glob("sim/[a-z]*/__init__.py"))]
@@ -38,23 +40,24 @@ def choose(seconds: dict[str, float], ages: dict[str, int], budget_s: float = 10
 @pytest.mark.parametrize(
     "case, cost_s, tier",
     [
-        (UI, QUICK_S, Tier.QUICK),
-        (UI, QUICK_S + 0.01, Tier.FAST),
+        (LISTED, FAST_S, Tier.QUICK),
+        (LISTED, FAST_S + 0.01, Tier.SLOW),
+        (UI, 0.0, Tier.FAST),
         (UI, FAST_S, Tier.FAST),
         (UI, FAST_S + 0.01, Tier.SLOW),
         ("tests/a.py::test_readme", 99.0, Tier.QUICK),
         ("tests/compatibility/test_a.py::test_a", 99.0, Tier.FAST),
         ("tests/theory/test_a.py::test_a[slow-mm1]", 0.0, Tier.VERIFY_ONLY),
-        ("tests/theory/test_a.py::test_a[s]", 0.0, Tier.QUICK),
+        ("tests/theory/test_a.py::test_a[s]", 0.0, Tier.FAST),
     ],
 )
 def test_the_cost_decides_the_tier_unless_the_table_does(case: str, cost_s: float, tier: Tier) -> None:
     assert tier_of(case, Costs("", {case: cost_s}), TABLE) == tier
 
 
-def test_a_new_test_is_quick_and_a_new_case_costs_as_much_as_its_function() -> None:
+def test_a_new_test_is_fast_and_a_new_case_costs_as_much_as_its_function() -> None:
     costs = Costs("", {UI: 9.0})
-    assert (tier_of(ANSWER, costs, TABLE), tier_of(f"{UI}[new]", costs, TABLE)) == (Tier.QUICK, Tier.SLOW)
+    assert (tier_of(ANSWER, costs, TABLE), tier_of(f"{UI}[new]", costs, TABLE)) == (Tier.FAST, Tier.SLOW)
 
 
 @pytest.mark.parametrize(
@@ -98,12 +101,27 @@ def test_each_pattern_of_the_table_matches_a_test() -> None:
     files = [path.relative_to(ROOT).as_posix() for path in ROOT.glob("tests/**/test_*.py")]
     rows = [PROJECT_TABLE.tests_affected_by(prefix + "x") for prefix in PROJECT_TABLE.affected]
     patterns = {pattern for row in rows for patterns in row.values() for pattern in patterns}
-    patterns |= {*PROJECT_TABLE.quick, *PROJECT_TABLE.always, *PROJECT_TABLE.verify_only}
+    patterns |= {
+        *PROJECT_TABLE.quick,
+        *PROJECT_TABLE.quick_at_any_cost,
+        *PROJECT_TABLE.always,
+        *PROJECT_TABLE.verify_only,
+    }
     tests = [*files, *PROJECT_COSTS.seconds]
     # The record lists single cases only where their costs differ, so the part in brackets is not checked.
     starts = {re.sub(r"\[.*", "", pattern) for pattern in patterns}
     assert [start for start in sorted(starts) if not any(matches(test, [start]) for test in tests)] == []
     assert [prefix for prefix in PROJECT_TABLE.affected if not (ROOT / prefix).exists()] == []
+
+
+def test_the_quick_lists_name_files() -> None:
+    """A folder or a `*` would count as quick in CI, although `make test` does not collect it."""
+    assert [file for file in PROJECT_TABLE.quick_files if not (ROOT / file).is_file()] == []
+
+
+def test_no_quick_test_skips_for_a_missing_package() -> None:
+    """CI runs the quick tests only with the `test` extra, so such a test would never run there."""
+    assert [file for file in PROJECT_TABLE.quick_files if "importorskip" in (ROOT / file).read_text("utf-8")] == []
 
 
 @pytest.mark.parametrize("package", PACKAGES)
