@@ -84,8 +84,11 @@ def lower(step: RunProcess, program: StepProgramBuilder, path: str, level: int) 
     row = program.emit(behaviour.CODE, path)
 
     def operations() -> None:
-        own = [call for call in step.calls if call.service in step.declared and not isinstance(call, StatementCall)]
-        labels = {call.callee: str(number) for number, call in enumerate(own)}  # other parts do not shift their draws
+        # The draws of a call follow from the callee's name, so that other endpoints do not shift them. Only the methods
+        # of peers are numbered, because saved counterexamples depend on those draws.
+        methods = {(step.declared[0], name) for name in PROCESSES[step.process.name].endpoints}
+        peers = [call.callee for call in step.calls if call.callee in methods]
+        labels = {callee: str(number) for number, callee in enumerate(peers)}
         entries = [
             program.emit_terminated_sequence([call], f"{path}/behaviour/{labels.get(call.callee, call.callee)}", 0)
             for call in step.calls

@@ -7,6 +7,8 @@
 - `plan`: Resolve the `run` section: duration, warm-up and time windows, with their defaults and checks.
 - `default_drain`: Lengthen the default `run.drain` for slow work, so that the end of a run does not turn it into
   failures.
+- `default_scheduler`: Give each version of a service that names no scheduler the default for the steps that it can run.
+- `used_endpoints`: Find the endpoints that can run, so that the others do not influence any default.
 - `registries`: Resolve service discovery and built-in stores: `registry`, `stores`, `invariants` and `health`.
 - `store_users`: Index the users of all stores in one pass, so that resolving a store does not search every service.
 - `fields`: Note the fields of requests that no process takes.

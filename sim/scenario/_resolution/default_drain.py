@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Collection
 from dataclasses import replace
 
 import numpy as np
@@ -13,7 +14,8 @@ from sim.model import Model, Source
 from sim.model.steps._server_cpu import stated_costs
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
-from sim.model.steps.step import NEVER_FAILS, walk_steps
+from sim.model.steps.step import NEVER_FAILS, EndpointName, walk_steps
+from sim.scenario._resolution.used_endpoints import without_unused_steps
 
 QUEUEING_FACTOR = 20.0
 """The drain lasts this many times the mean plus one standard deviation of the slowest handler. That is about four mean
@@ -26,19 +28,20 @@ MOST_REPEATS = 25.0
 """Retries and redeliveries lengthen that time by at most this factor, because a poison message never finishes."""
 
 
-def with_default_drain(model: Model) -> Model:
+def with_default_drain(model: Model, used: Collection[EndpointName]) -> Model:
     """Return the model with a drain in which a stable system finishes its requests; it grows to at most the duration,
-    unless a scheduled job needs more.
+    unless a scheduled job needs more. Only the `used` endpoints count.
 
     A run ends as soon as its measured requests have, so a long drain costs time only if some of them hang.
     """
     model = _with_time_for_jobs(model)
     plan = model.run
+    running = replace(model, services=tuple(without_unused_steps(service, used) for service in model.services))
     users = {source.name: source.arrivals.users for source in model.sources if isinstance(source.arrivals, Closed)}
-    bound_s = MOST_STEPS * _longest_step_s(model) * max(QUEUEING_FACTOR, sum(users.values()))
+    bound_s = MOST_STEPS * _longest_step_s(running) * max(QUEUEING_FACTOR, sum(users.values()))
     if min(bound_s, plan.duration_s) <= plan.drain_s:
         return model
-    needed_s = math.ceil(min(_longest_response_s(model, users), plan.duration_s))
+    needed_s = math.ceil(min(_longest_response_s(running, users), plan.duration_s))
     return replace(model, run=replace(plan, drain_s=max(plan.drain_s, float(needed_s))))
 
 

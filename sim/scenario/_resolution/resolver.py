@@ -36,6 +36,7 @@ from sim.scenario._resolution.connection_routes import with_upstreams
 from sim.scenario._resolution.custom_code import code_controls_cluster
 from sim.scenario._resolution.data import initial_data, with_command_steps
 from sim.scenario._resolution.default_drain import with_default_drain
+from sim.scenario._resolution.default_scheduler import with_default_schedulers
 from sim.scenario._resolution.effects import RELAYS, effects_in_rules, resolve_effects, with_commit_steps
 from sim.scenario._resolution.estimates import check_route_factor
 from sim.scenario._resolution.faults import fault_targets, resolve_faults
@@ -57,10 +58,11 @@ from sim.scenario._resolution.registries import (
 )
 from sim.scenario._resolution.shards import ShardPlan
 from sim.scenario._resolution.unused import check_unused_settings
+from sim.scenario._resolution.used_endpoints import used_endpoints
 from sim.scenario._resolution.versions import RolloutResolver
 from sim.scenario._resolution.workloads import resolve_workloads, with_time_for_final_reads, workload_targets
 from sim.scenario._sections.document import ScenarioForm
-from sim.scenario._sections.processors import has_synchronized_users, requested_cores, with_default_scheduler
+from sim.scenario._sections.processors import requested_cores
 from sim.scenario._sections.service_parts import EndpointParts
 from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
 from sim.scenario._sections.traffic import TrafficForm
@@ -113,11 +115,6 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
 
     services = [
         _resolve_service(name, scope_of(name, service), placement, sessions) for name, service in form.services.items()
-    ]
-    lockstep = any(has_synchronized_users(source.arrivals) for source in form.traffic.values())
-    services = [
-        s if form.services[s.name].scheduler else with_default_scheduler(s, placement.nodes, has_lockstep=lockstep)
-        for s in services
     ]
     services = versions.with_new_versions(
         services, placement, lambda name, new, parts: _resolve_endpoints(name, scope_of(name, new), parts, sessions)
@@ -197,10 +194,13 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
         probes=(*added.probes, *(probe for health in checks for probe in health.probes)),
         checks=applicable_invariants(form, services),
     )
+    used = used_endpoints(model, form.services)
+    model = with_default_schedulers(model, services, versions.forms_of, used)
+    versions.check_changes(model.services)
     if code_controls_cluster(model):
         findings._allow_for_custom_code()
     if "drain" not in form.run.model_fields_set and not findings.removed:  # an incomplete model cannot be analysed
-        model = with_default_drain(model)
+        model = with_default_drain(model, used)
     return with_billing(with_time_for_final_reads(model, workloads), form, findings)
 
 

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from sim.core.names import _version_roles
 from sim.core.units import format_duration
 from sim.core.words import listed
-from sim.model import Endpoint, Instance, RunPlan, Service
+from sim.model import Endpoint, RunPlan, Service
 from sim.model.forms import STEP_FORMS, MistakeError, MistakesError, unknown
 from sim.model.forms.base import validate_form
 from sim.model.limits import bounded
@@ -17,7 +18,6 @@ from sim.model.steps._process import BACKGROUND
 from sim.scenario._calls.endpoints import EndpointDirectory, declared_endpoints
 from sim.scenario._infrastructure.placement import Placement
 from sim.scenario._sections.document import ScenarioForm
-from sim.scenario._sections.processors import has_synchronized_users, with_default_scheduler
 from sim.scenario._sections.rollouts import RolloutForm
 from sim.scenario._sections.service_parts import EndpointParts
 from sim.scenario._sections.services import INLINE, ServiceForm
@@ -42,6 +42,11 @@ class Release(NamedTuple):
     @property
     def is_in_place(self) -> bool:
         return self.form.process is not None and STRATEGIES[self.rollout.by.name]._keeps_identity
+
+    @property
+    def ignored_probes(self) -> list[str]:
+        """The keys of the change that have no effect, because an instance that is updated in place keeps its probes."""
+        return [key for key in self.rollout.change.patch if key.endswith("_probe") and self.is_in_place]
 
 
 class RolloutResolver:
@@ -78,6 +83,20 @@ class RolloutResolver:
             for one in services
         ]
 
+    def forms_of(self, service: str) -> list[ServiceForm]:
+        """Return the settings of each version of a service, beginning with the original one."""
+        return [self._form.services[service], *(release.form for release in self._releases.get(service, ()))]
+
+    def check_changes(self, services: Sequence[Service]) -> None:
+        """Note the rollouts that change nothing. The services must already have their default schedulers."""
+        for service in services:
+            releases = self._releases.get(service.name, ())
+            for release, (old, new) in zip(releases, pairwise(service._versions), strict=False):
+                if len(release.rollout.change.patch) > len(release.ignored_probes):
+                    differs = _behaviour_signature(old) != _behaviour_signature(new)
+                    text = f"{service.name} already does so; remove it"
+                    self._findings.record_setting_effect(release.rollout, ("change",), differs, text)
+
     def _instances_by_role(self, release: Release) -> tuple[int, int]:
         """Return the numbers of canaries and of other instances that a release adds."""
         old = self._form.services[release.rollout.service]
@@ -102,7 +121,7 @@ class RolloutResolver:
             known = {*self._form.services, *findings.unreadable_entries("services")}
             findings.add(rollout, ("service",), unknown("service", name, known), ("services", name))
             return None
-        earlier = [self._form.services[name], *(release.form for release in self._releases.get(name, ()))]
+        earlier = self.forms_of(name)
         if rollout.rollback:
             if len(earlier) == 1:
                 text = f"{name} has no earlier rollout to undo; add one, or write a later time"
@@ -154,7 +173,7 @@ class RolloutResolver:
         if form.process:
             parts = dict.fromkeys(self._callees.endpoints(old.name), MISSING_ENDPOINT) | parts
         roles = dict(zip(_version_roles(number), self._instances_by_role(release), strict=True))
-        new = Service(
+        return Service(
             old.name,
             bounded(form.concurrency, old.limits),
             placement.reconfigured(old.name, form) if release.is_in_place else (),
@@ -168,15 +187,12 @@ class RolloutResolver:
             stop=form.stop,
             probes=old.probes if release.is_in_place else form.probes,
         )
-        lockstep = any(has_synchronized_users(source.arrivals) for source in self._form.traffic.values())
-        return new if form.scheduler else with_default_scheduler(new, placement.nodes, has_lockstep=lockstep)
 
     def _check_new_version(self, release: Release, old: Service, new: Service) -> None:
-        """Check that the new version has the same endpoints, and a change that has an effect."""
+        """Check that the new version has the same endpoints, and note the probes that it cannot change."""
         rollout, record = release.rollout, self._findings.record_setting_effect
         names, others = ([endpoint.name for endpoint in version.endpoints] for version in (old, new))
-        probes = [key for key in rollout.change.patch if key.endswith("_probe") and release.is_in_place]
-        for key in probes:
+        for key in release.ignored_probes:
             record(rollout, ("change", key), False, "a process in a StatefulSet keeps its probes; remove it")
         if (BACKGROUND in names) != (BACKGROUND in others):
             text = "a rollout cannot add or remove a `process`; give both versions one"
@@ -184,9 +200,6 @@ class RolloutResolver:
         elif names != others:
             text = f"got a version with the endpoints {listed(others)}; must have those of the old one, {listed(names)}"
             self._findings.add(rollout, ("change",), text, ("services",))
-        elif len(rollout.change.patch) > len(probes):
-            differs = _behaviour_signature(old, old.all_instances[0]) != _behaviour_signature(new, new.all_instances[0])
-            record(rollout, ("change",), differs, f"{old.name} already does so; remove it")
 
 
 def _move_inline_keys_into_steps(version: YamlMapping) -> None:
@@ -218,6 +231,7 @@ def _steps_of(handler: Any) -> Any:
     return steps
 
 
-def _behaviour_signature(service: Service, instance: Instance) -> str:
+def _behaviour_signature(service: Service) -> str:
+    instance = service.all_instances[0]
     settings = service.endpoints, service.concurrency, service.start, service.memory, service.drain_s, service.slowdown
     return repr((*settings, service.stop, service.probes, instance.cores, instance.cgroup, instance.scheduler))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Annotated, Any, NamedTuple
 
@@ -21,7 +21,7 @@ from sim.model.machines import AWARE_OF_LIMITS, SCHEDULERS, Cgroup, EventLoop, S
 from sim.model.steps._process import RunProcess
 from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.cpu import Cpu
-from sim.model.steps.step import walk_steps
+from sim.model.steps.step import Step, walk_steps
 
 _CORES = Parameter("cores", above=0.0)
 _NAMES = tuple(dict.fromkeys([*(name.partition("@")[0] for name in SCHEDULERS), *SCHEDULERS]))
@@ -83,14 +83,16 @@ def has_synchronized_users(arrivals: Arrivals) -> bool:
     return isinstance(arrivals, Closed) and arrivals.has_regular_think_time
 
 
-def with_default_scheduler(service: Service, nodes: Mapping[str, Node], *, has_lockstep: bool = False) -> Service:
+def with_default_scheduler(
+    service: Service, used_steps: Sequence[Step], nodes: Mapping[str, Node], *, has_lockstep: bool = False
+) -> Service:
     """Give a service that names no scheduler Linux's time slices, where they differ much from ideal sharing.
 
     That is so for bursts shorter than a slice, and for regular ones of a few slices. With `has_lockstep`, regular
     bursts of any length get slices, because ideal sharing would keep users who start together in a convoy for ever.
     The bursts of a process are unknown, so it gets slices unless its steps speak against them.
     """
-    linux, steps = SCHEDULERS[DEFAULT_SCHEDULER], list(walk_steps(service.steps))
+    linux, steps = SCHEDULERS[DEFAULT_SCHEDULER], list(walk_steps(used_steps))
     works = [step.work for step in steps if isinstance(step, Cpu)]
     has_process = any(isinstance(step, RunProcess) for step in steps)
     if not (works or has_process) or isinstance(service.concurrency, EventLoop) or Behaviour in map(type, steps):
