@@ -34,6 +34,7 @@ from sim.core.compiled.keys import USER_WORDS
 from sim.core.errors import DsimError, PluginError
 from sim.engine import loop
 from sim.engine._control.node_clocks import NodeClock
+from sim.engine._effects.code_calls import CallNumbers
 from sim.engine._failure_notes import user_line
 from sim.engine._locks.tokens import REMEMBERED, LockTokens, RequestId  # noqa: F401 (re-exported)
 from sim.engine._lowering.brokers import record_broker_event
@@ -71,6 +72,7 @@ class Request:
 
     _entered: Any = None
     _has_failed_call = False
+    _call_numbers: CallNumbers | None = None
 
     def __init__(self, owner: CustomHandlerRunner, task: int, generation: int, calls: dict[str, int]) -> None:
         columns = owner._columns
@@ -169,7 +171,15 @@ class Request:
             raise DsimError(
                 f"request.call: got {target!r}; the endpoint declares under `calls:`: {known}; add it there"
             )
-        return self._start_kernel_operation(loop.CALL, self._calls[target], 0.0)
+        pc, columns = self._calls[target], self._owner._columns
+        edge = columns.step_a[pc]
+        if not columns.edge_item[edge]:
+            return self._start_kernel_operation(loop.CALL, pc, 0.0)
+        numbers = self._call_numbers = self._call_numbers or CallNumbers()
+        number = numbers.begin(edge)
+        ended = self._start_kernel_operation(loop.CALL, pc, float(number))
+        ended.callbacks.append(lambda event: numbers.end(edge, number, has_failed=event.value != "ok"))
+        return ended
 
     def fail(self) -> None:
         """End the handler with an error response."""

@@ -44,6 +44,7 @@ from sim.kernel.rpc.caches import find_entry
 from sim.kernel.rpc.servers import crash_instance
 from sim.kernel.state import _client_tables, codes
 from sim.kernel.state._calendar import remove_from_calendar
+from sim.kernel.state._effect_tables import TASK_STARTS_ITEM
 from sim.kernel.state._observations import LOG_CHANGED, observe
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.events import KIND_MASK, READY_MASK, pop_heap, schedule, wake_task
@@ -239,7 +240,8 @@ _MESSAGE, _WORK, _ISSUE, _GIVE_UP, _STEPS, _RETURN = range(27, 33)
 def apply_control_action(address, act, row, generation, pc, operation, amount):
     """Apply one control action. Return 1, or 0 if its task is gone, or -1 if the tables are full.
 
-    - BURST, CALL, FINISH: `row` and `generation` identify the task of a behaviour.
+    - BURST, CALL, FINISH: `row` and `generation` identify the task of a behaviour. The `amount` of a CALL is the
+      number of its item, or 0.
     - PROBE: along edge `row`, from client `pc` (an instance, or -1 - source), to endpoint `amount`.
     - WRITE: `amount` bytes to the disk of node `row`. _COMPUTE: `amount` core-seconds at instance `row`.
     - CUT_SESSIONS: reset the connections of channel `row` to instance `pc`.
@@ -355,6 +357,8 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
         if act == BURST:
             start_burst(S, branch, amount)
         else:
+            if amount != 0.0:
+                call_compiled_unit(S, S.effects_unit, TASK_STARTS_ITEM, branch, int(amount))
             wake_task(S, branch)
     if act in (START, RESTORE_INSTANCE, RESTORE_NODE):
         call_compiled_unit(S, S.reports, codes.DETECT_STARTS, 0, 0)

@@ -26,6 +26,7 @@ from sim.engine._lifecycle.episodes import fault_episodes
 from sim.engine._locks.deadlocks import find_deadlock
 from sim.engine._lowering.lower import build_kernel_tables
 from sim.engine._recording import collect
+from sim.engine._recording.answers import AnswerRecorder
 from sim.engine._recording.cache_periods import CachePeriodRecorder
 from sim.engine._recording.eviction_log import record_evictions
 from sim.engine._recording.failure_reasons import FailureReasons
@@ -197,6 +198,8 @@ class Simulation:
             record_adaptive_limits(self.cluster)
             measure_at(plan.warmup_s, observer.end_warmup)
             self._spans = TimeSpanRecorder(env, observer, measure_at)
+            if self.tables.state["answer_counters"]:
+                AnswerRecorder(self.cluster, measure_at)
             if not self._sampler:
                 CachePeriodRecorder(self.cluster)
             for fault in self.model.faults:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections import Counter
 from collections.abc import Hashable, Iterable, Sequence
 from typing import Any
 
@@ -15,8 +16,11 @@ from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import annex
 from sim.model import Model
 from sim.model.steps._effects.effect import Effect, Undo
+from sim.model.steps._effects.items import ItemPlanner
+from sim.model.steps._effects.outbox import ROW_POLICY
 from sim.model.steps._effects.reach import handlers_of, reachable_steps
 from sim.model.steps._effects.transactions import Idempotent
+from sim.model.steps.call import Call
 from sim.model.steps.step import Step, calls_in, walk_steps
 
 
@@ -30,6 +34,13 @@ class EffectTables:
         self._blocks: dict[Hashable, int] = {}
         self._key_spaces: dict[Hashable, int] = {}
         self._handlers = handlers_of(model.services)
+        self._state, self._salts = state, Counter[str]()
+        self.items = ItemPlanner(self._handlers, self._rules.names)
+
+    def unique_salt(self, path: str) -> int:
+        """Return a salt for a step's draws that no other step at the same `path` has."""
+        self._salts[path] += 1
+        return int(name_hash(f"{path}/{self._salts[path]}"))
 
     def number(self, effect: str, has_barrier: bool = False) -> int:
         self._header["barriers"] |= self._mask([effect] if has_barrier else [])
@@ -91,6 +102,30 @@ class EffectTables:
         for row, edge in enumerate(edges):
             if edge.is_root:
                 self._annex["edge_effects"][row] = self._mask(rules.reachable[str(edge.callee_endpoint)])
+
+    def fill_items(self, edges: Sequence[CallEdge], code_edges: Iterable[int]) -> None:
+        """Mark the edges whose calls are items: deliveries to several consumer groups, and calls that code makes."""
+        numbers = self._delivery_numbers()
+        for row, edge in enumerate(edges):
+            self._annex["edge_item"][row] = numbers.get((str(edge.caller), edge.service), 0)
+        for row in code_edges:
+            edge = edges[row]
+            self._annex["edge_item"][row] = self.items.is_item_of_code(Call(edge.service, edge.endpoint, edge.policy))
+        self._state["has_payloads"] |= self.items.has_items
+
+    def _delivery_numbers(self) -> dict[tuple[str, str], int]:
+        """Return the item number of each queue's deliveries to each service. A consumer group has one number."""
+        queues: dict[str, dict[str, list[Call]]] = {}
+        for service in self._model.services:
+            for one in service.consumes:
+                group = one.how.group_of(one._shard_of or service.name)
+                calls = queues.setdefault(f"{one.broker}.{one.queue}", {}).setdefault(group, [])
+                calls += [Call(service.name, endpoint, ROW_POLICY) for endpoint in one._endpoints]
+        numbers: dict[tuple[str, str], int] = {}
+        for queue, groups in queues.items():
+            for calls, number in zip(groups.values(), self.items.number_parts(list(groups.values())), strict=True):
+                numbers |= {(queue, call.service): number for call in calls}
+        return numbers
 
     def _mask(self, effects: Iterable[str]) -> int:
         return sum(1 << self._rules.names.index(name) for name in set(effects))

@@ -45,6 +45,7 @@ class Timeline:
         first = int(verdict["entry"])
         request, part = self._log[first], self._log[first : self._control(NEWEST_ENTRY, first) + 1]
         entries = first + np.flatnonzero((part["index"] == request["index"]) & (part["owner"] == request["owner"]))
+        entries = entries[self._log["kind"][entries] != fx.ITEM]
         is_failure = self._log["kind"][entries] == fx.FAILED_ATTEMPT
         counts = Counter(event for e in entries[~is_failure][:MAX_EVENTS].tolist() for event in self._events(e))
         events = [
@@ -78,14 +79,25 @@ class Timeline:
         if kind == fx.REQUEST and ended_s < math.inf:
             yield ended_s, f"the user sees {'success' if entry['state'] == OK else 'a failure'}"
         elif kind in NOTES:
-            yield time_s, f"{self._instances[entry['instance']]} {NOTES[kind]}"
+            yield (
+                time_s,
+                f"{self._instances[entry['instance']]} {NOTES[kind]}{'' if kind == fx.CRASH else self._item(e)}",
+            )
         elif kind in (fx.EFFECT, fx.UNDO, fx.OUTBOX_ROW):
             yield self._change(e)
+
+    def _item(self, e: int) -> str:
+        """Return a suffix such as " for item 2.1", or an empty one if the entry belongs to the whole request."""
+        numbers: list[str] = []
+        while e := int(self._log["item"][e]):
+            numbers.insert(0, str(self._log["position"][e]))
+        return f" for item {'.'.join(numbers)}" if numbers else ""
 
     def _change(self, e: int) -> Event:
         entry, t = self._log[e], self._control(DECIDED_BY, e)
         what = "an outbox row" if entry["kind"] == fx.OUTBOX_ROW else self._rules.names[entry["subject"]]
         what = f"the undo of {what}" if entry["kind"] == fx.UNDO else what
+        what += self._item(e)
         instance, time_s = self._instances[entry["instance"]], float(entry["time"])
         if t == 0:
             return time_s, f"{instance} records {what}"

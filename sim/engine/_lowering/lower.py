@@ -20,17 +20,20 @@ from sim.engine._lowering.lower_sources import SourceTableBuilder
 from sim.engine._lowering.lower_state import TableBuilderState, effective_balancer, fill_row  # noqa: F401 (re-exported)
 from sim.engine._lowering.lower_topology import EMPTY, TopologyTableBuilder  # noqa: F401 (re-exported)
 from sim.engine._lowering.references import check_references
+from sim.engine._tables.devices import check_table_capacity, set_handlers, store_in_arena
 from sim.engine._tables.devices import check_table_capacity as _check
-from sim.engine._tables.devices import set_handlers, store_in_arena
 from sim.engine._tables.histograms import allocate_histograms
 from sim.engine._tables.lowered import CallEdge, KernelTables
 from sim.engine._tables.network import add_transport, needs_transport_model
+from sim.kernel.metrics import _answers
 from sim.kernel.rpc.filters import HIDES
 from sim.kernel.state import _payloads
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import set_arrays
 from sim.kernel.state.tables import annex
 from sim.model import CallPolicy, Model
+from sim.model.steps import call
+from sim.model.steps._process import RunProcess
 from sim.model.steps._server_cpu import cost_key, emit_entry, stated_costs
 
 RESERVED_PREFETCH = 8192
@@ -65,6 +68,8 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         self._fill_call_edges()
         if self.effects:
             self.effects.fill_rules(self.edges)
+            self.effects.fill_items(self.edges, self._edges_of_code())
+        self._place_answer_counters()
         lower_filters(self.state, self.edges, self._iter_callers(), self.service_row, self.cells, self.model)
         queues = self.queue_row, self.deliveries, first_counter, len(self.edges), self.delivery_edges
         brokers = add_brokers(self.state, self.model, self.replication, *queues)
@@ -166,6 +171,26 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             caller = CallerName(strip_source_prefix(probe.client), probe=probe.name)
             edge = CallEdge(caller, probe.service, probe.endpoint, probe.policy, "", NONE)
             self.probe_row[probe.name] = self._edge_row(edge, probe.client)
+
+    def _edges_of_code(self) -> set[int]:
+        """Return the edges of the calls that users' handlers and processes can make."""
+        of_users = (entries for handler, entries in self.behaviours if isinstance(handler, str | RunProcess))
+        rows = (self.program.rows[entry] for entries in of_users for entry in entries)
+        return {row["a"] for row in rows if row["kind"] == call.CODE}
+
+    def _place_answer_counters(self) -> None:
+        """Give counters to each called handler whose answers can be incomplete."""
+        if not self.program._with_optional_replies:
+            return
+        size = _answers.COLUMNS * len(self.model.client_groups)
+        offsets: dict[str, int] = {}
+        for row, edge in enumerate(self.edges):
+            handler = str(edge.callee_endpoint)
+            if handler in self.program._with_optional_replies:
+                offsets.setdefault(handler, size * len(offsets))
+            annex(self.state)["edge_answers"][row] = offsets.get(handler, NONE)
+        check_table_capacity("answer_counts", size * len(offsets))
+        self.state["answer_counters"] = size * len(offsets)
 
     def _fill_call_edges(self) -> None:
         S = self.state

@@ -17,6 +17,7 @@ from sim.core.errors import DsimError
 from sim.core.names import Endpoint
 from sim.core.traffic._fields import FieldValue
 from sim.engine import loop as kernel
+from sim.engine._effects.code_calls import CallNumbers
 from sim.engine._processes.clocks import ProcessClock
 from sim.engine._processes.commands import Command
 from sim.engine._processes.connections import connect_to_store
@@ -40,8 +41,10 @@ class Activity:
     """A request that is being served, or background work. The tasks that it creates belong to it too."""
 
     __slots__ = (
+        "call_numbers",
         "generation",
         "is_forwarded",
+        "item",
         "key",
         "message",
         "operations",
@@ -77,6 +80,22 @@ class Activity:
         """The kernel's `given_request`, with which later work still counts towards the request's effects."""
         self.origin: Origin | None = None
         """The request whose fields it has, in a scenario with fields."""
+        self.item = 0
+        """The item of that request for which it works (`sim.kernel._effects.items`)."""
+        self.call_numbers: CallNumbers | None = None
+
+    def number_call(self, edge: int, message: Message, *, has_arguments: bool) -> int:
+        """Return the item number of a call that starts now, and arrange to note its outcome."""
+        numbers = self.call_numbers = self.call_numbers or CallNumbers()
+        number = numbers.begin(edge, message.arguments if has_arguments else None)
+        if then := message.then:
+
+            def note_outcome(result: object, error: CallError | None) -> None:
+                numbers.end(edge, number, has_failed=error is not None)
+                then(result, error)
+
+            message.then = note_outcome
+        return number
 
 
 class Life:
@@ -247,6 +266,7 @@ class Life:
         if is_apart and activity.request:
             given = self.network.columns.given_request
             given[0], given[1], given[2] = activity.request
+            self.network.columns.given_item[0] = activity.item
 
     def _run_locally(self, action: int, step: int, amount: float, is_apart: bool = False) -> asyncio.Future[None]:
         future: asyncio.Future[None] = asyncio.Future(loop=self.loop)
@@ -355,7 +375,9 @@ class Life:
         if not command and edge in network.reports.store_edges:
             network.reports.note_arguments(edge, *arguments)
         network.reports.sent[self.name] += 1
-        transmit = partial(self._transmit, activity, step, pinned, key)
+        is_item = network.columns.edge_item[edge] and activity is not self.background
+        item = activity.number_call(edge, message, has_arguments=any(arguments)) if is_item else 0
+        transmit = partial(self._transmit, activity, step, pinned, key, item)
         if then and (command or message.is_published):
             message.envelope = Envelope(self.name, to, command.name if command else endpoint)
             if network.interceptor and (caught := network.interceptor.match(message.envelope)):
@@ -415,9 +437,10 @@ class Life:
         else:
             transmit(number)
 
-    def _transmit(self, activity: Activity, step: int, pinned: int, key: int | None, number: int) -> None:
+    def _transmit(self, activity: Activity, step: int, pinned: int, key: int | None, item: int, number: int) -> None:
         self._start(activity, kernel._MESSAGE, step, number, pinned, bool(number & 1))
         self.network.give(number, key)
+        self.network.columns.given_item[1] = item
 
 
 def _takes_message(parameter: Parameter) -> bool:

@@ -193,6 +193,7 @@ class ProcessRuntime:
             )
         if self.env.tables.model.effects and columns.task_source[row] != codes.NONE:
             activity.request = 1 + columns.task_source[row], columns.task_index[row], columns.task_measured[row]
+            activity.item = columns.task_item[row]
         return activity
 
     def handled_message(self) -> MessageRecord | None:

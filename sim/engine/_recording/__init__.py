@@ -11,6 +11,7 @@
 - `tracer`: Collect the kernel's trace records for a sample of requests.
 - `limit_log`: Record adaptive concurrency limits in the run's event log, sampled a hundred times per run.
 - `stale_reads`: Count a store's stale reads by traffic class, and log the counts when the run ends.
+- `answers`: Count the answers that lack the reply of an optional step.
 - `cache_periods`: Count the lookups and hits of each cache by period, to find those that are still filling.
 - `clients`: Set up the kernel's tenants and long-lived connections, and log their availability when the run ends.
 - `filter_log`: Add the first ejection of each server, and the rejections of each circuit breaker, to the event log.

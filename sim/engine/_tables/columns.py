@@ -17,6 +17,7 @@ _FIELDS = (
     "has_given_key",
     "given_bytes",
     "given_request",
+    "given_item",
     "transport_unit",
 )
 _COLUMNS = {
@@ -53,6 +54,8 @@ class Columns:
 
     __slots__ = (
         "task_message",
+        "task_item",
+        "edge_item",
         "replica_epoch",
         *_FIELDS,
         *(f"{table}_{name}" for table, names in _COLUMNS.items() for name in names),
@@ -60,6 +63,8 @@ class Columns:
 
     def __init__(self, state: Any) -> None:
         self.task_message = annex(state)["task_payload"]["message"].data
+        self.task_item = annex(state)["task_payload"]["item"].data
+        self.edge_item = annex(state)["edge_item"].data
         state = np.asarray(state)
         self.replica_epoch = state["replica"]["last"]["epoch"].data
         for name in _FIELDS:

@@ -8,7 +8,7 @@ from sim.core.statistics import Estimate
 from sim.core.words import listed
 from sim.engine.measures.measure import MARGIN, Measure, MeasureInput, register
 from sim.engine.observed._clients import CONNECTED, DOWN_BELOW, GATHERED, TENANTS, client_counts
-from sim.engine.observed._optional_calls import incomplete_shares
+from sim.engine.observed._optional_calls import OPTIONAL_REPLIES, estimated_incomplete_shares, incomplete_shares
 from sim.engine.observed.run import Run
 
 LEAST_SHARE = 0.002
@@ -84,10 +84,12 @@ class IncompleteAnswers(ClientShare):
         return max([gathered, *self._by_handler(run, seen).values()])
 
     def _by_handler(self, run: Run, seen: MeasureInput) -> dict[str, float]:
+        if run.logged(OPTIONAL_REPLIES):
+            return incomplete_shares(run, seen.names, seen.span)
         others = [
             name for name in seen.names if not any(one[self.whole] for one in client_counts(run, GATHERED, [name]))
         ]
-        return incomplete_shares(run, seen.outline, others, seen.span) if seen.outline else {}
+        return estimated_incomplete_shares(run, seen.outline, others, seen.span) if seen.outline else {}
 
     def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
         return super().matters(seen, claimed=claimed) or any(self.of_run(run, seen) > LEAST_SHARE for run in seen.runs)
@@ -96,5 +98,6 @@ class IncompleteAnswers(ClientShare):
         run = max(seen.runs, key=lambda run: self.of_run(run, seen))
         for handler in (name for name, share in self._by_handler(run, seen).items() if share == self.of_run(run, seen)):
             owner = handler.removesuffix(".main")
-            return f"at least {self.text(of)} of the answers of {owner} lack the reply of an optional call"
+            share = self.text(of) if run.logged(OPTIONAL_REPLIES) else f"at least {self.text(of)}"
+            return f"{share} of the answers of {owner} lack the reply of an optional call"
         return f"{self.text(of)} of the gathered answers lack the reply of a shard or an instance"

@@ -2,23 +2,39 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection
 
 import numpy as np
 
 from sim.core.names import BacklogName
+from sim.engine.observed._clients import client_counts
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run, Scope
 
+COMPONENT, OPTIONAL_REPLIES = "answers", "optional_reply_counts"
+"""The event that is logged for each traffic class when a run ends, for the measured interval and for each span that a
+claim names. Its JSON has the `span`, and the `answers` and the `incomplete` ones of each of its `handlers`."""
 
-def incomplete_shares(
+
+def incomplete_shares(run: Run, sources: Collection[str], span: tuple[float, float] | None = None) -> dict[str, float]:
+    """Return the share of answers that lack an optional reply, for each handler that these traffic classes wait for."""
+    answers, incomplete = Counter[str](), Counter[str]()
+    for logged in client_counts(run, OPTIONAL_REPLIES, sources, span):
+        for handler, counts in logged["handlers"].items():
+            answers[handler] += counts["answers"]
+            incomplete[handler] += counts["incomplete"]
+    return {name: incomplete[name] / answers[name] for name in _awaited_handlers(run, sources) if incomplete[name]}
+
+
+def estimated_incomplete_shares(
     run: Run, outline: Outline, sources: Collection[str], span: tuple[float, float] | None = None
 ) -> dict[str, float]:
-    """Return, for each handler that these traffic classes wait for, the share of its answers without an optional reply.
+    """Estimate `incomplete_shares` for a run of dsim 0.6.0 or earlier, which has not counted its answers.
 
     Calls are counted, not requests, so this is a lower bound if several optional calls fail in the same time window.
     """
-    optional = outline.dispensable - {(cache.client, cache.store) for cache in outline.caches}
+    optional = outline.dispensable - outline._internal_calls - {(cache.client, cache.store) for cache in outline.caches}
     from_s, to_s = span or (run.warmup_s, run.end_s)
     within, found = (run.windows.start_s >= from_s - 1e-9) & (run.windows.start_s < to_s), {}
     for handler, calls in _awaited_handlers(run, sources).items() if optional else ():

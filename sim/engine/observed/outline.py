@@ -216,6 +216,8 @@ class Outline:
     """The location of each node in the network."""
     statements: Mapping[tuple[str, str], float] = field(default_factory=dict, compare=False, kw_only=True)
     """The share of the call steps that are inside a transaction, by (calling endpoint, database endpoint)."""
+    _internal_calls: frozenset[tuple[str, str]] = field(default=frozenset(), compare=False, kw_only=True)
+    """The (caller, service) pairs with optional calls that add nothing to an answer, such as writes of keys."""
 
     def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
         """Restore a pickle. Up to 0.5.0 this class had slots, so its pickles list the values of the fields."""
@@ -306,6 +308,7 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
         outline_retries(client_calls),
         billing,
         statements=_statements(model, {name for name, call in calls if call["policy"].get("in_transaction")}),
+        _internal_calls=frozenset((caller, call["service"]) for caller, call in calls if call.get("_is_internal")),
         sites={node["name"]: node.get("site", "") for node in model["nodes"]},
     )
 

@@ -39,6 +39,7 @@ class WeightedCounters:
         self._fields |= {name: state["queue"][name][: len(tables.queue_row)] for name in QUEUE_FIELDS}
         flows = annex(state)["flow"][: len(tables.edges)]
         self._fields |= {f"flow {name}": flows[name] for name in (*FLOW_COUNTERS, "wait_total")}
+        self._fields["answers"] = annex(state)["answer_counts"][: int(state["answer_counters"])]
         self._areas = {
             name: state["instance"][f"{name}_area"][: self._places] for name in ("in_system", "queue", "busy")
         }

@@ -16,6 +16,7 @@ from sim.kernel._effects.log import (
     enter_block,
     has_crashed_since,
     is_running,
+    item_of_task,
     leave_block,
     live_instance,
     log_of,
@@ -43,12 +44,12 @@ def begin(S, row, kind, block, position):
 
 @kernel(void, STATE, i8, STEP)
 def begin_saga(S, row, step):
-    """Start a saga. With a log there is one per request: a duplicate succeeds only if the original has completed."""
+    """Start a saga. With a log there is one per item: a duplicate succeeds only if the original has completed."""
     log = log_of(S)
     e = newest_of_task(S, row) if annex(S).effect_block[step.b].store != NONE else 0
     while e != 0:
         has_begun = log[e].state == fx.OPEN or log[e].position != 0
-        if log[e].kind == fx.SAGA and shares_keys(S, e, step.b) and has_begun:
+        if log[e].kind == fx.SAGA and log[e].item == item_of_task(S, row) and shares_keys(S, e, step.b) and has_begun:
             is_complete = log[e].state == fx.COMMITTED
             append_for_task(S, row, fx.SKIPPED if is_complete else fx.REJECTED, step.b)
             S.task[row].pc = step.d if is_complete else FAILED_PC

@@ -8,6 +8,7 @@ from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, u8, void
 from sim.kernel._effects import transactions
 from sim.kernel._effects.coordinators import recover_all, run_coordinator_step
+from sim.kernel._effects.items import enter_item, run_item_step
 from sim.kernel._effects.log import (
     CONTINUES,
     WAITS,
@@ -49,7 +50,7 @@ def run_step(S, row):
     elif step.a == fx.INSERT_ROW:
         S.effects.has_rows = 1
         entry = log_of(S)[append_for_task(S, row, fx.OUTBOX_ROW, step.b)]
-        identity = derive(derive(S.task[row].kept, np.uint64(S.task[row].pc)), S.task[row].visit)
+        identity = derive(derive(S.task[row].kept, step.salt), S.task[row].visit)
         entry.position, entry.epoch = step.d, np.int64(identity >> np.uint64(33))
     elif step.a == fx.BEGIN:
         enter_block(S, row, fx.TRANSACTION, step.b)
@@ -61,6 +62,8 @@ def run_step(S, row):
         leave_block(S, row)
     elif step.a == fx.APPLY_COMMIT:
         transactions.apply_commit(S, row)
+    elif step.a >= fx.ENTER_ITEM:
+        run_item_step(S, row, step)
     else:
         return run_relay_step(S, row, step) if step.a >= fx.AWAIT_ROWS else run_coordinator_step(S, row, step)
     return CONTINUES
@@ -102,7 +105,7 @@ EFFECTS_UNIT = CompilationUnit("effects")
 
 @EFFECTS_UNIT.entry(*HOOK)
 def handle_effect_operation(address, row, key, value, unused, operation):
-    """Handle a notification from the kernel. `row` is a task, or a call with its outcome in `value`."""
+    """Handle a notification from the kernel. `row` is a task or a call, and `value` an outcome or an item number."""
     S = state_at(address)
     if operation == fx.RUN_STEP:
         kind = S.step[S.task[row].pc].kind
@@ -110,7 +113,11 @@ def handle_effect_operation(address, row, key, value, unused, operation):
             if run_step(S, row):
                 return WAITS
         return CONTINUES
-    if operation != fx.TASK_KILLED:
+    if operation == fx.TASK_STARTS_ITEM:
+        enter_item(S, S.task[row], annex(S).task_payload[row], value)
+    elif operation == fx.CALL_STARTS_ITEM:
+        enter_item(S, S.call[row], annex(S).call_payload[row], value)
+    elif operation != fx.TASK_KILLED:
         follow_call(S, row, operation, value)
     elif not S.effect_log_full and is_handler(S, row) and newest_of_task(S, row) != 0:
         append_for_task(S, row, fx.CRASH, 0)

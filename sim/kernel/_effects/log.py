@@ -69,6 +69,11 @@ def newest_of_task(S, row):
 
 
 @kernel(i8, STATE, i8, inline=True)
+def item_of_task(S, row):
+    return annex(S).task_payload[row].item if S.has_payloads else 0
+
+
+@kernel(i8, STATE, i8, inline=True)
 def older_entry(S, e):
     """Return the entry of the same request before `e`, or 0."""
     entry = log_of(S)[e]
@@ -87,7 +92,7 @@ def append(S, owner, index, kind, subject):
     entry.time, entry.ended, entry.state = S.now, np.inf, OPEN
     entry.owner, entry.index, entry.kind, entry.subject = owner, index, kind, subject
     entry.instance = entry.task = NONE
-    entry.previous = entry.context = entry.next = entry.epoch = entry.position = 0
+    entry.previous = entry.context = entry.next = entry.epoch = entry.position = entry.item = 0
     if S.effects.length < S.effects.capacity:  # an overflow is reported when the kernel stops
         entry.previous = annex(S).effect_bucket[bucket]
         annex(S).effect_bucket[bucket] = e
@@ -107,6 +112,7 @@ def append_for_task(S, row, kind, subject):
     task = S.task[row]
     e = append(S, owner_of(task.source, task.measured), task.index, kind, subject)
     log_of(S)[e].context = abs(annex(S).task_context[row])
+    log_of(S)[e].item = item_of_task(S, row)
     assign_task(S, e, row)
     return e
 
@@ -169,7 +175,13 @@ def work_for(S, row, e):
     task, entry = S.task[row], log_of(S)[e]
     task.source, task.measured, task.index = entry.owner // 2 - 1, entry.owner % 2, entry.index
     task.key = entry.key
+    if S.has_payloads:
+        annex(S).task_payload[row].item = entry.item
     task.kept = derive(derive(S.lookup_key, np.uint64(entry.owner)), np.uint64(entry.index))
+    item = entry.item
+    while item != 0:
+        task.kept = derive(task.kept, np.uint64(log_of(S)[item].position))
+        item = log_of(S)[item].item
     task.fresh = derive(task.kept, np.float64(S.now).view(np.uint64))
     task.depth, task.visit = max(entry.depth, 1), 0
 

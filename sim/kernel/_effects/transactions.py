@@ -6,11 +6,13 @@ A commit takes effect at the database, whether or not its client lives to see th
 from __future__ import annotations
 
 from sim.core.compiled.jit import b1, i8, kernel, void
+from sim.kernel._effects.items import are_related
 from sim.kernel._effects.log import (
     CONTINUES,
     append,
     append_for_task,
     enter_block,
+    item_of_task,
     log_of,
     newest_entry,
     newest_of_task,
@@ -45,7 +47,8 @@ def record_effect(S, row, name):
     log = log_of(S)
     e = newest_of_task(S, row) if (S.effects.barriers >> name) & 1 else 0
     while e != 0:
-        if log[e].kind == fx.UNDO and log[e].subject == name and log[e].state and current_state(S, e) == fx.COMMITTED:
+        is_barrier = log[e].kind == fx.UNDO and log[e].subject == name and log[e].state != 0
+        if is_barrier and are_related(S, log[e].item, item_of_task(S, row)) and current_state(S, e) == fx.COMMITTED:
             S.task[row].pc = FAILED_PC
             return
         e = older_entry(S, e)
@@ -55,13 +58,13 @@ def record_effect(S, row, name):
 # Idempotency keys ---------------------------------------------------------------------------------------------------
 
 
-@kernel(i8, STATE, i8, i8, i8, b1, inline=True)
-def find_key(S, newest, block_row, host, is_stored):
-    """Return the request's unexpired key of a block that `host` can see, or 0. It is either stored or in progress."""
+@kernel(i8, STATE, i8, i8, i8, i8, b1, inline=True)
+def find_key(S, newest, item, block_row, host, is_stored):
+    """Return an item's unexpired key of a block that `host` can see, or 0. It is either stored or in progress."""
     log, block, e = log_of(S), annex(S).effect_block[block_row], newest
     while e != 0:
         is_key = (log[e].kind == fx.TRANSACTION or log[e].kind == fx.KEY) and shares_keys(S, e, block_row)
-        if is_key and (block.store != NONE or log[e].instance == host):
+        if is_key and log[e].item == item and (block.store != NONE or log[e].instance == host):
             state, ttl = current_state(S, e), annex(S).effect_block[log[e].subject].ttl
             if state != fx.ABORTED and (state != fx.OPEN) == is_stored and S.now <= commit_time(S, e) + ttl:
                 return e
@@ -80,7 +83,7 @@ def is_inside(S, context, outer):
 def claim_key(S, row, step):
     """Enter an `idempotent` step. A duplicate skips it, waits or fails."""
     task, block, newest = S.task[row], annex(S).effect_block[step.b], newest_of_task(S, row)
-    other = find_key(S, newest, step.b, task.instance, True)
+    other = find_key(S, newest, item_of_task(S, row), step.b, task.instance, True)
     if other != 0:
         state = current_state(S, other)
         is_shared = state == fx.PREPARED and is_inside(S, annex(S).task_context[row], coordinator_of(S, other))
@@ -89,7 +92,7 @@ def claim_key(S, row, step):
             task.pc = step.d
             return CONTINUES
     else:
-        other = find_key(S, newest, step.b, task.instance, False)
+        other = find_key(S, newest, item_of_task(S, row), step.b, task.instance, False)
     if other == 0 or block.concurrent == fx.RUN:
         S.effects.has_keys = 1
         enter_block(S, row, block.key_kind, step.b)
@@ -112,7 +115,7 @@ def enforce_unique_keys(S, t):
         if log[e].kind == fx.TRANSACTION and deciding_entry(S, e) == t:
             block = annex(S).effect_block[log[e].subject]
             is_unique = block.key_kind != 0 and block.concurrent != fx.RUN
-            other = find_key(S, newest, log[e].subject, NONE, True) if is_unique else 0
+            other = find_key(S, newest, log[e].item, log[e].subject, NONE, True) if is_unique else 0
             if other != 0:
                 if current_state(S, other) == fx.PREPARED and coordinator_of(S, other) != coordinator_of(S, t):
                     return False
@@ -180,7 +183,7 @@ def copy_entry(S, e, context):
     log = log_of(S)
     copy = append(S, log[e].owner, log[e].index, log[e].kind, log[e].subject)
     log[copy].context, log[copy].depth, log[copy].instance = context, log[e].depth, log[e].instance
-    log[copy].position, log[copy].key = log[e].position, log[e].key
+    log[copy].position, log[copy].key, log[copy].item = log[e].position, log[e].key, log[e].item
     return copy
 
 

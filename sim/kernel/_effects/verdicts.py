@@ -1,4 +1,9 @@
-"""Check each measured request against the scenario's rules when a run ends."""
+"""Check each measured request against the scenario's rules when a run ends.
+
+The rules apply to each item (`items`), and to the request itself as the outermost one. The check runs once, and keeps
+its state in the log. The `key` of an item becomes the mask of the effects that it lacks. Its `task` starts a list,
+linked by `next`, with one entry for each effect that is in force. Only such an entry has `ended`: its first commit.
+"""
 
 from __future__ import annotations
 
@@ -6,6 +11,7 @@ import numpy as np
 
 from sim.core.compiled.addresses import floats_at, make_array_accessor, prefetch
 from sim.core.compiled.jit import f8, i8, kernel, u8, void
+from sim.kernel._effects.items import are_related
 from sim.kernel._effects.log import PREFETCH_ENTRIES, is_handler, log_of, newest_entry, older_entry, owner_of
 from sim.kernel._effects.outbox import row_after
 from sim.kernel._effects.visibility import commit_time, current_state
@@ -57,65 +63,128 @@ def mark_unfinished(S, mark):
     return found
 
 
-@kernel(f8, STATE, i8, inline=True)
-def count_effects(S, request):
-    """Count the effects of a request that are in force, and return the time of their last change; -1 if there was
-    none. An undo reverses all earlier occurrences, and with a barrier the later ones too."""
-    log, totals, barriers, changed_at = log_of(S), annex(S).effect_totals, 0, -1.0
-    for name in range(S.effects.names):
-        totals[name].count, totals[name].first_at, totals[name].undone_at = 0, np.inf, -1.0
-    newest = newest_entry(S, log[request].owner, log[request].index)
-    for kind in range(fx.UNDO if S.effects.has_undos else fx.EFFECT, fx.EFFECT - 1, -1):
-        e = newest
-        while e > request:
-            if log[e].kind == kind and (log[e].context == 0 or current_state(S, e) >= fx.COMMITTED):
-                name, at = int(log[e].subject), commit_time(S, e)
-                total = totals[name]
-                if kind == fx.UNDO:
-                    total.undone_at = max(total.undone_at, at)
-                    barriers |= int(log[e].state) << name
-                elif at <= total.undone_at or (barriers >> name) & 1:
-                    changed_at = max(changed_at, total.undone_at)
-                else:
-                    total.count += 1
-                    total.first_at = min(total.first_at, at)
-            e = older_entry(S, e)
-    for name in range(S.effects.names):
-        if totals[name].count:
-            changed_at = max(changed_at, totals[name].first_at)
-    return changed_at
+@kernel(void, STATE, i8, i8, u8)
+def stop_expecting(S, request, item, effects):
+    """Remove a mask of effects from those that an item, the items around it and the request still lack."""
+    log = log_of(S)
+    while item != 0:
+        log[item].key &= ~effects
+        item = log[item].item
+    log[request].key &= ~effects
+
+
+@kernel(i8, STATE, i8, i8)
+def link_undos(S, request, newest):
+    """Link the committed undos of a request by `next`, and return the first, or 0."""
+    log, e, first = log_of(S), newest, 0
+    while S.effects.has_undos and e > request:
+        if log[e].kind == fx.UNDO and current_state(S, e) >= fx.COMMITTED:
+            log[e].next, first = first, e
+        e = older_entry(S, e)
+    return first
+
+
+@kernel(f8, STATE, i8, i8)
+def time_of_reversal(S, effect, undo):
+    """Return when the last of the linked undos has reversed an effect, or -1 if the effect is in force. An undo
+    reverses all earlier occurrences in related items, and with a barrier the later ones too."""
+    log, undone_at, has_barrier = log_of(S), -1.0, False
+    while undo != 0:
+        if log[undo].subject == log[effect].subject and are_related(S, log[undo].item, log[effect].item):
+            undone_at = max(undone_at, commit_time(S, undo))
+            has_barrier = has_barrier or log[undo].state != 0
+        undo = log[undo].next
+    return undone_at if has_barrier or commit_time(S, effect) <= undone_at else -1.0
+
+
+@kernel(void, STATE, i8, i8, fx.VERDICT)
+def count_occurrence(S, request, effect, verdict):
+    """Count an effect that is in force, and add it to the list of its item unless it is a repetition."""
+    log = log_of(S)
+    name, item = int(log[effect].subject), log[effect].item
+    total, holder = annex(S).effect_totals[name], log[item if item != 0 else request]
+    total.occurrences += 1
+    listed = holder.task
+    while listed != NONE and log[listed].subject != name:
+        listed = log[listed].next
+    if listed == NONE:
+        log[effect].ended, log[effect].next, holder.task = commit_time(S, effect), holder.task, effect
+        stop_expecting(S, request, item, np.uint64(1 << name))
+        return
+    log[listed].ended = min(log[listed].ended, commit_time(S, effect))
+    total.repeats += 1
+    if (S.effects.at_most_once >> name) & 1:
+        total.duplicates += 1
+        verdict.duplicated += 1
+
+
+@kernel(f8, STATE, i8, i8, fx.VERDICT)
+def count_effects(S, request, newest, verdict):
+    """Count the effects of a request that are in force, and return the time of the last reversal, or -1."""
+    log, e, undos, reversed_at = log_of(S), newest, link_undos(S, request, newest), -1.0
+    while e > request:
+        if log[e].kind == fx.ITEM:  # an effect is expected of the innermost items that can have it
+            stop_expecting(S, request, log[e].item, log[e].key)
+        elif log[e].kind == fx.EFFECT and (log[e].context == 0 or current_state(S, e) >= fx.COMMITTED):
+            undone_at = time_of_reversal(S, e, undos)
+            reversed_at = max(reversed_at, undone_at)
+            if undone_at < 0.0:
+                count_occurrence(S, request, e, verdict)
+        e = older_entry(S, e)
+    return reversed_at
+
+
+@kernel(i8, STATE, i8, i8, i8)
+def related_effects(S, request, newest, item):
+    """Return the mask of the effects that are in force in an item, around it or within it."""
+    log, e, present = log_of(S), newest, 0
+    while e > request:
+        if log[e].kind == fx.EFFECT and log[e].ended < np.inf and are_related(S, log[e].item, item):
+            present |= 1 << int(log[e].subject)
+        e = older_entry(S, e)
+    return present
+
+
+@kernel(void, STATE, i8, i8, i8, i8, fx.VERDICT)
+def check_absent_effects(S, request, newest, item, absent, verdict):
+    """Apply the rules to a mask of effects that an item could have had, but lacks."""
+    rules, entry = S.effects, log_of(S)[request]
+    lost = absent & rules.at_least_once if entry.ended < np.inf and entry.state == codes.OK else 0
+    verdict.missing |= lost
+    for name in range(rules.names):
+        annex(S).effect_totals[name].lost += (lost >> name) & 1
+        verdict.lost += (lost >> name) & 1
+    number = 0
+    while rules.groups[number] != 0:
+        group = rules.groups[number] & annex(S).edge_effects[entry.subject]
+        if group & absent and group & ~absent & related_effects(S, request, newest, item):
+            verdict.partial = 1
+            verdict.missing |= group & absent
+        number += 1
 
 
 @kernel(void, STATE, i8, fx.VERDICT)
 def check_request(S, e, verdict):
     """Fill in a request's verdict. Effects that are still on their way count as missing, and it is marked pending."""
-    request, rules, changed_at = log_of(S)[e], S.effects, count_effects(S, e)
-    possible, present = annex(S).edge_effects[request.subject], 0
-    is_unfinished = request.epoch != 0
-    required = possible & rules.at_least_once if request.ended < np.inf and request.state == codes.OK else 0
+    log, rules = log_of(S), S.effects
+    request = log[e]
+    possible, newest = annex(S).edge_effects[request.subject], newest_entry(S, request.owner, request.index)
     for name in range(rules.names):
-        total, bit = annex(S).effect_totals[name], 1 << name
-        total.requests += (possible >> name) & 1
-        total.occurrences += total.count
-        if total.count:
-            present |= bit
-        total.repeats += max(total.count - 1, 0)
-        if total.count > 1 and rules.at_most_once & bit:
-            total.duplicates += total.count - 1
-            verdict.duplicated += total.count - 1
-        if total.count == 0 and required & bit:
-            total.lost += 1
-            verdict.lost += 1
-    is_partial, number, verdict.missing = False, 0, required & ~present
-    while rules.groups[number] != 0:
-        group = rules.groups[number] & possible
-        if 0 != present & group != group:
-            is_partial = True
-            verdict.missing |= group & ~present
-        number += 1
+        annex(S).effect_totals[name].requests += (possible >> name) & 1
+    request.key = possible
+    changed_at, part = count_effects(S, e, newest, verdict), newest
+    while part >= e:
+        if log[part].kind == fx.EFFECT and log[part].ended < np.inf:
+            changed_at = max(changed_at, log[part].ended)
+        elif part == e or log[part].kind == fx.ITEM:
+            absent = np.int64(log[part].key) & possible
+            if absent != 0:
+                check_absent_effects(S, e, newest, 0 if part == e else part, absent, verdict)
+        part = older_entry(S, part)
+    is_unfinished = request.epoch != 0
     is_incomplete = verdict.missing != 0
     verdict.entry, verdict.started, verdict.source = e, request.time, request.owner // 2 - 1
-    verdict.partial, verdict.pending = is_partial, is_incomplete and is_unfinished
+    verdict.pending = is_incomplete and is_unfinished
     verdict.consistent = np.inf if is_incomplete else changed_at - request.time if changed_at >= 0.0 else np.nan
     if verdict.pending or not is_incomplete:
         verdict.late = (S.now if verdict.pending else changed_at) - request.time > rules.within

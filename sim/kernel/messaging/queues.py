@@ -94,6 +94,7 @@ def new_message(S, q, origin_row):
     message.origin = origin_row
     annex(S).delivery[m].sent = S.now if origin_row == NONE else S.origin[origin_row].started
     annex(S).delivery[m].stat, annex(S).delivery[m].payload, annex(S).delivery[m].job = NONE, 0, 0
+    annex(S).delivery[m].item = 0
     if origin_row != NONE:
         origin = S.origin[origin_row]
         origin.open += 1
@@ -120,6 +121,7 @@ def copy_message(S, original_row, q):
     annex(S).delivery[m].sent = annex(S).delivery[original_row].sent
     annex(S).delivery[m].payload = annex(S).delivery[original_row].payload
     annex(S).delivery[m].job = annex(S).delivery[original_row].job
+    annex(S).delivery[m].item = annex(S).delivery[original_row].item
     call_compiled_unit(S, S.tracer, COPIED, m, original_row)
     return m
 
@@ -145,6 +147,8 @@ def publish_message(S, task_row):
     annex(S).delivery[m].sent = start_of_request(S, message.origin, task.source, task.index, S.now)
     annex(S).delivery[m].payload = max(task.carries, 0)
     annex(S).delivery[m].job = S.edge[task.edge].job
+    if S.has_payloads:
+        annex(S).delivery[m].item = annex(S).task_payload[task_row].item
     task.pc += 1
     call_broker_hook(S, message.queue, codes.PUBLISH, m, 0)
 

@@ -15,8 +15,10 @@ from sim.kernel.rpc.call_completion import cancel_attempts, finish_call, resume_
 from sim.kernel.rpc.calls import new_call_for_step, start_call
 from sim.kernel.rpc.servers import detach_branches
 from sim.kernel.state import _payloads, codes
+from sim.kernel.state._effect_tables import TASK_STARTS_ITEM
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.events import wake_task
+from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.requests import _take_given_key
 from sim.kernel.state.rows import attach_to_instance, new_branch, new_task
 from sim.kernel.state.tables import STATE, annex
@@ -39,6 +41,7 @@ def new_operation(S, owner, generation, number):
         if S.given_request[0]:
             task.source, task.index, task.measured = S.given_request[0] - 1, S.given_request[1], S.given_request[2]
             S.given_request[0] = 0
+            annex(S).task_payload[row].item = S.given_item[0]
         if S.effects_unit:
             annex(S).task_context[row] = 0
         if S.tracer:
@@ -60,6 +63,9 @@ def send_message(S, row, pc, message, pinned):
     task = S.task[row]
     task.pc, task.operation, task.state = pc, codes._UNREPORTED, codes.IN_CALL
     task.key = _take_given_key(S, task.key)
+    if S.given_item[1] != 0:
+        call_compiled_unit(S, S.effects_unit, TASK_STARTS_ITEM, row, S.given_item[1])
+        S.given_item[1] = 0
     task.awaits = new_call_for_step(S, row)
     call = S.call[task.awaits]
     call.task, call.message, call.pinned = row, message, pinned

@@ -8,6 +8,7 @@ from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import i8, kernel, void
 from sim.core.compiled.keys import PHASE_WORD, RECORD_WORD, THINK_SALT
 from sim.core.distributions import sample
+from sim.kernel.metrics import _answers
 from sim.kernel.metrics.measure import count_outcome
 from sim.kernel.resources.timeouts import stop_deadline_timer, stop_timer, timeout_list_for_attempt
 from sim.kernel.rpc import caches, filters, versions
@@ -41,7 +42,11 @@ def resume_task(S, row, succeeded):
     """Resume a request handler after the step that it waited for has ended: run its next step, or fail the handler if
     the step failed and is not optional."""
     task = S.task[row]
-    if succeeded or S.step[task.pc].optional:
+    if succeeded:
+        task.pc += 1
+    elif S.step[task.pc].optional:
+        if S.step[task.pc].optional == _answers.OPTIONAL_REPLY:
+            task.lacks_reply = 1
         task.pc += 1
     else:
         task.pc = codes.FAILED_PC
@@ -201,6 +206,8 @@ def end_attempt(S, call_row, row, failure):
     if row != NONE:
         if S.carries_versions and outcome == OK:
             call.version = S.task_versions[row].response
+        if S.answer_counters and outcome == OK:
+            _answers.count_answer(S, row)
         detach_attempt(S, row, outcome)
     else:
         call_compiled_unit(S, S.tracer, traces.UNSENT, call_row, outcome)

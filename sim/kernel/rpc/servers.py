@@ -163,6 +163,8 @@ def end_branch(S, row, succeeded):
     detach_from_instance(S, row)
     if parent != NONE:
         unlink_branch(S, row)
+        if succeeded and S.task[row].lacks_reply:
+            S.task[parent].lacks_reply = 1
         if S.has_payloads:
             _payloads.return_from_branch(S, row, succeeded)
         if S.carries_versions and succeeded and S.task[row].key == S.task[parent].key:  # a version is of one key

@@ -9,6 +9,9 @@ MAX_EFFECTS, MAX_GROUPS, MAX_PARTICIPANTS = 62, 32, 8
 REQUEST, EFFECT, UNDO, OUTBOX_ROW, TRANSACTION, KEY, SAGA, COORDINATOR = range(8)
 SKIPPED, REJECTED, FAILED_ATTEMPT, CRASH, RELAYED, RECOVERED, ABANDONED = range(8, 15)
 """Kinds of log entries. Those from SKIPPED on only annotate the timeline of a request."""
+ITEM = 15
+"""The kind of entry that stands for an item (`sim.kernel._effects.items`). Its `item` is its parent, its `position` its
+number, and its `key` the mask of the effects that it can have."""
 
 OPEN, MERGED, PREPARED, ABORTED, COMMITTED, UNFLUSHED = range(6)
 """States of a transaction, key, saga or coordinator. A MERGED transaction shares the fate of the one that encloses it.
@@ -40,11 +43,16 @@ WAIT, REJECT, RUN = range(3)
     NEXT_ROW,
     END_ROW,
     SAVE_POSITION,
-) = range(22)
+    ENTER_ITEM,
+    NEXT_ITEM,
+    LEAVE_ITEM,
+) = range(25)
 """Operations of the instructions that the effects unit runs (operand `a`). `b` is the number of an effect or the row of
 a block, and `d` a jump target."""
+NUMBER_OF_CALLEE = -1
+"""As the operand of ENTER_ITEM: the item has the number of the shard or the instance that its branch calls."""
 
-RUN_STEP, REQUESTED, ANSWERED, ATTEMPT_FAILED, TASK_KILLED = range(5)
+RUN_STEP, REQUESTED, ANSWERED, ATTEMPT_FAILED, TASK_KILLED, TASK_STARTS_ITEM, CALL_STARTS_ITEM = range(7)
 """Notifications from the kernel to the effects unit."""
 
 LOG_ENTRY = row(
@@ -52,6 +60,7 @@ LOG_ENTRY = row(
     ("ended", "f8"),  # s, when it was answered, committed or closed; inf: not yet
     ("key", "u8"),  # of the task that wrote it, for the background work that continues it
     ("index", "i4"),  # with `owner`, the identity of its request
+    ("item", "i4"),  # the piece of that request to which it belongs; 0: the whole
     ("previous", "i4"),  # the previous entry in its hash bucket; 0: none
     ("context", "i4"),  # the transaction, key, saga or coordinator that encloses it; 0: none
     ("instance", "i4"),  # where it happened; of a key in a cache: the server
@@ -106,9 +115,6 @@ EFFECT_TOTALS = row(
     ("duplicates", "i8"),
     ("repeats", "i8"),  # duplicates, also those that no rule forbids
     ("lost", "i8"),
-    ("count", "i8"),  # these three are about the request that is being checked
-    ("first_at", "f8"),  # s
-    ("undone_at", "f8"),  # s
 )
 
 EFFECTS = row(
@@ -135,9 +141,9 @@ VERDICT = row(
     ("missing", "i8"),  # bit mask of the effects that a rule requires, and that it lacks
     ("entry", "i4"),
     ("duplicated", "i4"),
+    ("lost", "i4"),
     ("source", "i2"),
     ("violates", "u1"),
-    ("lost", "u1"),
     ("partial", "u1"),
     ("late", "u1"),
     ("pending", "u1"),

@@ -1,13 +1,16 @@
 """Pass the arguments and results of processes along calls and tasks. Python keeps the data; these are its numbers.
 
 A task gives its arguments to its branches and to the calls of its steps. Its result is the last one that they returned.
-A payload also carries the size of a batch and the flow of its work. Callers check `S.has_payloads` first.
+A payload also carries the size of a batch, and the flow and the item of its work.
+Callers check `S.has_payloads` first.
 """
 
 from __future__ import annotations
 
 from sim.core.compiled.jit import f8, i8, kernel, void
+from sim.kernel.state._effect_tables import CALL_STARTS_ITEM
 from sim.kernel.state.codes import ERROR, NONE, OK
+from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.tables import STATE, annex
 
 REQUEST_FOLLOWS, RESPONSE_FOLLOWS, REQUEST_GROWS = 1, 2, 4
@@ -23,22 +26,26 @@ def start_payload(payload, message, request_bytes):
 @kernel()
 def clear_payload(payload, flow):
     start_payload(payload, 0, 0.0)
-    payload.items, payload.flow = 1, flow
+    payload.items, payload.flow, payload.item = 1, flow, 0
 
 
 @kernel()
 def pass_arguments(parent, child):
     start_payload(child, parent.message, parent.request_bytes)
-    child.items, child.flow = parent.items, parent.flow
+    child.items, child.flow, child.item = parent.items, parent.flow, parent.item
     parent.children += 1
 
 
 @kernel(void, STATE, i8, i8, inline=True)
 def load_delivery(S, call_row, m):
-    """Give the call that delivers a queue's message its key and its content."""
+    """Give the call that delivers a queue's message its key, its content and its item."""
     S.call[call_row].key = S.message[m].key
     if S.has_payloads:
         annex(S).call_payload[call_row].message = annex(S).delivery[m].payload
+        annex(S).call_payload[call_row].item = annex(S).delivery[m].item
+        number = annex(S).edge_item[S.call[call_row].edge]
+        if number != 0:
+            call_compiled_unit(S, S.effects_unit, CALL_STARTS_ITEM, call_row, number)
 
 
 @kernel(void, STATE, i8, i8, i8)

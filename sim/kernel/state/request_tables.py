@@ -60,7 +60,8 @@ TASK = row(
     ("stream_next", "i4"),  # attempts bound to one connection
     ("stream_previous", "i4"),
     ("recalled", "i4"),  # 1: its cancel message arrived before its request
-    ("tied", "i4"),  # state of a tied copy: `sim.kernel.rpc.tied_requests.UNNOTIFIED` …
+    ("lacks_reply", "i2"),  # 1: an optional step has failed (`sim.kernel.metrics._answers`)
+    ("tied", "i2"),  # state of a tied copy: `sim.kernel.rpc.tied_requests.UNNOTIFIED` …
     ("found", "i4"),  # result of its last lookup in a shared cache: 0, or codes.FOUND_FRESH …
     # in a scatter or broadcast: the number of branches, and in each of them the ordinal of its callee
 )
@@ -105,6 +106,7 @@ _PAYLOAD = row(
     ("children", "i4"),  # the calls and branches that have got its arguments
     ("items", "i4"),  # the size of the batch for which it works; 1 outside batches
     ("flow", "i4"),  # the edge that counts the flow to which it belongs; -1
+    ("item", "i4"),  # the piece of its request for which it works (`sim.kernel._effects.items`); 0: the whole
     ("request_bytes", "f8"),  # 0: no content
     ("reply_bytes", "f8"),
     ("version", "i8"),  # that a task has read in Cassandra

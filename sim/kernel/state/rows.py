@@ -52,6 +52,7 @@ def new_task(S):
     task.parent = NONE
     task.first_branch = NONE
     task.join_open = 0
+    task.lacks_reply = 0
     task.holds_worker = 0
     task.operation = NONE
     if S.has_payloads:

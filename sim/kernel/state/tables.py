@@ -185,6 +185,8 @@ STATE_FIELDS = (
     ("has_given_key", "i8"),  # if this is 1
     ("given_bytes", "f8"),  # the size of that call's content
     ("given_request", "i8", (3,)),  # 1 + the source, index and measured flag of the next background operation; 0: none
+    ("given_item", "i8", (2,)),  # the item of that operation, and the number of the child item that it starts, or 0
+    ("answer_counters", "i8"),  # used entries of answer_counts
     ("has_payloads", "i8"),  # 1: calls and tasks carry payloads (`sim.kernel.state._payloads`)
     ("lookup_key", "u8"),  # from which the hashes of all servers come
     (
@@ -296,6 +298,10 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "task_context": ("i4", TASKS),  # see `sim.kernel._effects.log`
     "call_entry": ("i4", TASKS),  # the first log entry of a user's request, by its call
     "effect_bucket": ("i4", 1 << 20),  # newest entry of the effect log, by a hash of its request
+    "item_bucket": ("i4", 1 << 20),  # likewise the newest item, by a hash of its identity
+    "edge_item": ("i4", 1 << 16),  # the item number of a delivery; for a call of code, 1 if it is an item; 0: none
+    "edge_answers": ("i4", 1 << 16),  # offset of the callee's counters in answer_counts; -1: it has no optional step
+    "answer_counts": ("i8", 1 << 20),  # by handler, client group and `sim.kernel.metrics._answers.COLUMNS`
     "handler_entry": ("i4", 1 << 18),  # by stat row: program row of an endpoint in its instance's version
     "named_key": (_NAMED_KEY, 1 << 12),
     "stale_hit": (_STALE_HIT, 1),

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from pydantic import Field
 
 from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.metrics._answers import OPTIONAL_REPLY
 from sim.kernel.rpc.calls import new_call_for_step, start_call
 from sim.kernel.state.codes import IN_CALL
 from sim.kernel.state.tables import STATE
@@ -38,10 +39,17 @@ class Call(Step):
     endpoint: str
     policy: CallPolicy
     optional: bool = False
+    _is_internal: bool = field(default=False, kw_only=True)
+    """Whether a built-in step has made it optional. If it then fails, the handler's answer is still complete."""
 
     @property
     def callee(self) -> EndpointName:
         return self.service, self.endpoint
+
+    @property
+    def _optional_mode(self) -> int:
+        """The field `optional` of its instruction."""
+        return OPTIONAL_REPLY if self.optional and not self._is_internal else int(self.optional)
 
     def calls_made(self) -> tuple[Call, ...]:
         return (self,)
@@ -110,7 +118,7 @@ CODE = 4
 
 
 def lower(step: Call, program: StepProgramBuilder, path: str, level: int) -> None:
-    program.emit(CODE, path, a=program.names.edge(step, program.endpoint), optional=step.optional)
+    program.emit(CODE, path, a=program.names.edge(step, program.endpoint), optional=step._optional_mode)
 
 
 @kernel(void, STATE, i8, inline=True)

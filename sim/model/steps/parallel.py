@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Annotated, Any, ClassVar
 
 from pydantic import Field
 
 from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.metrics._answers import OPTIONAL_REPLY
 from sim.kernel.state.codes import IN_JOIN
 from sim.kernel.state.events import wake_task
 from sim.kernel.state.rows import new_branch
@@ -41,8 +42,15 @@ class Parallel(Step):
     need: int
     cancel: bool = False
     optional: bool = False
+    _is_internal: bool = field(default=False, kw_only=True)
+    """Whether a built-in step has made it optional. If it then fails, the handler's answer is still complete."""
 
     starts_tasks: ClassVar[bool] = True
+
+    @property
+    def _optional_mode(self) -> int:
+        """The field `optional` of its instruction."""
+        return OPTIONAL_REPLY if self.optional and not self._is_internal else int(self.optional)
 
     def nested_steps(self) -> tuple[Sequence[Step], ...]:
         return self.branches
@@ -133,10 +141,13 @@ def lower(step: Parallel, program: StepProgramBuilder, path: str, level: int) ->
     cancel the rest, `c`: number of branches, `d`: successes needed)."""
     count = len(step.branches)
     first = program.reserve_branches([0.0] * count)
-    program.emit(CODE, path, a=first, b=step.cancel, c=count, d=step.need, optional=step.optional)
+    program.emit(CODE, path, a=first, b=step.cancel, c=count, d=step.need, optional=step._optional_mode)
+    is_race = step.need == 1  # its branches are attempts at the same work
+    effects = program.names.effects
+    bodies = effects.items.separate(step.branches) if effects and not is_race else step.branches
 
     def branches() -> None:
-        for number, steps in enumerate(step.branches):
+        for number, steps in enumerate(bodies):
             program.set_branch(first + number, program.emit_terminated_sequence(steps, f"{path}/parallel/{number}", 0))
 
     program.defer(branches)

@@ -12,6 +12,7 @@ from typing import Any, Protocol
 
 from sim.core.compiled.draws import name_hash
 from sim.core.distributions import Distribution
+from sim.kernel.metrics._answers import OPTIONAL_REPLY
 from sim.kernel.rpc.hooked import HookPlugin
 
 JUMP_CODE, END_CODE = 0, 1
@@ -73,12 +74,16 @@ class StepProgramBuilder:
         ]
         self.branches: list[tuple[int, float]] = []
         self.endpoint = ""
+        self._with_optional_replies: set[str] = set()
+        """The endpoints whose answers can be incomplete."""
         self._later: list[Callable[[], None]] = []
 
     def emit(self, kind: int, path: str = "", **fields: Any) -> int:
         """Append an instruction to the program and return its index. `path` is the step's position in its handler,
         which seeds the step's random draws."""
         self.rows.append({"kind": kind, "salt": name_hash(path), **fields})
+        if fields.get("optional") == OPTIONAL_REPLY:
+            self._with_optional_replies.add(self.endpoint)
         return len(self.rows) - 1
 
     def defer(self, work: Callable[[], None]) -> None:
@@ -98,6 +103,8 @@ class StepProgramBuilder:
         """Emit the instruction rows of consecutive steps. `level` is the number of `repeat` steps that enclose them in
         this task."""
         entry, number = len(self.rows), -1
+        if self.names.effects:
+            steps = [step for part in self.names.effects.items.separate([[step] for step in steps]) for step in part]
         for step in steps:
             if not step.shares_draw:  # a step's draws are keyed by its path
                 number += 1

@@ -161,9 +161,14 @@ def lower(step: Repeat, program: StepProgramBuilder, path: str, level: int) -> N
     first = program.reserve_branches([weight for _, weight in step.turns])
     for number, (times, _) in enumerate(step.turns):
         program.set_branch(first + number, times)
-    program.emit(CODE, path, a=level, b=first if step.turns else step.times, c=len(step.turns))
-    entry = program.emit_sequence(step.steps, f"{path}/repeat", level + 1)
+    effects = program.names.effects
+    before, next_item, after = effects.items.around_loop(step.steps, level) if effects else ((), (), ())
+    program.emit_sequence(before, path, level)
+    # A retry must have the same items as the original, so it keeps a random count.
+    program.emit(CODE, path, a=level, b=first if step.turns else step.times, c=len(step.turns), kept=bool(before))
+    entry = program.emit_sequence((*step.steps, *next_item), f"{path}/repeat", level + 1)
     program.emit(LOOP_END_CODE, a=level, b=entry)
+    program.emit_sequence(after, path, level)
 
 
 @kernel(void, STATE, i8, inline=True)

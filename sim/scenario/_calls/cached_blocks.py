@@ -46,7 +46,13 @@ class CachedBlockResolver:
                 text = f"got {format_size(form.size)}; must be below {format_size(largest[0])}"
                 raise MistakeError(f"{text}; raise the {largest[1]} of {form.store}")
         ask, keep = (
-            Call(store, command, replace(self._scope.direct_policy(store, command), _table=table), optional=True)
+            Call(
+                store,
+                command,
+                replace(self._scope.direct_policy(store, command), _table=table),
+                optional=True,
+                _is_internal=True,
+            )
             for command in ("get", "set")
         )
         block = CachedBlock(ask, self._scope.steps(form.steps), keep, form.ttl, form.hits, form.size)

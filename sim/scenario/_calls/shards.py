@@ -81,7 +81,7 @@ class ShardResolver:
 
     def _redirect(self, shard: str) -> Call:
         policy = self._scope.direct_policy(shard, WRONG_SHARD)
-        return Call(shard, WRONG_SHARD, replace(policy, mirror=None), optional=True)
+        return Call(shard, WRONG_SHARD, replace(policy, mirror=None), optional=True, _is_internal=True)
 
     def _branches(self, name: str, steps_for: Callable[[str], tuple[Any, ...]]) -> tuple[tuple[Any, ...], ...]:
         outer, branches = self.chosen, []

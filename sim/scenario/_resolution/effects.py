@@ -15,8 +15,9 @@ from sim.model.steps._effects.base import EffectStep
 from sim.model.steps._effects.coordination import TwoPhaseCommit
 from sim.model.steps._effects.effect import Effect, Undo
 from sim.model.steps._effects.outbox import Outbox, Relay
-from sim.model.steps._effects.reach import Handlers, handlers_of, reachable_steps, transaction_store
+from sim.model.steps._effects.reach import Handlers, expected_steps, handlers_of, reachable_steps, transaction_store
 from sim.model.steps._effects.transactions import ApplyCommit
+from sim.model.steps._process import RunProcess
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.step import EndpointName, Step, walk_steps
 from sim.model.steps.transaction import Transaction
@@ -41,14 +42,15 @@ def resolve_effects(
     for (service, endpoint), body in handlers.items():
         for text in _step_errors(body, handlers, names):
             findings.add(form, ("services", service, "endpoints", endpoint), text)
-    reachable = {}
+    reachable, expected = {}, {}
     for source in sources:
         for target in ((target.service, target.endpoint) for target in source.targets):
             reachable[".".join(target)] = _effect_names(reachable_steps(handlers[target], handlers))
+            expected[".".join(target)] = _expected_effects(handlers[target], handlers)
             if _relayed_stores(target, handlers):
                 findings.add(form, ("traffic", source.name, "to"), _called_relay(target))
     if (rules := form.effects) is None:
-        return EffectRules(names, names, (), (), None, reachable)
+        return EffectRules(names, names, (), (), None, expected)
     for key in ("at_most_once", "at_least_once", "exactly_once", "all_or_none"):
         groups = rules.all_or_none if key == "all_or_none" else [getattr(rules, key)]
         for group in groups:
@@ -63,7 +65,7 @@ def resolve_effects(
         findings.add(form, ("effects",), "no step records an effect; add a step such as {effect: charge}, or remove it")
     once = rules.exactly_once
     return EffectRules(
-        names, (*rules.at_most_once, *once), (*rules.at_least_once, *once), rules.all_or_none, rules.within, reachable
+        names, (*rules.at_most_once, *once), (*rules.at_least_once, *once), rules.all_or_none, rules.within, expected
     )
 
 
@@ -76,6 +78,15 @@ def effects_in_rules(form: ScenarioForm) -> tuple[str, ...]:
 
 def _effect_names(steps: Iterable[Step]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(step.name for step in steps if isinstance(step, Effect)))
+
+
+def _expected_effects(steps: Sequence[Step], handlers: Handlers) -> tuple[str, ...]:
+    """Return the effects to which the rules hold a request: not those of the jobs that it never publishes."""
+    expected = list(expected_steps(steps, handlers))
+    possible = _effect_names(reachable_steps(steps, handlers))
+    if any(isinstance(step, RunProcess) for step in expected):
+        return possible
+    return tuple(name for name in possible if Effect(name) in expected)
 
 
 def _check_rule(

@@ -12,6 +12,7 @@ import numpy as np
 from sim.kernel.rpc.hooked import compiled_hook_addresses
 from sim.model._reasons import Reason, Reasons
 from sim.model.steps import hooked
+from sim.model.steps.call import CODE as CALL_CODE
 from sim.model.steps.call import Call
 from sim.model.steps.choose import Choose
 from sim.model.steps.parallel import Parallel
@@ -171,6 +172,12 @@ class FanOut(Step):
         branches = self.usual_branches
         return (Parallel(branches, len(branches)) if self.rest == "wait" else self._join).uncontended_time(at)
 
+    def _emit_branch(self, program: StepProgramBuilder, steps: Sequence[Step], path: str) -> int:
+        is_race = isinstance(self.need, int) and self.need == 1  # its branches are attempts at the same work
+        if program.names.effects and not is_race:
+            steps = program.names.effects.items.for_each_callee(steps)
+        return program.emit_terminated_sequence(steps, path, 0)
+
     def _emit_join(self, program: StepProgramBuilder, operation: int, name: str, operand: int, **fields: int) -> None:
         need = {"d" if isinstance(self.need, int) else "x": self.need}
         _emit(program, operation, name, b=self.rest == "cancel", optional=True, **need, **fields)
@@ -201,7 +208,7 @@ class Scatter(FanOut, ShardedStep):
 
         def branches() -> None:
             for number, steps in enumerate(self.branches):
-                program.set_branch(first + number, program.emit_terminated_sequence(steps, f"{path}/{number}", 0))
+                program.set_branch(first + number, self._emit_branch(program, steps, f"{path}/{number}"))
 
         program.defer(branches)
 
@@ -236,8 +243,9 @@ class Broadcast(FanOut):
         self._emit_join(program, routing.BROADCAST, "", edge, a=first, c=self.max_width)
 
         def branch() -> None:
-            entry = program.emit_terminated_sequence([self.call], path, 0)
-            program.rows[entry]["b"] = 1  # the call is pinned to its branch's instance
+            entry = self._emit_branch(program, [self.call], path)
+            call_row = next(row for row in program.rows[entry:] if row["kind"] == CALL_CODE)
+            call_row["b"] = 1  # the call is pinned to its branch's instance
             program.set_branch(first, entry)
 
         program.defer(branch)

@@ -9,6 +9,7 @@ import pytest
 import sim.build
 from sim.engine import simulate
 from sim.engine.measures import CLAIMED, MeasureInput
+from sim.engine.observed._effects import effect_totals
 from sim.scenario.analysis import explain
 from tests.systems.sharding.sharded import calls, failed_share, run_of, scenario_of, users
 
@@ -74,7 +75,8 @@ def test_a_two_phase_commit_involves_only_the_shards_of_its_keys():
     run = simulate(model := transfer())
     participants = sum(calls(run, "write")) / users(run).cohort.offered / 2
     assert 2 - participants == about(1 / 12) and failed_share(run) == 0
-    assert measured("duplicates", run) == pytest.approx((participants - 1) * users(run).cohort.offered)
+    assert effect_totals([run])["entry"].occurrences == pytest.approx(participants * users(run).cohort.offered)
+    assert measured("duplicates", run) == 0  # the entry of each shard is an item of its own
     writes = sum(one.rate_per_s for one in explain(model).endpoints if one.name.endswith(".write"))
     assert writes == pytest.approx(400 * (2 - 1 / 12), rel=1e-4)
 

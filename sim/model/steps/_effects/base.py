@@ -72,7 +72,7 @@ def emit_try(program: StepProgramBuilder, emit_body: Callable[[], object]) -> No
 
 def store_call(scope: StepScope, store: str, endpoint: str, *, optional: bool = False) -> Call:
     """Return a call to a store with the service's policy for it, but without a cache."""
-    return Call(store, endpoint, scope.direct_policy(store, endpoint), optional)
+    return Call(store, endpoint, scope.direct_policy(store, endpoint), optional, _is_internal=optional)
 
 
 def check_database(scope: StepScope, store: str, *location: str) -> None:

@@ -54,11 +54,14 @@ class Saga(EffectStep):
     def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:
         block = _block(program, path, self.log, attempts=self.attempts or 0, interval=self.backoff_s)
         starts: list[int] = []
+        items = program.names.effects.items
+        item_numbers = items.number_parts(self.stages)  # a compensation works for the item of its stage
 
         def compensations() -> None:
             for number, steps in reversed(list(enumerate(self.compensations))):
                 starts.insert(0, len(program.rows))
-                emit_try(program, partial(program.emit_sequence, steps, f"{path}/compensate/{number}", 0))
+                body = items.as_item(steps, item_numbers[number])
+                emit_try(program, partial(program.emit_sequence, body, f"{path}/compensate/{number}", 0))
                 emit(program, fx.END_COMPENSATION)
             emit(program, fx.CLOSE_SAGA)
 
@@ -66,7 +69,7 @@ class Saga(EffectStep):
             for number, steps in enumerate(self.stages):
                 program.emit_sequence(self.log, f"{path}/log/{number}", 0)
                 emit(program, fx.BEGIN_STAGE, block, starts[number])
-                program.emit_sequence(steps, f"{path}/stage/{number}", 0)
+                program.emit_sequence(items.as_item(steps, item_numbers[number]), f"{path}/stage/{number}", 0)
             program.emit_sequence(self.log, f"{path}/log/end", 0)
 
         program.defer(compensations)
@@ -97,7 +100,7 @@ class TwoPhaseCommit(EffectStep):
     @property
     def _second_phase(self) -> Parallel:
         branches = tuple((step,) for steps in self.deliveries for step in steps)
-        return Parallel(branches, len(branches), optional=True)
+        return Parallel(branches, len(branches), optional=True, _is_internal=True)
 
     @property
     def usual_steps(self) -> tuple[Step, ...]:

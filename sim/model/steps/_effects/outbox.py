@@ -42,7 +42,8 @@ class Outbox(EffectStep):
 
     def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:
         block = program.names.effects.relay_block(*self.relay.callee, self.store)
-        emit(program, fx.INSERT_ROW, block, program.names.edge(self.relay, program.endpoint))
+        insert = emit(program, fx.INSERT_ROW, block, program.names.edge(self.relay, program.endpoint))
+        insert["salt"] = program.names.effects.unique_salt(f"{path}/{self.store}")
 
 
 @dataclass(frozen=True)

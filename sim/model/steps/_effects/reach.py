@@ -10,6 +10,8 @@ from sim.model import Model, Service, Source, Target
 from sim.model.steps._effects.transactions import Atomic, Idempotent
 from sim.model.steps._keys import UseKey
 from sim.model.steps._process import RunProcess
+from sim.model.steps.call import Call
+from sim.model.steps.enqueue import Enqueue
 from sim.model.steps.step import EndpointName, Step, walk_steps
 from sim.model.steps.transaction import Transaction
 
@@ -46,6 +48,28 @@ def reachable_steps(steps: Sequence[Step], handlers: Handlers, *, through_code: 
                 if call.callee not in seen:
                     seen.add(call.callee)
                     pending.append(handlers[call.callee])
+
+
+def expected_steps(steps: Sequence[Step], handlers: Handlers) -> Iterator[Step]:
+    """Yield the reachable steps outside code, but follow a published message only to the handlers of its job."""
+    seen: set[tuple[EndpointName, str]] = set()
+    pending = [(steps, "")]
+    while pending:
+        body, job = pending.pop()
+        for step in _walk_outside_code(body):
+            yield step
+            pending += [(case.work, "") for case in getattr(step, "cases", ())]
+            for call in _expected_calls(step, job):
+                if (call.callee, call.policy._job) not in seen:
+                    seen.add((call.callee, call.policy._job))
+                    pending.append((handlers[call.callee], call.policy._job))
+
+
+def _expected_calls(step: Step, job: str) -> Sequence[Call]:
+    if isinstance(step, Enqueue):
+        of_job = [call for name, call, *_ in step._job_deliveries if name == job]
+        return of_job or [call for call, *_ in step.deliveries]
+    return () if isinstance(step, RunProcess) else step.calls_made()
 
 
 class KeyedStep(NamedTuple):

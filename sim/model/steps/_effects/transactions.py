@@ -51,7 +51,7 @@ class Atomic(EffectStep):
 
 @dataclass(frozen=True)
 class Idempotent(Atomic):
-    """A step that skips its steps if the request's key is stored. In a database it is also a transaction."""
+    """A step that skips its steps if its item's key is stored. In a database it is also a transaction."""
 
     lookup: tuple[Call, ...]
     is_in_database: bool
