@@ -14,10 +14,16 @@ DESTINATION = "dsim"
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Parser) -> Iterator[None]:
+def pytest_load_initial_conftests(
+    early_config: pytest.Config, parser: pytest.Parser, args: list[str]
+) -> Iterator[None]:
     """Add `--dsim`, unless the project has its own option of that name, or has loaded `sim.ui.testing` itself."""
     yield
-    if not hasattr(parser.parse_known_args([]), DESTINATION):
+    try:
+        options = parser.parse_known_args(args)
+    except pytest.UsageError:  # such as a missing required option, which pytest reports itself
+        return
+    if not hasattr(options, DESTINATION):
         group = parser.getgroup("dsim")
         group.addoption("--dsim", action="store_true", help="Test the claims under expect: in scenario files.")
         early_config.pluginmanager.register(_Activation())

@@ -66,3 +66,9 @@ def test_a_project_can_have_its_own_module_sim(tmp_path: Path, file: str) -> Non
 def test_a_project_can_have_its_own_option_dsim(project: Path) -> None:
     (project / "conftest.py").write_text("def pytest_addoption(parser): parser.addoption('--dsim')\n")
     assert "1 passed" in run_pytest(project, "--dsim=fast")
+
+
+def test_a_project_can_require_an_option(project: Path) -> None:
+    (project / "conftest.py").write_text("def pytest_addoption(parser): parser.addoption('--env', required=True)\n")
+    assert "1 passed" in run_pytest(project, "--env=staging")
+    assert "--env" in run_pytest(project, "--help")
