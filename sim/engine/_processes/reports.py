@@ -51,17 +51,24 @@ class Reports:
         """The top-level modules that hosted applications have imported."""
         self.shared_modules = defaultdict[str, set[str]](set)
         """The modules and variables that their instances share, by the reason."""
+        self.unconfigured_modules: set[str] = set()
+        """The modules that a host has changed, but of which its instances get unchanged copies."""
         cluster.on_run_end.append(self._log)
 
     def add_libraries_to(self, run: Run) -> None:
         run._packages = tuple(sorted(self.imported_packages))
         run._library_versions = library_versions(self.imported_packages)
 
-    def sharing_warnings(self) -> list[str]:
-        return [
-            f"all hosted instances and runs share the state of {', '.join(sorted(names))} ({reason})"
-            for reason, names in sorted(self.shared_modules.items())
-        ]
+    def sharing_warnings(self) -> dict[str, str]:
+        """Return the warnings about the isolation of hosted instances, each with its advice."""
+        warnings = {}
+        for reason, names in sorted(self.shared_modules.items()):
+            text = f"all hosted instances and runs share the state of {', '.join(sorted(names))} ({reason})"
+            warnings[text] = "Real processes would not, so set up state in the application's modules or in create_app"
+        for name in sorted(self.unconfigured_modules):
+            text = f"each hosted instance imports {name} anew, without the changes made outside create_app"
+            warnings[text] = "Make these changes in create_app"
+        return warnings
 
     def note_arguments(self, edge: int, args: Sequence[Any], kwargs: Mapping[str, Any]) -> None:
         """Warn if a plain call to a store has arguments that are neither its key nor a message."""
@@ -100,8 +107,8 @@ class Reports:
             self._check_sizes()
         if self.forwarded:
             self._check_caches()
-        for text in self.sharing_warnings():
-            self.warn(text, "Real processes would not, so keep state in the application's own modules")
+        for text, advice in self.sharing_warnings().items():
+            self.warn(text, advice)
 
     def warn(self, text: str, advice: str) -> None:
         self._cluster.record(COMPONENT, WARNING, text, advice)

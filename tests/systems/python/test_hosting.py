@@ -6,6 +6,7 @@ import gc
 import os
 import sys
 from importlib.machinery import EXTENSION_SUFFIXES
+from types import ModuleType
 
 import pytest
 
@@ -121,6 +122,49 @@ def test_runs_and_searches_name_a_shared_module(user_project, monkeypatch, state
     counts, text = counts_and_warnings()
     assert counts == [1, 2, 3, 4] and phrase in text
     assert phrase in str(search())
+
+
+@pytest.mark.parametrize("creation", ["object", "imported factory"])
+@pytest.mark.parametrize(
+    "setup",
+    [
+        "import tally\ntally.count()",
+        "from tally import count as start\nif True: start()",
+        "import tally\ntally.count().bit_length()",
+        "def prepare():\n    import tally\n    tally.count()\nprepare()",
+    ],
+    ids=["attribute", "renamed", "chained", "helper"],
+)
+def test_a_library_keeps_what_a_call_in_the_host_has_set_up(user_project, setup, creation):
+    imports, member = CREATIONS[creation]
+    load_host(user_project, STATES["library"], (f"{imports}\n{setup}", member))
+    counts, text = counts_and_warnings()
+    assert counts == [2, 3, 4, 5] and "tally (changed outside create_app" in text
+
+
+def test_a_library_keeps_what_an_earlier_cell_has_set_up(user_project, monkeypatch):
+    user_project.install("tally", "1.0", COUNTER)
+    cells = ["from tally import count", "count()", HOST % (APPLICATION, "def create_app(self): return make()")]
+    notebook = ModuleType("cells")
+    notebook._ih = ["not valid Python", *cells]
+    monkeypatch.setitem(sys.modules, "cells", notebook)
+    exec("\n".join(cells), vars(notebook))
+    counts, text = counts_and_warnings(notebook.Api)
+    assert counts == [2, 3, 4, 5] and "tally (changed outside create_app" in text
+
+
+def test_a_call_in_the_factory_sets_up_each_copy(user_project):
+    imports = "import tally\nfrom kiosk.main import make\ndef prepare(): tally.count()"
+    load_host(user_project, STATES["library"], (imports, "def create_app(self): prepare(); return make()"))
+    assert counts_and_warnings() == ([2, 3, 2, 2], "")
+
+
+@pytest.mark.parametrize("change", ["main.total = 5", "main.count()"])
+def test_runs_and_searches_name_an_own_module_that_loses_a_change(user_project, change):
+    load_host(user_project, COUNTER, (f"from kiosk import main\n{change}", "app = 'kiosk.main:app'"))
+    counts, text = counts_and_warnings()
+    assert counts == SEPARATE and "imports kiosk anew" in text
+    assert "imports kiosk anew" in str(search())
 
 
 def scenario():

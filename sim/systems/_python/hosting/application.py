@@ -26,7 +26,7 @@ from sim.core._project.modules import (
 from sim.core._user_files import is_user_file, package_of
 from sim.core.errors import DsimError
 from sim.engine._processes.sources import LIBRARIES
-from sim.systems._python.hosting.assignments import changed_packages
+from sim.systems._python.hosting.assignments import changed_packages, configured_packages
 from sim.systems._python.hosting.environment import Environment
 from sim.systems._python.hosting.host_variables import HostVariables
 
@@ -77,6 +77,13 @@ def _framework_packages() -> set[str]:
     return {*with_requirements(FRAMEWORKS), *COMPANIONS}
 
 
+def _sources_of(module: str) -> list[bytes | str]:
+    """Return the source of a module, or the cells that a notebook has run, which IPython keeps in `_ih`."""
+    members = getattr(sys.modules.get(module), "__dict__", {})
+    file = Path(members.get("__file__") or "")
+    return [file.read_bytes()] if file.is_file() else list(members.get("_ih", ()))
+
+
 class HostedApplication:
     """Raises: DsimError if the main module is missing, or a module is not valid Python."""
 
@@ -92,6 +99,8 @@ class HostedApplication:
         """The code of the application's own modules."""
         self.packages = set(map(package_of, (*self.imports.own, *self.imports.foreign)))
         self._sharing = dict.fromkeys(map(package_of, shared), Sharing.REQUESTED)
+        self.unconfigured: set[str] = set()
+        """The application's packages that the host changes in vain, because `app` always imports them anew."""
         self._share_configured_packages(has_factory=not main_module)
         self._share_requirements()
         self._import_libraries()
@@ -105,13 +114,14 @@ class HostedApplication:
                 yield from () if origin.attribute else self.variables.submodules(variable.value)
 
     def _share_configured_packages(self, *, has_factory: bool) -> None:
-        """A new copy of a package would lack what the host has assigned to it."""
+        """A new copy of a package would lack what the host has set up in it."""
         for module in self.variables.modules:
-            file = Path(getattr(sys.modules.get(module), "__file__", None) or "")
-            for package in changed_packages(file.read_bytes(), in_functions=False) if file.is_file() else ():
+            for package in configured_packages(*_sources_of(module)):
                 sharing = self.sharing(package)
                 if sharing is Sharing.LIBRARY or (sharing is Sharing.OWN and has_factory):
                     self._sharing[package] = Sharing.CONFIGURED
+                elif sharing is Sharing.OWN and package in self.packages:
+                    self.unconfigured.add(package)
 
     def _share_requirements(self) -> None:
         """A shared library would not recognize the classes of a second copy of what it imports."""
@@ -162,7 +172,7 @@ class HostedApplication:
         for variable in self.variables.shared:
             yield f"{variable.module}.{variable.name}", "defined outside create_app"
         for file in self.imports.own.values():
-            for package in changed_packages(file.source, in_functions=True):
+            for package in changed_packages(file.source):
                 if self.sharing(package) is Sharing.PLATFORM:
                     yield package, f"changed by {Path(file.path).name}"
 

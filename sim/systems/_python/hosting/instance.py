@@ -59,6 +59,7 @@ class InstanceState:
         """The size of `sys.modules` when `_active_names` was last right."""
         for name, reason in application.shared_state():
             reports.shared_modules[reason].add(name)
+        reports.unconfigured_modules |= application.unconfigured
         for package in application.packages:
             self._report(package)
 
