@@ -15,7 +15,7 @@ from sim.core.words import listed
 from sim.scenario._yaml.tree import Path, path_text
 
 MAX_PRINTED = 3
-"""Maximum number of notes printed below a result."""
+"""Maximum number of notes printed below a result, unless further ones are warnings."""
 NAMED_SECTIONS = ("nodes", "services", "traffic", "stores", "failures", "rollouts")
 
 
@@ -78,9 +78,13 @@ def describe_location(path: Path, value: object) -> str:
 
 
 def summarize_notes(notes: Sequence[Note], file: str) -> list[str]:
-    """Return the first few notes as sentences, followed by a pointer to the rest."""
+    """Return the first few notes and all warnings as sentences, followed by a pointer to the rest.
+
+    A warning may mean that the result is wrong, and `dsim explain` does not know those that arise in a run.
+    """
     notes = notes if len(notes) <= MAX_PRINTED + 1 else _grouped_notes(notes)
-    few = notes if len(notes) <= MAX_PRINTED + 1 else notes[:MAX_PRINTED]
+    later_warnings = [note for note in notes[MAX_PRINTED:] if isinstance(note, Caveat)]
+    few = notes if len(notes) <= MAX_PRINTED + 1 else [*notes[:MAX_PRINTED], *later_warnings]
     more = len(notes) - len(few)
     return [*map(str, few), *([f"and {more} more: dsim explain {quote_argument(file)}"] if more else [])]
 
@@ -90,6 +94,8 @@ def _grouped_notes(notes: Sequence[Note]) -> list[Note]:
     of web, cart and 9 more`."""
     alike: dict[object, dict[str, Note]] = {}
     for note in notes:
+        if isinstance(note, Caveat):  # its text is a sentence, not a key and a name
+            continue
         key, _, name = note.what.partition(" of ")
         alike.setdefault((key, note.reason, note.variants), {})[name] = note
     found = list(notes)

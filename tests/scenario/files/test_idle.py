@@ -8,7 +8,7 @@ import pytest
 
 from sim.core.errors import ScenarioErrors
 from sim.scenario import load_text
-from sim.scenario.notes import raise_notes_as_errors, summarize_notes
+from sim.scenario.notes import Caveat, raise_notes_as_errors, summarize_notes
 from tests.scenario.files.texts import CLAIM, IDLE, texts
 
 CASES = texts(IDLE)
@@ -57,6 +57,13 @@ def test_three_notes_are_shown_and_the_others_counted() -> None:
     notes = load_text(SHOP, "f.yaml").notes
     assert summarize_notes(notes, "f.yaml") == [str(note) for note in notes]
     assert summarize_notes([*notes, *notes], "f.yaml") == [*map(str, notes), "and 3 more: dsim explain f.yaml"]
+
+
+def test_warnings_are_neither_left_out_nor_merged() -> None:
+    notes = load_text(SHOP, "f.yaml").notes
+    warnings = [Caveat(f"the rate table of {name} ends early", "", "Shorten the run") for name in "abcde"]
+    lines = summarize_notes([*notes, *notes, *warnings], "f.yaml")
+    assert lines == [*map(str, notes), *map(str, warnings), "and 3 more: dsim explain f.yaml"]
 
 
 def test_a_line_that_matters_in_one_variant_has_an_effect() -> None:
