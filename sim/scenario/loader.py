@@ -416,6 +416,9 @@ def _build_scenario(
     }
     first = next(iter(forms.values()))
     texts = {key: getattr(first, key) for key in TEXTS if getattr(first, key)}
+    has_several_titles = any(form.title != first.title for form in forms.values())
+    if has_several_titles and base.get("title"):  # the first variant's own title does not describe the others
+        texts["title"] = str(base["title"])
     varying = {v: unknowns_still_varying(unknowns, patches[v], overridden_keys(changes), documents[v]) for v in models}
     implied = {v: route_factor_unknowns(forms[v], models[v], unknowns) for v in models}
     varying = {v: (*entries, *implied[v]) for v, entries in varying.items()}

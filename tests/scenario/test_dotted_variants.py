@@ -54,3 +54,10 @@ def test_edits_and_the_schema_know_dotted_keys() -> None:
     edited, _ = edited_scenario(sim.load_text(text, "s.yaml"), "other", {"services.api.instances": "5"})
     assert edited.text == SHOP % "services.api.instances: 5"
     jsonschema.Draft202012Validator(sim.schema()).validate(yaml.safe_load(text))
+
+
+def test_the_title_of_the_first_variant_does_not_replace_that_of_the_scenario() -> None:
+    shop = yaml.safe_load(SHOP % "") | {"title": "Shop", "variants": {"old": {"title": "Today"}, "new": {}}}
+    scenario = sim.load(shop)
+    assert (scenario.title, scenario.models["old"].title) == ("Shop", "Today")
+    assert sim.load(shop, {"title": "Given"}).title == "Given"
