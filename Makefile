@@ -55,8 +55,9 @@ demo: $(VENV)/.installed-run
 
 test: ruff quick-tests
 
+# One process runs them, because a second one would repeat the imports and the shared runs.
 quick-tests: kernel $(VENV)/.installed-test
-	$(PYTEST) --select=quick
+	$(BIN)/python -m pytest --select=quick
 
 # The output ends with one line for each failure. By default, pytest would repeat whole messages there in CI.
 affected: kernel $(VENV)/.installed-dev | $(VENV)/axe

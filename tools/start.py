@@ -43,7 +43,7 @@ def test() -> None:
     run_module("ruff", "check", ".")
     run_module("ruff", "format", "--check", ".")
     run_module("tests.compile_all")
-    run_module("pytest", "-n", "2", "--dist", "worksteal", "--select=quick")
+    run_module("pytest", "--select=quick")
 
 
 def main() -> None:

@@ -35,7 +35,7 @@ def test_the_script_runs_what_make_runs(goal: str, tmp_path: Path, monkeypatch: 
     monkeypatch.setattr(start, "run_module", lambda *arguments: steps.append(" ".join(arguments)))
     monkeypatch.delenv("MAKEFLAGS", raising=False)
     getattr(start, goal)()
-    recipe = subprocess.check_output(["make", "--dry-run", "WORKERS=2", goal], cwd=ROOT, text=True)
+    recipe = subprocess.check_output(["make", "--dry-run", goal], cwd=ROOT, text=True)
     recipe = re.sub(r"(compile_all) \w+", r"\1", recipe.replace("/dsim ", "/python -m sim "))
     assert set(steps) == set(re.findall(r"/python -m (?!pip|venv)(.*)", recipe))
 
