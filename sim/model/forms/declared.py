@@ -258,7 +258,8 @@ def _build(cls: type[Parameterized], given: Mapping[str, Any], folder: Path | No
         return cls.build(**values)
     except DsimError as error:
         problem = _locate_error(cls, str(error))
-        unit = " (the numbers are seconds)" if problem.text.startswith("got ") and not _ARE_PLAIN.get() else ""
+        lacks_unit = problem.text.startswith("got ") and not re.match(r"got [\d.,]+ ?[a-zµ]+;", problem.text)
+        unit = " (the numbers are seconds)" if lacks_unit and not _ARE_PLAIN.get() else ""
         raise MistakesError([problem._replace(text=problem.text + unit)]) from None
 
 
