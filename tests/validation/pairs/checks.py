@@ -121,6 +121,11 @@ def conserving_run(tree: Tree) -> tuple[Scenario, Run, float]:
     return scenario, run, (last.outcome == "ok").mean()
 
 
+def final_success_share(tree: Tree, duration: str, has_faults: bool) -> float:
+    """Return the share of the last requests that succeed, in a run with or without the faults."""
+    return conserving_run(merged(tree, {"run": {"duration": duration}} | ({} if has_faults else WITHOUT_FAULTS)))[2]
+
+
 def check_notes(row: Row) -> None:
     """Deleting every setting that is said to have no effect must change nothing."""
     tree = substitute(tree_of(row))
@@ -152,7 +157,7 @@ def check_row(row: Row) -> None:
     def final_share(duration: str, has_faults: bool) -> float:
         if has_faults and duration == tree["run"]["duration"]:
             return share
-        return conserving_run(merged(tree, {"run": {"duration": duration}} | ({} if has_faults else WITHOUT_FAULTS)))[2]
+        return final_success_share(tree, duration, has_faults)
 
     check_healing(final_share, expected_failures().get(row, ()), is_recorded=row in recorded_rows())
 

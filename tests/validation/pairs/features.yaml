@@ -204,7 +204,7 @@ service:
     start: {api: {start: {boot: 1s, warm_up: {for: 3s, speed: 0.5}}}, needs: [fault=restart]}
     stop: {api: {stop: {pre_stop: 1s, grace: 3s}}, needs: [fault=rolling_restart]}
     keep_alive: {api: {keep_alive: 500ms, accept_cpu: 1ms}, needs: [transport=tcp]}
-    leader_elected: {api: {leader_elected: {store: votes, lease: 10s}}, stores: {votes: etcd}, needs: [retry=retry]}
+    leader_elected: {api: {leader_elected: {store: votes, lease: 10s}}, call: {retry: {server: untried}}, stores: {votes: etcd}, needs: [retry=retry]}
 
 autoscale:
   fragment: {api: {autoscale: {$name: $value}}}

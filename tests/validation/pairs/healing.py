@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection
 from functools import cache
+from typing import NamedTuple
 
 import yaml
 
@@ -20,13 +21,30 @@ FinalShare = Callable[[str, bool], float]
 """Returns the share of the last requests that succeed, for a duration of the run, with or without the faults."""
 
 
+class FailureGroup(NamedTuple):
+    """The rows that fail for one reason. `remedy` is a merge patch with which the `smallest` such row works."""
+
+    section: str
+    smallest: Row
+    remedy: dict[str, object]
+    rows: list[Row]
+
+
+def failure_groups() -> list[FailureGroup]:
+    return [
+        FailureGroup(section, parse_row(entry["smallest"]), entry["remedy"], list(map(parse_row, entry["rows"])))
+        for section, entries in yaml.safe_load(FILE.read_text("utf-8")).items()
+        for entry in entries
+    ]
+
+
 @cache
 def expected_failures() -> dict[Row, set[str]]:
     """Return the listed rows, each with the sections that list it."""
     sections: dict[Row, set[str]] = {}
-    for section, entries in yaml.safe_load(FILE.read_text("utf-8")).items():
-        for text in (text for entry in entries for text in entry["rows"]):
-            sections.setdefault(parse_row(text), set()).add(section)
+    for group in failure_groups():
+        for row in group.rows:
+            sections.setdefault(row, set()).add(group.section)
     return sections
 
 
