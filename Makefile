@@ -212,12 +212,15 @@ PIP_INSTALL := $(BIN)/python -m pip install --quiet --no-compile
 INSTALLER ?= $(PIP_INSTALL)
 INSTALL = $(INSTALLER) --constraint $(LOCK) --editable
 
+# Each installation builds dsim again, so `make test` installs it together with its extra.
+FIRST_EXTRA := $(if $(filter test,$(MAKECMDGOALS)),[test])
+
 $(VENV)/.installed-run: pyproject.toml $(LOCK) | $(BIN)/pip
-	$(INSTALL) .
-	touch $@
+	$(INSTALL) '.$(FIRST_EXTRA)'
+	echo '$(FIRST_EXTRA)' > $@
 
 $(VENV)/.installed-test: $(VENV)/.installed-run
-	$(INSTALL) '.[test]'
+	grep -q test $< || $(INSTALL) '.[test]'
 	touch $@
 
 $(VENV)/.installed-dev: $(VENV)/.installed-test

@@ -9,8 +9,9 @@ from typing import NamedTuple
 from sim.engine._control.control_messages import MessageRecord
 from sim.engine._inspection.data_uses import DataUse, Key, MessageKey, Role
 from sim.engine._inspection.value_changes import AddNote
+from sim.engine._processes.activity import Activity
 from sim.engine._processes.deliveries import QueueMessage, received_message
-from sim.engine._processes.host import Activity, Life
+from sim.engine._processes.host import Life
 from sim.engine._processes.messages import CallError, Message, Then
 from sim.engine._processes.network import Invocation, MessageNetwork, Reply
 

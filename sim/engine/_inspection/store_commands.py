@@ -17,10 +17,11 @@ from sim.engine._inspection.call_texts import call_text, outcome_text
 from sim.engine._inspection.data_uses import DataUse, Key, LeaseKey, Role
 from sim.engine._inspection.queue_messages import QueueMessages
 from sim.engine._inspection.value_changes import AddNote, ValueChanges
+from sim.engine._processes.activity import Activity
 from sim.engine._processes.client_calls import LeaseHandle
 from sim.engine._processes.deliveries import QueueMessage
 from sim.engine._processes.event_loop import ACTIVITY
-from sim.engine._processes.host import Activity, Life
+from sim.engine._processes.host import Life
 from sim.engine._processes.messages import CallError, Message, Then
 from sim.engine._processes.network import MessageNetwork, Reply
 from sim.kernel.state.codes import NONE

@@ -191,6 +191,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             annex(self.state)["edge_answers"][row] = offsets.get(handler, NONE)
         check_table_capacity("answer_counts", size * len(offsets))
         self.state["answer_counters"] = size * len(offsets)
+        self.state["has_payloads"] |= self._has_jobs  # they tell the calls of jobs from those of requests
 
     def _fill_call_edges(self) -> None:
         S = self.state

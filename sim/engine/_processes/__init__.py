@@ -4,6 +4,7 @@
 - `messages`: copies of values, and errors. `network`: their way through the kernel.
 - `operations`: what the code of a process can use.
 - `host`: one instance, with its requests and its operations. `disk`, `mutations`: its storage.
+- `activity`: the request or the background work to which a task belongs.
 - `reports`: what processes have measured, and warnings about them.
 - `resources`: the limited resources and waits that they name. `usage`: the gauges and time series of those.
 - `runtime`: all instances of a run, and the kernel's signals to them.

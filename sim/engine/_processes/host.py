@@ -17,14 +17,14 @@ from sim.core.errors import DsimError
 from sim.core.names import Endpoint
 from sim.core.traffic._fields import FieldValue
 from sim.engine import loop as kernel
-from sim.engine._effects.code_calls import CallNumbers
+from sim.engine._effects.code_calls import AMBIGUOUS_CALL
+from sim.engine._processes.activity import Activity
 from sim.engine._processes.clocks import ProcessClock
 from sim.engine._processes.commands import Command
 from sim.engine._processes.connections import connect_to_store
 from sim.engine._processes.deliveries import received_message
 from sim.engine._processes.disk import Disk
 from sim.engine._processes.event_loop import ACTIVITY, ProcessLoop, drive, is_call_failure
-from sim.engine._processes.fields import Origin
 from sim.engine._processes.interception import Envelope
 from sim.engine._processes.keys import key_number
 from sim.engine._processes.messages import CallError, Message, Then, stored_bytes, thaw, value_and_key
@@ -35,67 +35,6 @@ from sim.engine._processes.unsupported import end_run
 from sim.engine.daemons import Daemon
 from sim.kernel.state import codes
 from sim.model.steps._process import BACKGROUND
-
-
-class Activity:
-    """A request that is being served, or background work. The tasks that it creates belong to it too."""
-
-    __slots__ = (
-        "call_numbers",
-        "generation",
-        "is_forwarded",
-        "item",
-        "key",
-        "message",
-        "operations",
-        "origin",
-        "record",
-        "request",
-        "routes",
-        "row",
-        "sender",
-        "task",
-        "work",
-    )
-    task: Any
-    record: Any
-    """The trace record of the request; only set while messages are traced."""
-
-    def __init__(
-        self,
-        routes: Routes,
-        row: int = codes.NONE,
-        generation: int = 0,
-        sender: str | None = None,
-        key: int | None = None,
-    ) -> None:
-        self.routes, self.row, self.generation, self.sender = routes, row, generation, sender
-        """`row` and `generation` identify the kernel's task; the row is -1 once that has ended."""
-        self.key, self.operations = key, 0
-        self.work: list[int] = []
-        self.message: Message | None = None
-        self.is_forwarded = False
-        """Whether built-in steps have passed the message on from another endpoint."""
-        self.request: tuple[int, int, int] | None = None
-        """The kernel's `given_request`, with which later work still counts towards the request's effects."""
-        self.origin: Origin | None = None
-        """The request whose fields it has, in a scenario with fields."""
-        self.item = 0
-        """The item of that request for which it works (`sim.kernel._effects.items`)."""
-        self.call_numbers: CallNumbers | None = None
-
-    def number_call(self, edge: int, message: Message, *, has_arguments: bool) -> int:
-        """Return the item number of a call that starts now, and arrange to note its outcome."""
-        numbers = self.call_numbers = self.call_numbers or CallNumbers()
-        number = numbers.begin(edge, message.arguments if has_arguments else None)
-        if then := message.then:
-
-            def note_outcome(result: object, error: CallError | None) -> None:
-                numbers.end(edge, number, has_failed=error is not None)
-                then(result, error)
-
-            message.then = note_outcome
-        return number
 
 
 class Life:
@@ -377,6 +316,8 @@ class Life:
         network.reports.sent[self.name] += 1
         is_item = network.columns.edge_item[edge] and activity is not self.background
         item = activity.number_call(edge, message, has_arguments=any(arguments)) if is_item else 0
+        if activity.call_numbers and activity.call_numbers.is_ambiguous:
+            network.reports.warn(*AMBIGUOUS_CALL)
         transmit = partial(self._transmit, activity, step, pinned, key, item)
         if then and (command or message.is_published):
             message.envelope = Envelope(self.name, to, command.name if command else endpoint)

@@ -12,9 +12,10 @@ from typing import Any
 
 from sim.core.errors import DsimError
 from sim.engine._control.node_clocks import NodeClock
+from sim.engine._processes.activity import Activity
 from sim.engine._processes.disk import Disk
 from sim.engine._processes.event_loop import ACTIVITY, drive, is_call_failure
-from sim.engine._processes.host import Activity, Life
+from sim.engine._processes.host import Life
 from sim.engine._processes.resources import Resource
 from sim.model import Service
 

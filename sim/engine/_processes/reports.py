@@ -53,6 +53,7 @@ class Reports:
         """The modules and variables that their instances share, by the reason."""
         self.unconfigured_modules: set[str] = set()
         """The modules that a host has changed, but of which its instances get unchanged copies."""
+        self._warnings: set[tuple[str, str]] = set()
         cluster.on_run_end.append(self._log)
 
     def add_libraries_to(self, run: Run) -> None:
@@ -111,7 +112,9 @@ class Reports:
             self.warn(text, advice)
 
     def warn(self, text: str, advice: str) -> None:
-        self._cluster.record(COMPONENT, WARNING, text, advice)
+        if (text, advice) not in self._warnings:
+            self._warnings.add((text, advice))
+            self._cluster.record(COMPONENT, WARNING, text, advice)
 
     def _check_fan_out(self, service: Service) -> None:
         steps, names = list(walk_steps(service.steps)), [instance.name for instance in service.all_instances]

@@ -13,10 +13,11 @@ from sim.core._user_random import seeded_random
 from sim.core.compiled.jit import KERNEL
 from sim.engine import loop as kernel
 from sim.engine._control.control_messages import MessageRecord
+from sim.engine._processes.activity import Activity
 from sim.engine._processes.cleanup import AUTOMATIC_COLLECTION
 from sim.engine._processes.commands import Command
 from sim.engine._processes.event_loop import ACTIVITY
-from sim.engine._processes.host import Activity, Life, ProcessHost
+from sim.engine._processes.host import Life, ProcessHost
 from sim.engine._processes.interception import Envelope, Interception
 from sim.engine._processes.isolation import Isolation, captures_of
 from sim.engine._processes.messages import Message, Then

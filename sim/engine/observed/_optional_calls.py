@@ -24,7 +24,7 @@ def incomplete_shares(run: Run, sources: Collection[str], span: tuple[float, flo
         for handler, counts in logged["handlers"].items():
             answers[handler] += counts["answers"]
             incomplete[handler] += counts["incomplete"]
-    return {name: incomplete[name] / answers[name] for name in _awaited_handlers(run, sources) if incomplete[name]}
+    return {name: incomplete[name] / answers[name] for name in answers if incomplete[name]}
 
 
 def estimated_incomplete_shares(

@@ -13,8 +13,13 @@ ANSWERS, INCOMPLETE, COLUMNS = range(3)
 
 @kernel(void, STATE, i8)
 def count_answer(S, row):
-    """Count the successful response of a task, which its caller has just accepted."""
+    """Count the successful response of a task, which its caller has just accepted, unless it works for a job."""
     task = S.task[row]
+    if S.has_payloads:
+        flow = annex(S).task_payload[row].flow
+        is_for_request = flow != NONE and S.edge[flow].other_bins != NONE  # only the edges of requests have that row
+        if not is_for_request:
+            return
     first = annex(S).edge_answers[task.edge]
     if first != NONE and task.source != NONE:
         offset = first + COLUMNS * task.source

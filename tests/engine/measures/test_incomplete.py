@@ -53,6 +53,19 @@ def test_a_failed_write_of_a_key_leaves_the_answer_complete() -> None:
     assert incomplete_share(page, stores={"keys": {"memcached": {}}}, failures=failures) == 0.0
 
 
+def test_the_answers_to_jobs_do_not_count() -> None:
+    services = {
+        "web": {"endpoints": {"page": [{"call": "render"}, {"publish": "mq.jobs"}]}},
+        "worker": {"consume": {"mq.jobs": {}}, "steps": [{"io": "5s"}, {"call": "render"}]},
+        "render": {"steps": [FLAGS]},
+        "flags": {"io": "1ms"},
+    }
+    sections = {"stores": {"mq": {"sqs": {"queues": {"jobs": {}}}}}, "services": services}
+    sections["traffic"] = {"users": {"to": "web.page", "arrivals": "constant(1/s)"}}
+    failures = {"down": {"crash": "flags-1", "at": "7.5s"}}
+    assert incomplete_share([], failures=failures, **sections) == 2 / 9  # of the answers before 10 s
+
+
 def test_a_sampled_run_weights_its_counts() -> None:
     run = {"duration": "1h", "warmup": "0s", "replications": 1, "sampling": "always"}
     services = {"web": {"endpoints": {"page": [FLAGS]}}, "flags": {"io": "1ms"}}

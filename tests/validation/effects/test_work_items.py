@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import itertools
+from contextlib import suppress
 
 import pytest
 
 import sim
 from sim.engine import simulate
-from sim.engine._effects.code_calls import CallNumbers
+from sim.engine._effects.code_calls import AMBIGUOUS_CALL, CallNumbers
 from sim.engine.observed._effects import TIMELINE, effect_totals, mean_count
 from tests.validation.effects.designs import BROKERS, SINGLE, block, effect, runs_of, service
 
@@ -140,6 +141,20 @@ def test_a_call_of_code_with_the_same_arguments_is_a_duplicate() -> None:
     assert [numbers.begin(0, arguments) for arguments in ("a", "b", "a", None, None)] == [1, 2, 1, 3, 4]
 
 
+class SkipsFailedItems(sim.Process):
+    async def main(self):
+        for product in range(3):
+            with suppress(sim.CallError):
+                await self.call("middle", "main", product)
+
+
+def test_a_call_with_new_arguments_is_a_new_item_also_after_a_failure() -> None:
+    services = {"api": {"process": SkipsFailedItems}, "middle": service({"call": "orders"}, {"fail": "50%"})}
+    run = run_orders(services, {}, "logged saga")
+    assert_each_item_is_done_once(run, 3)
+    assert [line.subject for line in run.journal].count(AMBIGUOUS_CALL[0]) == 1
+
+
 def run_checkout(*steps: dict, rules: dict):
     services = {"api": service(*steps), "pay": service({"fail": "30%"}, effect("charge"))}
     (run,) = runs_of({"services": services, "effects": rules}, duration="2s")
@@ -151,6 +166,14 @@ def test_each_item_can_lose_its_effect() -> None:
     run, payments = run_checkout(effect("order"), loop(3, {"call": "pay", "optional": True}), rules=rules)
     assert effect_totals([run])["charge"].lost == payments["error"] > 0
     assert mean_count([run], "partial") == mean_count([run]) < payments["error"]
+
+
+def test_an_item_must_have_an_effect_only_if_every_choice_leads_to_it() -> None:
+    pay = {"call": "pay", "optional": True}
+    for other_branch, is_required in ((pay, True), ({"io": "1ms"}, False)):
+        choice = {"choose": [{"weight": 1, "steps": [step]} for step in (pay, other_branch)]}
+        run, payments = run_checkout(effect("charge"), loop(2, choice), rules={"at_least_once": "charge"})
+        assert effect_totals([run])["charge"].lost == (payments["error"] if is_required else 0)
 
 
 @pytest.mark.parametrize("has_barrier", [False, True])

@@ -10,6 +10,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import reduce
+from operator import and_
 
 from sim.kernel.state import _effect_tables as fx
 from sim.model.steps._effects.base import EffectStep, emit
@@ -18,6 +20,7 @@ from sim.model.steps._effects.effect import Effect
 from sim.model.steps._effects.reach import Handlers, expected_steps
 from sim.model.steps._effects.transactions import Idempotent
 from sim.model.steps._process import RunProcess
+from sim.model.steps.choose import Choose
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import Step
 
@@ -28,7 +31,7 @@ PER_ITEM = Effect, Idempotent, Saga
 
 @dataclass(frozen=True)
 class ItemBoundary(EffectStep):
-    """An instruction that enters or leaves an item. `effects` is the mask of those that the item can have."""
+    """An instruction that enters or leaves an item. `effects` is the mask of those that are expected of the item."""
 
     operation: int
     operand: int = 0
@@ -48,6 +51,7 @@ class ItemPlanner:
 
     def __init__(self, handlers: Handlers, effects: Sequence[str]) -> None:
         self._handlers, self._effects = handlers, effects
+        self._choice_masks: dict[int, int] = {}
         self.has_items = False
 
     def number_parts(self, parts: Sequence[Steps]) -> list[int]:
@@ -107,5 +111,14 @@ class ItemPlanner:
                 yield from (one for one in reached if isinstance(one, (*PER_ITEM, RunProcess)))
 
     def _mask(self, steps: Steps) -> int:
-        names = {step.name for step in expected_steps(steps, self._handlers) if isinstance(step, Effect)}
-        return sum(1 << self._effects.index(name) for name in names)
+        """Return the effects that these steps have if nothing fails, whichever branches they choose."""
+        mask = 0
+        for step in expected_steps(steps, self._handlers, closed=(Choose,)):
+            if isinstance(step, Effect):
+                mask |= 1 << self._effects.index(step.name)
+            elif isinstance(step, Choose):
+                if id(step) not in self._choice_masks:
+                    self._choice_masks[id(step)] = 0  # ends a cycle of calls
+                    self._choice_masks[id(step)] = reduce(and_, map(self._mask, step.nested_steps()))
+                mask |= self._choice_masks[id(step)]
+        return mask

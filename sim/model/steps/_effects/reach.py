@@ -29,11 +29,11 @@ def handlers_of(services: Iterable[Service]) -> Handlers:
     return found
 
 
-def _walk_outside_code(steps: Iterable[Step]) -> Iterator[Step]:
+def _walk_outside_code(steps: Iterable[Step], closed: tuple[type[Step], ...] = ()) -> Iterator[Step]:
     for step in steps:
         yield step
-        for part in () if isinstance(step, RunProcess) else step.nested_steps():
-            yield from _walk_outside_code(part)
+        for part in () if isinstance(step, (RunProcess, *closed)) else step.nested_steps():
+            yield from _walk_outside_code(part, closed)
 
 
 def reachable_steps(steps: Sequence[Step], handlers: Handlers, *, through_code: bool = True) -> Iterator[Step]:
@@ -50,13 +50,16 @@ def reachable_steps(steps: Sequence[Step], handlers: Handlers, *, through_code: 
                     pending.append(handlers[call.callee])
 
 
-def expected_steps(steps: Sequence[Step], handlers: Handlers) -> Iterator[Step]:
-    """Yield the reachable steps outside code, but follow a published message only to the handlers of its job."""
+def expected_steps(steps: Sequence[Step], handlers: Handlers, closed: tuple[type[Step], ...] = ()) -> Iterator[Step]:
+    """Yield the reachable steps outside code, but follow a published message only to the handlers of its job.
+
+    The nested steps of the `closed` kinds are left out.
+    """
     seen: set[tuple[EndpointName, str]] = set()
     pending = [(steps, "")]
     while pending:
         body, job = pending.pop()
-        for step in _walk_outside_code(body):
+        for step in _walk_outside_code(body, closed):
             yield step
             pending += [(case.work, "") for case in getattr(step, "cases", ())]
             for call in _expected_calls(step, job):
