@@ -76,10 +76,11 @@ class Resource:
     kind: str
     """What is limited, such as `CPU` or `workers`."""
     owner: str
+    preposition: str = "of"
     keyword: ClassVar[str] = "resource"
 
     def __str__(self) -> str:
-        return f"{self.kind} of {self.owner}"
+        return " ".join(filter(None, (self.kind, self.preposition, self.owner)))
 
 
 Component = Call | Service | Instance | Queue | Resource

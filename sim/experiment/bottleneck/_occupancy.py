@@ -168,11 +168,7 @@ def _cores(activity: Activity, station: MeasuredStation) -> Occupancy | None:
     cores, utilization = cores * usable, np.minimum(utilization / usable, 1.0)
     busy, loads = cores * utilization.sum(axis=0), [ServiceLoad(activity, name) for name in station.services]
     loads = [load for load in loads if load.calls]
-    # Cores are shared, so no queue is measured. A request that is neither in a call nor on a core waits for one, or
-    # sleeps in an `io` step. The queue of an M/M/1 server at the same utilization bounds the first.
-    in_own_steps = sum((load.in_own_steps_at(kind, names) for load in loads), np.zeros(len(busy)))
-    bound = (utilization**2 / np.maximum(1.0 - utilization, TINY)).sum(axis=0)
-    waiting = np.clip(in_own_steps - busy, 0.0, bound)
+    waiting = waiting_for_cores(loads, kind, names, busy, utilization)
 
     def parts() -> Iterator[Part]:
         if loads:
@@ -181,6 +177,19 @@ def _cores(activity: Activity, station: MeasuredStation) -> Occupancy | None:
 
     capacity = cores * _instances_in_use(activity, station.services, present)
     return Occupancy(activity.mean(capacity), activity.mean(busy), activity.mean(waiting), "apportioned", parts)
+
+
+def waiting_for_cores(
+    loads: Sequence[ServiceLoad], kind: str, names: Sequence[str], busy: np.ndarray, utilization: np.ndarray
+) -> np.ndarray:
+    """Estimate the requests that wait for the cores of some instances or nodes in each window.
+
+    Cores are shared, so no queue is measured. A request that is neither in a call nor on a core waits for one, or
+    sleeps in an `io` step. The queue of an M/M/1 server at the same utilization bounds the first.
+    """
+    in_own_steps = sum((load.in_own_steps_at(kind, names) for load in loads if load.calls), np.zeros(len(busy)))
+    bound = (utilization**2 / np.maximum(1.0 - utilization, TINY)).sum(axis=0)
+    return np.asarray(np.clip(in_own_steps - busy, 0.0, bound))
 
 
 def _pool(activity: Activity, station: MeasuredStation) -> Occupancy | None:

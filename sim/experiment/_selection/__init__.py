@@ -1,0 +1,1 @@
+"""Select the measurements of finished runs by subject and period."""

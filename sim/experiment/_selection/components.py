@@ -1,0 +1,130 @@
+"""The measures of calls, services, instances, queues and resources in each time window of a run."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+
+import numpy as np
+
+from sim.core.names import BacklogName
+from sim.engine.observed._subjects import Call, Component, Instance, Queue, Service
+from sim.engine.observed.outline import Outline, ServiceOutline
+from sim.engine.observed.run import CALLS, Run
+from sim.experiment._metrics.replications import Replications
+from sim.experiment._selection.lifetimes import running_shares
+from sim.experiment._selection.resource_use import consumer_use, cpu_use
+from sim.experiment._selection.resources import limited_resources
+from sim.experiment._selection.windowed import Columns, Measures, Windowed, recorded, time_average
+from sim.experiment.bottleneck._activity import Activity, window_lengths_s
+
+__all__ = ["Windowed", "components_of", "windowed"]
+
+Reader = Callable[[Activity], Measures]
+Entries = Iterator[tuple[Component, Reader]]
+
+
+def components_of(results: Replications, variant: str, keyword: str) -> list[Component]:
+    """Return a variant's components of one kind: `call`, `service`, `instance`, `queue` or `resource`."""
+    return list(_readers(results, variant, keyword))
+
+
+def windowed(results: Replications, variant: str, subject: Component) -> list[Measures]:
+    """Return the measures of a component in each run. A run has none if it lacks the component or time series."""
+    read, outline = _readers(results, variant, subject.keyword).get(subject), results.models[variant]
+    return [
+        read(Activity(run, outline, window_lengths_s(run) / run.end_s)) if read and len(run.windows) else {}
+        for run in results.of(variant)
+    ]
+
+
+def _readers(results: Replications, variant: str, keyword: str) -> dict[Component, Reader]:
+    return dict(_ENTRIES[keyword](results.of(variant), results.models[variant]))
+
+
+def _calls(runs: Sequence[Run], outline: Outline) -> Entries:
+    for scope in (scope for run in runs for scope in run.scopes if scope.kind in CALLS):
+        yield Call(scope.call), partial(_call_measures, scope.kind, scope.name)
+
+
+def _services(runs: Sequence[Run], outline: Outline) -> Entries:
+    for service in outline.services:
+        yield Service(service.name), partial(_service_measures, service)
+
+
+def _instances(runs: Sequence[Run], outline: Outline) -> Entries:
+    for service in outline.services:
+        for name in service.all_instances:
+            yield Instance(name, service.name), partial(_instance_measures, service, name)
+
+
+def _queues(runs: Sequence[Run], outline: Outline) -> Entries:
+    for gauge in (gauge for run in runs[:1] for gauge in run.gauges if gauge.kind == "queue"):
+        yield Queue(BacklogName.parse(gauge.name)), partial(_queue_measures, gauge.name)
+
+
+_ENTRIES: dict[str, Callable[[Sequence[Run], Outline], Entries]] = {
+    "call": _calls,
+    "service": _services,
+    "instance": _instances,
+    "queue": _queues,
+    "resource": limited_resources,
+}
+
+
+def _released(run: Run, kind: str, name: str) -> list[Columns]:
+    return [columns for _, columns in run.windows.columns_of_scopes(kind, [name])]
+
+
+def _call_measures(kind: str, name: str, activity: Activity) -> Measures:
+    return _request_measures(_released(activity.run, kind, name), activity.lengths_s, "calls")
+
+
+def _service_measures(service: ServiceOutline, activity: Activity) -> Measures:
+    requests = _request_measures(_released(activity.run, "service", service.name), activity.lengths_s, "requests")
+    return requests | _load_measures(service, service.all_instances, activity)
+
+
+def _instance_measures(service: ServiceOutline, name: str, activity: Activity) -> Measures:
+    requests = _request_measures(recorded(activity.run, "instance", [name]), activity.lengths_s, "requests")
+    return requests | _load_measures(service, [name], activity)
+
+
+def _request_measures(series: Sequence[Columns], lengths_s: np.ndarray, noun: str) -> Measures:
+    """Return the measures of requests, each of which counts in the window in which it arrived or ended."""
+    if not series:
+        return {}
+    (columns,) = series
+    offered, ok, failed = (np.asarray(columns[name], float) for name in ("offered", "ok", "failed"))
+    latency_sum_s = ok * np.nan_to_num(columns["latency_mean_s"])
+    return {
+        "throughput": Windowed(f"successful {noun}", "rate", "more", ok, lengths_s, "ratio"),
+        "mean": Windowed("mean latency of successes", "time", "less", latency_sum_s, ok, "ratio"),
+        "errors": Windowed(f"failed {noun}", "share", "less", failed, ok + failed, "share"),
+        "offered": Windowed(f"arriving {noun}", "rate", "neither", offered, lengths_s, "ratio"),
+        "requests": Windowed(f"arriving {noun}", "count", "neither", offered, lengths_s, "sum"),
+        "ok": Windowed(f"successful {noun}", "count", "more", ok, lengths_s, "sum"),
+        "failed": Windowed(f"failed {noun}", "count", "less", failed, lengths_s, "sum"),
+    }
+
+
+def _load_measures(service: ServiceOutline, instances: Sequence[str], activity: Activity) -> Measures:
+    present, queued = (activity.gauge("instance", instances, column).sum(axis=0) for column in ("in_system", "queue"))
+    running, lengths_s = running_shares(activity, service, instances).sum(axis=0), activity.lengths_s
+    return {
+        "utilization": cpu_use(service, instances, activity)["utilization"]._replace(label="CPU utilization"),
+        "waiting": time_average("queued requests", "less", queued, lengths_s),
+        "held": time_average("requests in service", "neither", np.maximum(present - queued, 0.0), lengths_s),
+        "instances": time_average("running instances", "neither", running, lengths_s),
+    }
+
+
+def _queue_measures(name: str, activity: Activity) -> Measures:
+    oldest_s, lengths_s = activity.gauge("queue", [name], "oldest_s").sum(axis=0), activity.lengths_s
+    use = consumer_use(name, activity)
+    return {
+        "backlog": Windowed("age of the oldest message", "time", "less", oldest_s, lengths_s, "max"),
+        "waiting": use["waiting"],
+        **_request_measures(recorded(activity.run, "queue", [name]), lengths_s, "messages"),
+        **use,
+    }

@@ -1,0 +1,29 @@
+"""When the instances of a run were running."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import numpy as np
+
+from sim.engine.observed.journal import TRUTH
+from sim.engine.observed.outline import ServiceOutline
+from sim.experiment.bottleneck._activity import Activity
+
+IS_RUNNING_AFTER = {"starting": True, "up": True, "down": False, "off": False}
+
+
+def running_shares(activity: Activity, service: ServiceOutline, instances: Sequence[str]) -> np.ndarray:
+    """Return the share of each window in which each instance ran, with shape (instances, windows). An instance runs
+    while it boots, serves or drains, but not after a crash."""
+    run, rows = activity.run, {name: row for row, name in enumerate(instances)}
+    initial = {place.name for place in service.instances}
+    is_running = {name: name in initial for name in instances}
+    shares = np.outer(list(is_running.values()), np.ones(len(run.windows)))
+    ends_s = run.windows.start_s + activity.lengths_s
+    for line in run.journal:
+        if line.component == TRUTH and line.subject in rows and line.event in IS_RUNNING_AFTER:
+            change = IS_RUNNING_AFTER[line.event] - is_running[line.subject]
+            is_running[line.subject] = IS_RUNNING_AFTER[line.event]
+            shares[rows[line.subject]] += change * np.clip((ends_s - line.time_s) / activity.lengths_s, 0.0, 1.0)
+    return np.maximum(shares, 0.0)

@@ -1,0 +1,144 @@
+"""The use of each kind of limited resource in each time window of a run."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable, Sequence
+
+import numpy as np
+
+from sim.core.names import _FlowName
+from sim.engine.observed._resources import NamedResource
+from sim.engine.observed.backlog_growth import _outbox_backlogs
+from sim.engine.observed.outline import ServiceOutline
+from sim.engine.observed.run import Run
+from sim.experiment._selection.lifetimes import running_shares
+from sim.experiment._selection.windowed import Measures, Windowed, time_average
+from sim.experiment.bottleneck._activity import Activity, between_ends
+from sim.experiment.bottleneck._handlers import ServiceLoad
+from sim.experiment.bottleneck._occupancy import waiting_for_cores
+from sim.experiment.bottleneck._relays import relay_loads
+
+CPU_WAITERS = "requests (estimated)"
+
+
+def _use(
+    activity: Activity,
+    units: str,
+    held: np.ndarray,
+    waiting: np.ndarray,
+    capacity: np.ndarray | float | None,
+    waiters: str = "requests",
+) -> Measures:
+    """Return the measures of a resource, given its mean levels in each window. `capacity` is None if it is unknown."""
+    lengths_s, held = activity.lengths_s, np.maximum(held, 0.0)
+    levels = {
+        "waiting": time_average(f"waiting {waiters}", "less", np.maximum(waiting, 0.0), lengths_s),
+        "held": time_average(f"{units} in use", "neither", held, lengths_s),
+    }
+    if capacity is None:
+        return levels
+    # Units can outlast their capacity, as do the messages that a crashed consumer has not acknowledged.
+    available = time_average(f"capacity in {units}", "neither", np.maximum(capacity, held), lengths_s)
+    utilization = Windowed("utilization", "share", "neither", held * lengths_s, available.amount, "ratio")
+    return {"utilization": utilization, **levels, "capacity": available}
+
+
+def _unused(activity: Activity, units: str, waiters: str = "requests") -> Measures:
+    """Return the measures of a resource whose size is unknown, because only its use would show that."""
+    zeros = np.zeros_like(activity.lengths_s)
+    measures = _use(activity, units, zeros, zeros, 1.0, waiters)
+    del measures["capacity"]
+    return measures
+
+
+def _sizes(run: Run, kind: str, names: Iterable[str]) -> dict[str, float]:
+    """Return the capacity of each of some gauges that was used in the measured time."""
+    gauges = (run.gauge_of.get((kind, name)) for name in names)
+    return {one.name: one.busy_cores_mean / one.utilization for one in gauges if one and one.utilization > 0.0}
+
+
+def _total(activity: Activity, kind: str, names: Sequence[str], column: str) -> np.ndarray:
+    return np.asarray(activity.gauge(kind, names, column).sum(axis=0))
+
+
+def _running(activity: Activity, service: ServiceOutline, instances: Sequence[str]) -> np.ndarray:
+    return np.asarray(running_shares(activity, service, instances).sum(axis=0))
+
+
+def cpu_use(service: ServiceOutline, instances: Sequence[str], activity: Activity) -> Measures:
+    if not (sizes := _sizes(activity.run, "instance", service.all_instances)):
+        return _unused(activity, "cores", CPU_WAITERS)
+    largest = max(sizes.values())
+    cores = np.array([sizes.get(name, largest) for name in instances])
+    usable = np.array([service.usable_cpu.get(name, 1.0) for name in instances])
+    utilization = activity.gauge("instance", instances, "utilization")
+    busy, loads = cores @ utilization, [ServiceLoad(activity, service.name)]
+    waiting = waiting_for_cores(loads, "instance", instances, busy, utilization / usable[:, None])
+    capacity = (cores * usable) @ running_shares(activity, service, instances)
+    return _use(activity, "cores", busy, waiting, capacity, CPU_WAITERS)
+
+
+def node_use(node: str, activity: Activity) -> Measures:
+    if not (cores := _sizes(activity.run, "node", [node]).get(node)):
+        return _unused(activity, "cores", CPU_WAITERS)
+    utilization, services = activity.gauge("node", [node], "utilization"), activity.outline.services
+    hosted = [one.name for one in services if any(place.node == node for place in one.all_placed_instances)]
+    busy, loads = cores * utilization[0], [ServiceLoad(activity, name) for name in hosted]
+    waiting = waiting_for_cores(loads, "node", [node], busy, utilization)
+    return _use(activity, "cores", busy, waiting, cores, CPU_WAITERS)
+
+
+def worker_use(service: ServiceOutline, instances: Sequence[str], activity: Activity) -> Measures:
+    assert service.workers
+    present, queued = (activity.gauge("instance", instances, column) for column in ("in_system", "queue"))
+    held = np.minimum(present - queued, service.workers).sum(axis=0)
+    capacity = service.workers * _running(activity, service, instances)
+    return _use(activity, f"{service.worker_noun}s", held, queued.sum(axis=0), capacity)
+
+
+def function_use(service: ServiceOutline, activity: Activity) -> Measures:
+    present, queued = (_total(activity, "instance", service.all_instances, name) for name in ("in_system", "queue"))
+    return _use(activity, "slots", present - queued, queued, service.function_limit)
+
+
+def channel_worker_use(
+    service: ServiceOutline, instances: Sequence[str], pool: str, count: int, activity: Activity
+) -> Measures:
+    names = [f"{instance} {pool}" for instance in instances]
+    busy, queued = (_total(activity, "workers", names, column) for column in ("utilization", "queue"))
+    return _use(activity, "workers", count * busy, queued, count * _running(activity, service, instances), "items")
+
+
+def device_use(kind: str, name: str, activity: Activity) -> Measures:
+    """Return the use of a disk or a link."""
+    busy, queued = (_total(activity, kind, [name], column) for column in ("utilization", "queue"))
+    return _use(activity, f"{kind}s", busy, queued, 1.0, "operations" if kind == "disk" else "messages")
+
+
+def consumer_use(backlog: str, activity: Activity) -> Measures:
+    present, queued = (_total(activity, "queue", [backlog], column) for column in ("in_system", "queue"))
+    readers, capacity = activity.outline.consumers_of(backlog), None
+    if readers and all(one.consumes[backlog] < sys.maxsize for one in readers):
+        slots = [one.consumes[backlog] * _running(activity, one, one.all_instances) for one in readers]
+        brokers_limit = _sizes(activity.run, "queue", [backlog]).get(backlog, np.inf)
+        capacity = np.minimum(np.sum(slots, axis=0), brokers_limit)
+    return _use(activity, "consumer slots", present - queued, queued, capacity, "messages")
+
+
+def relay_use(flow: _FlowName, activity: Activity) -> Measures:
+    idle = np.zeros_like(activity.lengths_s)
+    busy = next((load.utilization for load in relay_loads(activity) if load.flow == str(flow)), idle)
+    rows = between_ends(_outbox_backlogs(activity.run).get(flow, idle))
+    return _use(activity, "relays", busy, rows - busy, 1.0, "rows")
+
+
+def process_resource_use(resource: NamedResource, instances: Sequence[str], activity: Activity) -> Measures:
+    service = activity.outline.service(resource.service)
+    if not (sizes := _sizes(activity.run, resource.kind, map(resource.gauge_name, service.all_instances))):
+        return _unused(activity, "units", "tasks")
+    names, largest = [resource.gauge_name(instance) for instance in instances], max(sizes.values())
+    units = np.array([sizes.get(name, largest) for name in names])
+    held = units @ np.array([_total(activity, resource.kind, [name], "utilization") for name in names])
+    capacity = units @ running_shares(activity, service, instances)
+    return _use(activity, "units", held, _total(activity, resource.kind, names, "queue"), capacity, "tasks")

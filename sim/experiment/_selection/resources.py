@@ -1,0 +1,74 @@
+"""List the limited resources of a variant. Their names follow from the model, never from which member was busiest."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+
+from sim.core.names import BacklogName
+from sim.core.station_kinds import _PROCESS_RESOURCE
+from sim.engine.observed._resources import named_resources
+from sim.engine.observed._subjects import Resource
+from sim.engine.observed.backlog_growth import _outbox_backlogs
+from sim.engine.observed.outline import Outline, ServiceOutline
+from sim.engine.observed.run import Run
+from sim.experiment._selection import resource_use as use
+from sim.experiment._selection.windowed import Measures
+from sim.experiment.bottleneck._activity import Activity
+
+Entries = Iterator[tuple[Resource, Callable[[Activity], Measures]]]
+
+
+def limited_resources(runs: Sequence[Run], outline: Outline) -> Entries:
+    """Yield each resource with the function that measures it in a run."""
+    for service in outline.services:
+        yield from _of_service(service)
+    yield from _of_nodes(outline)
+    for run in runs[:1]:
+        yield from _of_devices_and_queues(run, outline)
+    yield from _of_processes(runs, outline)
+
+
+def _groups(service: ServiceOutline) -> Iterator[tuple[str, Sequence[str]]]:
+    """Yield the name and the instances of the whole service, and then of each instance."""
+    yield service.name, service.all_instances
+    yield from ((name, [name]) for name in service.all_instances)
+
+
+def _of_service(service: ServiceOutline) -> Entries:
+    for owner, instances in _groups(service):
+        yield Resource("CPU", owner), partial(use.cpu_use, service, instances)
+        if service.workers:
+            yield Resource(f"{service.worker_noun}s", owner), partial(use.worker_use, service, instances)
+        for pool, count in service.channel_workers:
+            kind = "channel workers" if service.workers and pool == "workers" else pool
+            yield Resource(kind, owner), partial(use.channel_worker_use, service, instances, pool, count)
+    if service.function_limit:
+        yield Resource("concurrency limit", service.name), partial(use.function_use, service)
+
+
+def _of_nodes(outline: Outline) -> Entries:
+    taken = {owner for service in outline.services for owner, _ in _groups(service)}
+    for node in outline.nodes:
+        owner = f"node {node.name}" if node.name in taken else node.name
+        yield Resource("CPU", owner), partial(use.node_use, node.name)
+
+
+def _of_devices_and_queues(run: Run, outline: Outline) -> Entries:
+    for gauge in run.gauges:
+        if gauge.kind == "disk":
+            yield Resource("disk", gauge.name), partial(use.device_use, gauge.kind, gauge.name)
+        elif gauge.kind == "link":
+            yield Resource("link", gauge.name, preposition=""), partial(use.device_use, gauge.kind, gauge.name)
+        elif gauge.kind == "queue" and outline.consumers_of(gauge.name):
+            kind = "consumers" if BacklogName.parse(gauge.name).group else "prefetch"
+            yield Resource(kind, gauge.name), partial(use.consumer_use, gauge.name)
+    for flow in _outbox_backlogs(run):
+        yield Resource("concurrency limit", f"the relay {flow.handlers[0]}"), partial(use.relay_use, flow)
+
+
+def _of_processes(runs: Sequence[Run], outline: Outline) -> Entries:
+    for resource in named_resources(runs):
+        if resource.kind == _PROCESS_RESOURCE:
+            for owner, instances in _groups(outline.service(resource.service)):
+                yield Resource(resource.name, owner), partial(use.process_resource_use, resource, instances)

@@ -1,0 +1,42 @@
+"""The form in which a component's measure is kept, so that any windows and runs can be merged."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Literal, NamedTuple
+
+import numpy as np
+
+from sim.core.numbers import Kind
+from sim.engine.observed.run import Run
+
+Better = Literal["more", "less", "neither"]
+Columns = dict[str, np.ndarray]
+
+
+class Windowed(NamedTuple):
+    """One measure of one run. Both arrays have a finite float for each of `run.windows`."""
+
+    label: str
+    unit: Kind
+    better: Better
+    amount: np.ndarray
+    base: np.ndarray
+    how: Literal["ratio", "share", "sum", "max"]
+    """How windows are merged. A `ratio` is the sum of `amount` divided by the sum of `base`, and so is a `share`, in
+    which both count requests. `sum` and `max` apply to `amount`; `base` then has the lengths of the windows."""
+
+
+Measures = dict[str, Windowed]
+"""By the measure's name in claims; the most telling ones come first."""
+
+
+def time_average(label: str, better: Better, means: np.ndarray, lengths_s: np.ndarray) -> Windowed:
+    """Return the measure of a level, such as the length of a queue, given its mean in each window."""
+    return Windowed(label, "count", better, means * lengths_s, lengths_s, "ratio")
+
+
+def recorded(run: Run, kind: str, names: Iterable[str]) -> list[Columns]:
+    """Return the series of some objects that are in no released table; none for brief runs and older results."""
+    series = getattr(run, "_more_windows", None)
+    return [columns for _, columns in series.columns_of_scopes(kind, names)] if series else []
