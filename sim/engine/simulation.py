@@ -33,6 +33,7 @@ from sim.engine._recording.failure_reasons import FailureReasons
 from sim.engine._recording.filter_log import record_filter_events
 from sim.engine._recording.limit_log import record_adaptive_limits
 from sim.engine._recording.observe import MetricsObserver
+from sim.engine._recording.periods import PeriodRecorder
 from sim.engine._recording.scopes import gauged_names
 from sim.engine._recording.spans import TimeSpanRecorder
 from sim.engine._recording.spool import RequestLogWriter
@@ -140,6 +141,8 @@ class Simulation:
         self._log_final_state()
         if self.behaviours._runtime:
             self.behaviours._runtime.close()
+        if self._periods:
+            self._periods.count_open_work(self.cluster.effects.waiting_rows if self.cluster.effects else ())
         if sampler:
             sampler.finish()
         scopes = collect.collect_scopes(self.tables, observer, is_brief=is_brief)
@@ -180,6 +183,8 @@ class Simulation:
             failure_origins=reasons.origins(),
             _handler_times=handler_times(traced) if traced and traced.tracing.thins else (),
         )
+        if self._periods:
+            run._flow_periods = self._periods.table(run.windows.start_s, run.end_s)
         if self.behaviours._runtime:
             self.behaviours._runtime.network.usage.add_to(run)
             self.behaviours._runtime.network.reports.add_libraries_to(run)
@@ -192,6 +197,7 @@ class Simulation:
         plan, env, started = self.model.run, self.env, time.perf_counter()
         with np.errstate(over="ignore"):
             self.observer = observer = MetricsObserver(env)
+            self._periods = None if is_brief else PeriodRecorder(self.tables)
             self._sampler = self._make_sampler(observer, is_brief=is_brief) if may_sample else None
             measure_at = self._sampler.measure_at if self._sampler else env.call_later
             self.cluster.start_components()

@@ -39,6 +39,8 @@ class EffectRecorder:
         self._tables.state["effects_unit"] = entry.EFFECTS_UNIT.address(entry.handle_effect_operation)
         self._tables.state["effects"]["length"] = 1
         self._log = np.zeros(0, fx.LOG_ENTRY)
+        self.waiting_rows: list[tuple[np.ndarray, np.ndarray]] = []
+        """After the run: the flow's edge and the time of the oldest waiting row of each outbox."""
         self._allocate(FIRST_ENTRIES)
         if annex(self._tables.state)["effect_block"]["restart"].any():
             self._env.call_later(0.0, self._recover)
@@ -116,6 +118,7 @@ class EffectRecorder:
         for row in self._oldest_waiting_rows("started"):
             flow = flows[flows[log[row]["position"]]["counted_at"]]
             flow["wait_max"] = max(flow["wait_max"], state["now"] - log[row]["time"])
+            self.waiting_rows.append((flows["counted_at"][log["position"][[row]]], log["time"][[row]]))
 
     def _log_verdicts(self) -> None:
         model, state = self._tables.model, self._tables.state

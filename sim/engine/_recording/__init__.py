@@ -2,6 +2,7 @@
 
 - `observe`: Observe a run: counts per time window, and running totals at both ends of the measured interval.
 - `flows`: What the kernel has counted for each flow, and the items that still wait.
+- `periods`: Measure each flow by period, traffic class and region.
 - `collect`: Convert the kernel's counters into the measurements of a run.
 - `scopes`: Map the kernel's counter rows to the measured objects (scopes): traffic classes, calls, endpoints,
   services, instances and nodes.

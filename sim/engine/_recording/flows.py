@@ -17,7 +17,7 @@ def work_by_flow(tables: KernelTables) -> dict[tuple[str, str], dict[str, float]
     """Return `Scope.work` by the kind and the name of each scope that is a flow."""
     flows = annex(tables.state)["flow"][: len(tables.edges)]
     longest_s = flows["wait_max"].copy()
-    for edges, since_s in _waiting_items(tables):
+    for edges, since_s in waiting_items(tables):
         np.maximum.at(longest_s, edges, tables.state["now"] - since_s)
     columns = {name: flows[name].tolist() for name in FLOW_COUNTERS} | {"wait_total_s": flows["wait_total"].tolist()}
     found = {}
@@ -29,7 +29,7 @@ def work_by_flow(tables: KernelTables) -> dict[tuple[str, str], dict[str, float]
     return found
 
 
-def _waiting_items(tables: KernelTables) -> Iterator[tuple[np.ndarray, np.ndarray]]:
+def waiting_items(tables: KernelTables) -> Iterator[tuple[np.ndarray, np.ndarray]]:
     """Yield the edges of the items whose work has not begun, and the times since which they wait.
 
     These are the measured items, and the jobs that were handed over during the warm-up.

@@ -122,6 +122,7 @@ class PeriodSampler:
     def _set_weight(self, weight: int) -> None:
         if weight != self._counters.weight:
             self._counters.set_weight(weight)
+            self._env.tables.state["periods"]["weight"] = weight
             retime_arrivals(self._env, weight)
             self._changes.append((self._env.now, round(self._env.scenario_time_s, 6), weight))
 

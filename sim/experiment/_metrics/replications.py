@@ -63,6 +63,8 @@ class Replications:
 
     causes: dict[str, dict[str, Any]] = field(default_factory=dict, compare=False)
     """The outcome of the reruns that tested each variant's cause, as plain data; see `sim.why`."""
+    _part: str = field(default="", kw_only=True)
+    """What was selected, if the runs have only some flows or periods; see `Selection.compare`."""
 
     def outlook(self, variant: str, *, only_if_shown: bool = False) -> Outlook | None:
         """Return a variant's range of saturation loads and its uncertain parameters; None for results of an older
@@ -112,6 +114,7 @@ class Replications:
 
     def only(self, variants: Sequence[str]) -> Self:
         """Return a copy restricted to these variants, in the given order."""
+        variants = [variants] if isinstance(variants, str) else variants
         runs = [run for variant in variants for run in self.of(variant)]
         return replace(self, models={variant: self.models[variant] for variant in variants}, runs=runs)
 

@@ -13,13 +13,26 @@ import numpy as np
 
 from sim.core.moved import class_names
 from sim.engine.observed._failure_origins import FailureOrigin
+from sim.engine.observed._period_table import FlowPeriods, SeriesKey
 from sim.engine.observed.journal import JournalEntry
 from sim.engine.observed.run import Blame, Counts, Gauge, LatencyStats, Run, SampledPeriod, Scope, _HandlerTime
 from sim.engine.observed.series import Series, SeriesBlock
 
 KINDS: dict[str, type[Any]] = {
     name: kind
-    for kind in (Run, Scope, Counts, LatencyStats, Gauge, Series, SeriesBlock, Blame, FailureOrigin)
+    for kind in (
+        Run,
+        Scope,
+        Counts,
+        LatencyStats,
+        Gauge,
+        Series,
+        SeriesBlock,
+        Blame,
+        FailureOrigin,
+        FlowPeriods,
+        SeriesKey,
+    )
     for name in class_names(kind)
 }
 FIELDS = {kind: [field.name for field in fields(kind) if field.name != "fault_free"] for kind in KINDS.values()}

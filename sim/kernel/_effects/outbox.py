@@ -23,6 +23,7 @@ from sim.kernel._effects.log import (
 from sim.kernel._effects.visibility import current_state
 from sim.kernel.messaging._request_starts import start_of_request
 from sim.kernel.messaging.completion import find_completion_tracker, finish_async_part
+from sim.kernel.metrics import _periods
 from sim.kernel.metrics._flows import count_wait
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.state import _effect_tables as fx
@@ -57,8 +58,10 @@ def add_row(S, e):
     relay.last = e
     count_offered_request(S, S.edge[entry.position].stat, entry.owner % 2)
     S.edge[entry.position].started += 1
-    count_offered_request(S, S.edge[flow_of_row(S, e)].stat, entry.owner % 2)
-    entry.task = find_completion_tracker(S, int(entry.owner) // 2 - 1, entry.index)
+    source = int(entry.owner) // 2 - 1
+    entry.task = find_completion_tracker(S, source, entry.index)
+    sent_s = start_of_request(S, entry.task, source, entry.index, entry.time)
+    _periods.begin_work(S, S.edge[flow_of_row(S, e)].stat, source, entry.owner % 2, sent_s)
     if entry.task != NONE:
         S.origin[entry.task].open += 1
     if relay.is_idle and is_running(S, relay.task, relay.generation):
@@ -84,10 +87,9 @@ def finish_row(S, relay, is_handled):
         entry.ended = S.now
         S.edge[entry.position].attempt[outcome] += 1
         count_outcome(S, S.edge[entry.position].stat, outcome, entry.owner % 2, S.now - entry.time, np.inf, -1)
-        sent_s = start_of_request(S, entry.task, int(entry.owner) // 2 - 1, entry.index, entry.time)
-        count_outcome(
-            S, S.edge[flow_of_row(S, relay.handled)].stat, outcome, entry.owner % 2, S.now - sent_s, np.inf, -1
-        )
+        source, stat = int(entry.owner) // 2 - 1, S.edge[flow_of_row(S, relay.handled)].stat
+        sent_s = start_of_request(S, entry.task, source, entry.index, entry.time)
+        _periods.end_work(S, stat, source, entry.owner % 2, sent_s, outcome)
         if entry.task != NONE:
             finish_async_part(S, entry.task, is_handled)
     elif is_handled:
@@ -154,6 +156,7 @@ def count_row_start(S, row, relay):
     if measured:
         annex(S).flow[flow].started += 1
         count_wait(S, flow, S.now - log_of(S)[e].time)
+        _periods.count_job_wait(S, flow, log_of(S)[e].time, 1)
 
 
 @kernel(void, STATE, i8, fx.BLOCK, STEP)

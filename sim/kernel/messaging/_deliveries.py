@@ -10,7 +10,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import f8, i8, kernel, void
-from sim.kernel.metrics.measure import count_offered_request, count_outcome
+from sim.kernel.metrics import _periods
 from sim.kernel.state import _payloads
 from sim.kernel.state.codes import ALL, CANCELLED, COHORT, ERROR, NONE
 from sim.kernel.state.hooks import call_compiled_unit
@@ -33,7 +33,7 @@ def expect_delivery(S, m):
     delivery.flow = S.arena[S.queue[message.queue].flows + delivery.job]
     delivery.stat, delivery.entered = S.edge[delivery.flow].stat, S.now
     delivery.retries = delivery.is_repeat = delivery.has_started = 0
-    count_offered_request(S, delivery.stat, message.measured)
+    _periods.begin_work(S, delivery.stat, message.source, message.measured, delivery.sent)
 
 
 @kernel(void, STATE, i8, i8)
@@ -45,8 +45,9 @@ def count_delivery(S, m, outcome):
     if outcome == CANCELLED:
         S.stat[delivery.stat].offered[ALL] -= 1
         S.stat[delivery.stat].offered[COHORT] -= measured
+        _periods.add_unfinished(S, delivery.stat, S.message[m].source, delivery.sent, -measured)
     else:
-        count_outcome(S, delivery.stat, outcome, measured, S.now - delivery.sent, np.inf, -1)
+        _periods.end_work(S, delivery.stat, S.message[m].source, measured, delivery.sent, outcome)
     delivery.stat = NONE
 
 

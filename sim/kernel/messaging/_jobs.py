@@ -9,6 +9,7 @@ from __future__ import annotations
 from sim.core.compiled.jit import CompilationUnit, b1, f8, i8, kernel, void
 from sim.kernel.messaging import _batches
 from sim.kernel.messaging._work_items import count_work_item
+from sim.kernel.metrics import _periods
 from sim.kernel.metrics._flows import count_wait
 from sim.kernel.resources.processors import start_burst
 from sim.kernel.state import codes
@@ -41,8 +42,10 @@ def count_first_start(S, flow, measured, since_s):
     if measured:
         annex(S).flow[flow].started += 1
         count_wait(S, flow, S.now - since_s)
+        _periods.count_job_wait(S, flow, since_s, 1)
     elif since_s < S.cohort_start < S.now:  # a backlog from the warm-up is still one
         annex(S).flow[flow].wait_max = max(annex(S).flow[flow].wait_max, S.now - since_s)
+        _periods.count_job_wait(S, flow, since_s, 0)
 
 
 @kernel(void, STATE, i8, i8, inline=True)

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import numpy as np
-
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.messaging._request_starts import start_of_request
 from sim.kernel.messaging.completion import find_completion_tracker, finish_async_part
-from sim.kernel.metrics.measure import count_offered_request, count_outcome
+from sim.kernel.metrics import _periods
 from sim.kernel.state.codes import ERROR, NONE, OK
 from sim.kernel.state.tables import STATE, annex
 
@@ -22,7 +20,7 @@ def accept_work_item(S, row):
     job.sent = start_of_request(S, job.origin, work.source, work.index, S.now)
     if job.origin != NONE:
         S.origin[job.origin].open += 1
-    count_offered_request(S, S.edge[job.flow].stat, work.measured)
+    _periods.begin_work(S, S.edge[job.flow].stat, work.source, work.measured, job.sent)
 
 
 @kernel(void, STATE, i8, i8)
@@ -30,6 +28,6 @@ def count_work_item(S, row, succeeded):
     """Count the end of a work item. A channel never delivers it again."""
     job = annex(S).job[row]
     outcome = OK if succeeded else ERROR
-    count_outcome(S, S.edge[job.flow].stat, outcome, S.task[row].measured, S.now - job.sent, np.inf, -1)
+    _periods.end_work(S, S.edge[job.flow].stat, S.task[row].source, S.task[row].measured, job.sent, outcome)
     if job.origin != NONE:
         finish_async_part(S, job.origin, succeeded)

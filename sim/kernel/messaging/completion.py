@@ -8,12 +8,10 @@ A batch has an origin of its own for the work that it hands on. The origins of i
 
 from __future__ import annotations
 
-import numpy as np
-
 from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.messaging._request_starts import remember_start
-from sim.kernel.metrics.measure import count_offered_request, count_outcome
+from sim.kernel.metrics import _periods
 from sim.kernel.state._flow_tables import FIRST_BATCH_INDEX
 from sim.kernel.state.codes import ERROR, NONE, OK
 from sim.kernel.state.lists import singly_linked_list
@@ -66,7 +64,7 @@ def start_completion_tracking(S, call_row):
     """Start tracking the end-to-end completion of a new request."""
     call = S.call[call_row]
     _new_origin(S, call.source, call.index, call.measured, S.now)
-    count_offered_request(S, S.source[call.source].done, call.measured)
+    _periods.begin_work(S, S.source[call.source].done, call.source, call.measured, S.now)
 
 
 @kernel(void, STATE, i8, i8)
@@ -86,7 +84,7 @@ def finish_completion_tracking(S, row):
     origin = S.origin[row]
     if origin.index < FIRST_BATCH_INDEX:
         stat = S.source[origin.source].done
-        count_outcome(S, stat, origin.failed, origin.measured, S.now - origin.started, np.inf, -1)
+        _periods.end_work(S, stat, origin.source, origin.measured, origin.started, origin.failed)
     remember_start(S, row)
     message = origin.messages
     while message != NONE:

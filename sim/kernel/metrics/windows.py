@@ -8,6 +8,7 @@ from sim.core.compiled.addresses import counts_at, floats_at, integers_at, make_
 from sim.core.compiled.histogram import BINS, BINS_PER_OCTAVE
 from sim.core.compiled.jit import KERNEL, f8, i8, kernel, u4s, u8, void
 from sim.core.compiled.row_types import row
+from sim.kernel.metrics import _periods
 from sim.kernel.metrics.measure import flush_pending_bins
 from sim.kernel.state.codes import ALL, CANCELLED, OK, UPDATE_AGES
 from sim.kernel.state.hooks import call_compiled_unit, histogram_bins, state_at
@@ -228,6 +229,8 @@ def close_window(S, series):
     find_quantiles(S, series)
     series.window += 1
     floats_at(series.ends_s, series.windows + 1)[series.window] = S.now
+    if S.periods.series and (series.window % S.periods.windows == 0 or series.window == series.windows):
+        _periods.close_period(S)
 
 
 @KERNEL.entry(void, u8)

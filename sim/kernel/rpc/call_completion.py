@@ -8,7 +8,7 @@ from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import i8, kernel, void
 from sim.core.compiled.keys import PHASE_WORD, RECORD_WORD, THINK_SALT
 from sim.core.distributions import sample
-from sim.kernel.metrics import _answers
+from sim.kernel.metrics import _answers, _periods
 from sim.kernel.metrics.measure import count_outcome
 from sim.kernel.resources.timeouts import stop_deadline_timer, stop_timer, timeout_list_for_attempt
 from sim.kernel.rpc import caches, filters, versions
@@ -116,6 +116,10 @@ def record_request(S, call_row, outcome):
 def finish_request(S, call_row, outcome):
     """Account for the end of a user's request, which is the root of a tree of calls."""
     call = S.call[call_row]
+    if S.periods.series:
+        edge = S.edge[call.edge]
+        series = _periods.series_of(S, edge.stat, call.source)
+        _periods.count_in_period(S, series, outcome, call.measured, call.started, edge.slo)
     call_compiled_unit(S, S.queues, codes.ANSWERED, call_row, outcome)
     call_compiled_unit(S, S.effects_unit, ANSWERED, call_row, outcome)
     call_compiled_unit(S, S.clients_unit, _client_tables.ANSWERED, call_row, outcome)

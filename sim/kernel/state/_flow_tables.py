@@ -23,6 +23,7 @@ FLOW = row(
     ("counted_at", "i4"),  # for the edge of a delivery or of an outbox: the edge that counts its flow; -1
     ("first_collector", "i4"),  # for the edge of a delivery: the collectors of its batches, by instance and lane; -1
     ("lanes", "i4"),  # collectors in each instance
+    ("position", "i4"),  # among the flows that are measured by period
     ("wait_total", "f8"),  # s, from the handover of items until their work first began
     ("wait_max", "f8"),  # s
     *((name, "i8") for name in FLOW_COUNTERS),

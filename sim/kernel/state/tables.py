@@ -24,6 +24,7 @@ from sim.kernel.state._client_tables import CLIENT_CLASS, MAX_TENANTS, SESSION, 
 from sim.kernel.state._common_path import INLINED_CALLS, USUAL_IN_STATE, USUAL_IN_TABLES
 from sim.kernel.state._effect_tables import BLOCK, EFFECT_TOTALS, EFFECTS, MAX_EFFECTS
 from sim.kernel.state._flow_tables import COLLECTOR, DELIVERY_CALL, FLOW, JOB, REQUEST_START
+from sim.kernel.state._period_tables import PERIOD_CELL, PERIOD_WAIT, PERIODS
 from sim.kernel.state.codes import PENDING
 from sim.kernel.state.log_tables import EPOCH, GROUP, PEER, PEER_MESSAGE, PROPOSAL, REPLICA
 from sim.kernel.state.metric_tables import LOAD_STATS, RANGES, RECENT, RECORD, REPORT, SIGNAL, STAT  # noqa: F401 (re-exported)
@@ -205,6 +206,7 @@ STATE_FIELDS = (
     ("tried_servers", ROWS),
     ("jobs_unit", "u8"),  # address of `sim.kernel.messaging._jobs.handle_job_operation`; 0: there are none
     ("batches", "i8"),  # started so far
+    ("periods", PERIODS),
     ("request_starts", WRITE_INDEX),
 )
 
@@ -316,6 +318,14 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "delivery_call": (DELIVERY_CALL, TABLES["call"][1]),
     "job": (JOB, TASKS),
     "collector": (COLLECTOR, 1 << 17),
+    "period_cell": (PERIOD_CELL, 1 << 18),  # by period and series (`sim.kernel.metrics._periods`)
+    "period_bins": ("u4", 1 << 26),
+    "period_start": ("f8", 1 << 14),  # s
+    "period_flow": (FLOW, 1 << 18),  # by period and `position`: the counters of each flow when the period ended
+    "period_wait": (PERIOD_WAIT, 1 << 18),  # likewise
+    "flow_edge": ("i4", TABLES["edge"][1]),  # by `position`
+    "stat_series": ("i4", TABLES["stat"][1]),  # a series is the sum of this offset of its stat row,
+    "source_series": ("i4", SOURCES + 1),  # and of this one, by 1 + its client group
     "request_start": (REQUEST_START, 1 << 19),
     "request_start_bucket": ("i4", 1 << 19),
 }
