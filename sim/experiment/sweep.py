@@ -1,7 +1,7 @@
 """Parameter sweeps: run a scenario at every point of one or more ranges, in one batch.
 
-A point that is invalid, or whose runs stop at a limit, is marked and does not abort the sweep. Only each point's
-estimates stay in memory. Its runs stay in the run store, so an interrupted sweep resumes where it stopped.
+A point that is invalid, or whose runs stop at a limit, is marked and does not abort the sweep. Each point's runs
+are kept compressed. They are also in the run store, so an interrupted sweep resumes where it stopped.
 """
 
 from __future__ import annotations
@@ -29,6 +29,7 @@ from sim.experiment._running.execution import (
     run_experiments,
 )
 from sim.experiment._storage.tables import estimate_columns, make_data_frame
+from sim.experiment._sweep_runs import SweepRuns
 from sim.experiment._swept_values import with_numeric_keys
 from sim.experiment._verdicts.scorecard.harm import harm_clauses
 from sim.experiment._verdicts.scorecard.readings import VariantReadings, read_variant
@@ -93,6 +94,7 @@ class Sweep(NotebookDisplay):
     """Number of runs that were read from the run store instead of being simulated."""
     extras: tuple[str, ...] = ()
     """Names of the optional measures that are relevant at some point."""
+    _runs: SweepRuns | None = field(default=None, kw_only=True, repr=False, compare=False)
 
     def __repr__(self) -> str:
         return f"<Sweep of {self.title}: {' × '.join(span.key for span in self.ranges)}; {len(self.points)} points>"
@@ -127,6 +129,10 @@ class Sweep(NotebookDisplay):
         if kind != "lines" and (kind, len(self.ranges)) != ("heatmap", 2):
             raise DsimError(f"kind: got {kind!r}; must be 'lines', or 'heatmap' for a sweep over exactly two keys")
         return (plot_sweep if kind == "lines" else heat_map)(self, self._metric_name(metric), ax=ax)
+
+    def _results_of(self, point: SweepPoint) -> Results | None:
+        """Return a point's results without simulating, or None if it is invalid. Each call decompresses them anew."""
+        return None if self._runs is None else self._runs.results_of((point.variant, point.values))
 
     def _metric_name(self, given: str) -> str:
         names = {name: name for point in self.points for found in point.estimates.values() for name in found}
@@ -195,6 +201,7 @@ def run_sweep(
     indices, extras = list(groups), measures_of("extra")
     objectives: dict[str, Objective] = {}
     relevant: set[str] = set()
+    kept = SweepRuns()
 
     def finish(number: int, experiment: Experiment) -> None:
         point = points[indices[number]]
@@ -215,13 +222,14 @@ def run_sweep(
         readings = replace(read_variant(results, point.variant), design={})  # the model is too large to keep
         point = replace(point, estimates=estimates, stopped=stopped, endpoints=endpoints, minorities=suffering)
         points[indices[number]] = replace(point, harm=_harm(results, point.variant), _readings=readings)
+        kept.add((point.variant, point.values), results)
 
     stored = run_experiments(list(groups.values()), finish, runners, progress)
     runs = sum(model.run.replications for models in groups.values() for model in models)
     idle = {measure.name for measure in extras} - relevant
     trimmed = tuple(_without_metrics(point, idle) for point in points)
     shown = tuple(measure.name for measure in extras if measure.name in relevant)
-    return Sweep(scenario.title or scenario.name, ranges, names, objectives, trimmed, runs, stored, shown)
+    return Sweep(scenario.title or scenario.name, ranges, names, objectives, trimmed, runs, stored, shown, _runs=kept)
 
 
 def _harm(results: Results, variant: str) -> tuple[str, ...]:

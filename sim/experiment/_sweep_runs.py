@@ -1,0 +1,51 @@
+"""The runs of a sweep's points, kept compressed for selections and for saving."""
+
+from __future__ import annotations
+
+import pickle
+from dataclasses import replace
+
+from sim.engine.fault_free import FaultFreeRun
+from sim.engine.observed.run import Run
+from sim.engine.observed.series import Series
+from sim.experiment._running.serialization import pack_run, unpack_run
+from sim.experiment._storage.spool import Spool
+from sim.experiment.results import Results
+
+PointKey = tuple[str, tuple[str, ...]]
+"""The variant and the swept values of a point."""
+
+
+class SweepRuns:
+    """The results of each valid point. Only what `add` has pickled is unpickled, never the contents of a folder."""
+
+    def __init__(self) -> None:
+        self._spool = Spool()
+        self._numbers: dict[PointKey, int] = {}
+
+    def add(self, key: PointKey, results: Results) -> None:
+        runs = [(pack_run(run), _known_fault_free_windows(run)) for run in results.runs]
+        rest = replace(results, runs=(), scenario=None, directory=None)
+        self._numbers[key] = self._spool.append(pickle.dumps((rest, runs)))
+
+    def results_of(self, key: PointKey) -> Results | None:
+        """Return a new copy of a point's results, or None if it has none."""
+        if key not in self._numbers:
+            return None
+        results: Results
+        results, runs = pickle.loads(self._spool.read(self._numbers[key]))
+        results.runs = [_restored_run(*run) for run in runs]
+        return results
+
+
+def _known_fault_free_windows(run: Run) -> Series | None:
+    """Return the time series of a run without its faults, unless that takes another simulation."""
+    twin = run.fault_free._known_run if isinstance(run.fault_free, FaultFreeRun) else run.fault_free
+    return None if twin is None else twin.windows
+
+
+def _restored_run(packed: bytes, fault_free: Series | None) -> Run:
+    run = unpack_run(packed)
+    if fault_free is not None:
+        run.fault_free = replace(run, windows=fault_free)
+    return run
