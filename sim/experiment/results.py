@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Literal
+from typing import TYPE_CHECKING, Literal, Unpack
 
 from sim.core._project.libraries import library_versions
 from sim.core.errors import DsimError
@@ -31,6 +31,8 @@ from sim.experiment._running.execution import (
 )
 from sim.experiment._running.jobs import run_groups
 from sim.experiment._running.user_code import code_version, packages_used_by
+from sim.experiment._selection.criteria import Criteria, Keywords
+from sim.experiment._selection.selection import Selection
 from sim.experiment._storage import tables
 from sim.experiment._storage.origin import ResultProvenance, software_versions
 from sim.experiment._verdicts.comparison import Comparison, compare
@@ -63,6 +65,25 @@ class Results(Replications, NotebookDisplay):
         from sim.ui.report.plots import plots_of
 
         return plots_of(self)
+
+    def select(self, **keywords: Unpack[Keywords]) -> Selection:
+        """Select variants, subjects and times, for a `table`, a `plot` or a verdict by `compare`. Nothing is simulated.
+
+        Each name can be a list, and can contain `*`. Without a subject, the traffic classes are selected.
+        docs/guide/exploring.md has examples.
+
+        Args:
+            variant, replication: the runs. Replications count from 0.
+            flow: requests or jobs as claims name them, such as `web.search`, or a traffic class.
+            source, region: only the requests of these traffic classes or regions, and the jobs that they cause.
+            call, service, instance, queue, resource: parts of the system, such as `web -> db` or `CPU of db`.
+            time: a start and an end, such as ("30s", "60s"). Numbers are seconds, and None leaves an end open.
+            fault: the time in which this entry of `failures` is active.
+            before, after: a time, or the name of a fault.
+
+        Raises: DsimError for a wrong name, with the nearest valid ones.
+        """
+        return Selection(self, Criteria().with_keywords(keywords))
 
     def more(self, replications: int) -> Results:
         """Return new results with `replications` more runs of each variant, as if all had been run at once.

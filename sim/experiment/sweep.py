@@ -10,11 +10,11 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, field, replace
 from itertools import product
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, Unpack
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.statistics import Estimate
-from sim.engine.measures import MEASURES, measures_of
+from sim.engine.measures import CLAIMED, MEASURES, Measure, measures_of
 from sim.engine.measures._names import ERRORS, SUCCESSES, ByMeasure, claim_name
 from sim.engine.observed.backlog_growth import growing_backlogs
 from sim.engine.observed.collapse import find_final_failure
@@ -28,6 +28,8 @@ from sim.experiment._running.execution import (
     resolve_variant_models,
     run_experiments,
 )
+from sim.experiment._selection.criteria import Criteria, Keywords
+from sim.experiment._selection.sweeps import SweepSelection
 from sim.experiment._storage.tables import estimate_columns, make_data_frame
 from sim.experiment._sweep_runs import SweepRuns
 from sim.experiment._swept_values import with_numeric_keys
@@ -113,22 +115,36 @@ class Sweep(NotebookDisplay):
             worst.setdefault(minority.name, minority)
         return list(worst.values())
 
+    def select(self, **keywords: Unpack[Keywords]) -> SweepSelection:
+        """Select the same subjects and times at every point, with the arguments of `Results.select`."""
+        return SweepSelection(self, Criteria().with_keywords(keywords))
+
     def plot(
         self, metric: str = "latency_p99_s", *, kind: Literal["lines", "heatmap"] | None = None, ax: Any = None
     ) -> Any:
         """Plot a metric, and return the new matplotlib Figure, or `ax` if it is given.
 
         Args:
-            metric: its name in tables (`latency_p99_s`) or in claims (`p99`).
+            metric: its name in tables (`latency_p99_s`) or in claims (`p99`, `worker.mail.p99`).
             kind: `lines` with 95 % intervals, or a `heatmap`, which is the default for two keys.
         """
+        subject, _, name = claim_name(metric).rpartition(".")
+        if subject:
+            is_consumer = name in CLAIMED and CLAIMED[name]._of_consumers
+            selection = self.select(service=subject) if is_consumer else self.select(flow=subject)
+            return selection.plot(name, kind=kind, ax=ax)
+        return self._draw(MEASURES[self._metric_name(metric)], kind, ax)
+
+    def _draw(self, measure: Measure, kind: str | None, ax: Any) -> Any:
         from sim.ui.report._heat_map import heat_map
         from sim.ui.report.sweep_lines import plot_sweep
 
         kind = kind or ("heatmap" if len(self.ranges) == 2 else "lines")
         if kind != "lines" and (kind, len(self.ranges)) != ("heatmap", 2):
             raise DsimError(f"kind: got {kind!r}; must be 'lines', or 'heatmap' for a sweep over exactly two keys")
-        return (plot_sweep if kind == "lines" else heat_map)(self, self._metric_name(metric), ax=ax)
+        if kind == "heatmap":
+            return heat_map(self, measure, ax=ax)
+        return plot_sweep(self, measure.name, _measure=measure, ax=ax)
 
     def _results_of(self, point: SweepPoint) -> Results | None:
         """Return a point's results without simulating, or None if it is invalid. Each call decompresses them anew."""

@@ -51,7 +51,7 @@ def test_headline_quantiles_rank_failures_as_infinitely_slow() -> None:
 def test_a_withheld_estimate_gives_its_reason() -> None:
     row = results().summary().loc[("base", "robots")]
     assert math.isnan(row["latency_p999_s"])
-    assert "latency_p999_s: p99.9 needs at least 10,000 requests a run" in row["notes"]
+    assert "latency_p999_s: p99.9 needs at least 10,000 requests in all runs" in row["notes"]
     assert "availability: no failure in 3000 requests" in row["notes"]
     assert row["availability_low"] < 1.0
 

@@ -47,7 +47,7 @@ def pooled_quantile(
     Args:
         histograms: of the successes, one a replication, each of shape (sim.core.compiled.histogram.BINS,).
         failures: requests that rank as +∞, one number a replication (zeros: the quantile of the successes alone).
-    Returns: seconds. Withheld where a replication has fewer than 10 observations beyond its own q-quantile;
+    Returns: seconds. Withheld where all replications together have fewer than 10 observations beyond it;
         inf, without an interval, where the quantile falls among the failures.
     """
     sizes = [int(h.sum()) + f for h, f in zip(histograms, failures, strict=True)]
@@ -58,11 +58,15 @@ def pooled_quantile(
     value = quantile(counts, q, failed)
     if not np.isfinite(value):
         return Estimate(value, reason=AMONG_FAILURES)
-    if len(sizes) == 1:
+    if np.count_nonzero(sizes) == 1:
         return Estimate(value, reason=ONE_REPLICATION)
     exact_s = interpolated_quantile(counts, q, failed)
     within = [count_below(h, exact_s) for h in histograms]
     few, many = share_interval(np.array(sizes) - within, np.array(sizes), confidence)
+    if _too_few_requests_reason([min(sizes)], q):
+        # Such small counts often agree by chance, so the interval is at least that of independent requests.
+        fewest, most = exact_binomial_interval(round(sum(sizes) - sum(within)), sum(sizes), confidence)
+        few, many = min(few, fewest), max(many, most)
     low = min(interpolated_quantile(counts, 1.0 - many, failed), value)
     high = max(interpolated_quantile(counts, 1.0 - few, failed), value)
     if not np.isfinite(high):
@@ -157,6 +161,6 @@ def _too_few_requests_reason(sizes: Sequence[int], q: float) -> str:
     if not sizes:
         return "no replication has run"
     needed = int(np.ceil(TAIL_OBSERVATIONS_MIN / (1 - q) - 1e-6))
-    if min(sizes) < needed:
-        return f"p{100 * q:g} needs at least {needed:,} requests a run"
+    if sum(sizes) < needed:
+        return f"p{100 * q:g} needs at least {needed:,} requests in all runs"
     return ""

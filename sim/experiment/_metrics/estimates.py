@@ -4,13 +4,14 @@ of one variant."""
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import ItemsView, Iterator, KeysView, Sequence, ValuesView
 from dataclasses import replace
+from functools import cached_property
 
 from sim.core.statistics import Estimate, Samples, mean_estimate
 from sim.core.statistics.means import CONFIDENCE
 from sim.engine.measures import MEASURES, MeasureInput, measures_of
-from sim.engine.measures._names import ByMeasure, column_name, subtracted_from
+from sim.engine.measures._names import ERRORS, ByMeasure, column_name, subtracted_from
 from sim.engine.measures.measure import Table
 from sim.engine.observed.run import Gauge, Run, ScopeKind
 
@@ -32,6 +33,42 @@ class Estimates(dict[str, Estimate]):
             return self[column_name(name)]
         self[name] = with_caveats(self.without_caveats(name), self.caveat, self.stopped)
         return self[name]
+
+    @cached_property
+    def _listed_names(self) -> list[str]:
+        """The measures of traffic, and the optional ones that matter here. The others can still be looked up."""
+        seen = self.seen
+        is_whole_run_of_classes = seen.outline is not None and seen.span is None and not seen._flow
+        extras = measures_of("extra") if is_whole_run_of_classes else []
+        relevant = [measure.name for measure in extras if measure.matters(seen, claimed=False)]
+        return [*(measure.name for measure in measures_of("traffic")), ERRORS, *relevant]
+
+    def _evaluated(self) -> dict[str, Estimate]:
+        return {name: self[name] for name in self}
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(dict.fromkeys([*self._listed_names, *super().__iter__()]))
+
+    def __len__(self) -> int:
+        return sum(1 for _ in self)
+
+    def __contains__(self, name: object) -> bool:
+        return isinstance(name, str) and column_name(name) in iter(self)
+
+    def __repr__(self) -> str:
+        return repr(self._evaluated())
+
+    def keys(self) -> KeysView[str]:  # type: ignore[override]
+        return dict.fromkeys(iter(self)).keys()
+
+    def values(self) -> ValuesView[Estimate]:  # type: ignore[override]
+        return self._evaluated().values()
+
+    def items(self) -> ItemsView[str, Estimate]:  # type: ignore[override]
+        return self._evaluated().items()
+
+    def get(self, name: str, default: Estimate | None = None) -> Estimate | None:  # type: ignore[override]
+        return self[name] if name in self else default  # noqa: SIM401 (this is `get`)
 
     def samples(self, name: str) -> Samples:
         """Return the per-replication samples of a measure."""

@@ -145,8 +145,14 @@ class Replications:
 
         Args:
             span: a time range [from, to) in seconds; it must be one that a claim under `expect:` names.
+
+        Raises: DsimError for any other span; `select` takes those.
         """
         runs, model = self.of(variant), self.models[variant]
+        if span is not None and tuple(span) not in model.run.spans:
+            if tuple(span) != (model.run.warmup_s, model.run.duration_s):
+                raise DsimError(f"span: got {span}, which no claim names; use select(time={span}).table()")
+            span = None
         names = sources or [source.name for source in model.sources]
         is_class = bool(names) and not _FlowName.is_reference(names[0])
         target = self.window_target(variant, names[0]) if is_class else MeasureInput.window_target

@@ -1,1 +1,8 @@
-"""Select the measurements of finished runs by subject and period."""
+"""Select the measurements of finished runs: one table of variant × run × subject × period.
+
+- `selection`, `sweeps`: what `select` returns, with its tables and comparisons.
+- `criteria`: its arguments. `subjects` and `names` find what they mean, and `periods` their times.
+- `readers`: the measures of one subject in any periods, from `flows` or from `components`.
+- `flow_measures`: the measures of flows that claims do not have, such as counts.
+- `windowed`, `resources`, `resource_use`, `lifetimes`: the time windows behind `components`.
+"""

@@ -7,7 +7,7 @@ from matplotlib.axes import Axes
 from matplotlib.colors import LogNorm, Normalize
 from matplotlib.image import AxesImage
 
-from sim.engine.measures import MEASURES
+from sim.engine.measures import Measure
 from sim.experiment._swept_values import in_numeric_order
 from sim.experiment.sweep import Sweep
 from sim.scenario._variants.ranges import KeyRange
@@ -19,10 +19,10 @@ MOST_LABELLED = 10
 
 
 @style.styled
-def heat_map(sweep: Sweep, metric: str) -> style.Picture:
+def heat_map(sweep: Sweep, measure: Measure) -> style.Picture:
     """Plot a metric's means, with the first key on the x axis. All panels have the same colour scale."""
     x, y = map(in_numeric_order, sweep.ranges)
-    grids, measure = _grids(sweep, metric, x, y), MEASURES[metric]
+    grids = _grids(sweep, measure.name, x, y)
     finite = np.concatenate([grid[np.isfinite(grid)] for grid in grids.values()])
     unit = measure.unit_of(list(finite))
     low, high = (finite.min() / unit.scale, finite.max() / unit.scale) if len(finite) else (0.0, 1.0)

@@ -4,38 +4,35 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from textwrap import fill
 
 import numpy as np
 from matplotlib.axes import Axes
 
 from sim.core.errors import DsimError
-from sim.core.names import fault_of_episode
 from sim.core.numbers import choose_display_unit
 from sim.engine.measures._names import claim_name
+from sim.engine.observed._subjects import Flow
 from sim.experiment import Results
 from sim.experiment._over_time import TimeSeries, flow_names, flow_series, resource_names, resource_series
+from sim.experiment._selection.flow_measures import percentile
+from sim.experiment._selection.selection import Selection
 from sim.ui.report import style
-from sim.ui.report.faults import Episode, episodes, has_random_faults, variants_suffix_text
-from sim.ui.report.finding.timelines import SPIKE
+from sim.ui.report._selection_plot import plot_selection
+from sim.ui.report._time_panels import DEFAULT_PANELS, mark_faults, set_value_axis, time_panels
+from sim.ui.report.faults import has_random_faults
 from sim.ui.report.groups import PlotGroup, plot_groups
-from sim.ui.report.time_series import label_faults, shade_warmup_and_faults
 
-DEFAULT_PANELS, LABEL_CHARS = 2, 22
-SINGLE_PANEL_IN, PANEL_IN = 3.4, 2.4
+QUEUE_MEASURES = {"throughput", "backlog", "waiting", "errors"}
 
 
 @style.styled
 def over_time(
     results: Results, measure: str | Sequence[str] = (), *, flow: str | None = None, resource: str | None = None
 ) -> style.Picture:
-    """Plot measures of a flow or a resource after the warm-up, as means of the runs. Faults are shaded and named.
+    """Plot measures of a flow or a resource after the warm-up. `Results.select(…).plot(…)` replaces this method.
 
     Args:
-        measure: one name or several, each of which gets a panel; by default the first two that apply. Requests have
-            `throughput`, `mean`, `errors`, `availability`, `goodput` and `offered`, and a whole traffic class also has
-            `p50` and `p99`. Jobs have `throughput`, `backlog`, `waiting` and `errors`. Resources have `utilization`,
-            `waiting` and `held`.
+        measure: one name or several, each of which gets a panel; by default the first two that apply.
         flow: a traffic class, by default the first, or a flow as claims name it, such as `worker.mail`.
         resource: a name from `Results.resources`, or some words of it, such as `workers of db`.
 
@@ -43,18 +40,22 @@ def over_time(
     """
     if flow is not None and resource is not None:
         raise DsimError("over_time: got both flow and resource; draw a plot for each")
+    names = list(map(claim_name, [measure] if isinstance(measure, str) else measure))
+    if selection := _equivalent_selection(results, names, flow, resource):
+        return plot_selection(selection, names or None, None)
     notes = []
     if has_random_faults(results):
         results = replace(results, runs=[results.of(variant)[0] for variant in results.variants])
         notes.append("Faults occur at different times in each run, so one run of each variant is shown.")
     lines = series_by_line(results, flow, resource)
-    measures = _chosen_measures(lines, [measure] if isinstance(measure, str) else measure)
-    height_in = SINGLE_PANEL_IN if len(measures) == 1 else PANEL_IN
-    figure, panels = style.make_panels(len(measures), columns=1, height_in=height_in, sharex=True)
+    measures = _chosen_measures(lines, names)
+    figure, panels = time_panels(len(measures))
     for axes, name in zip(panels, measures, strict=True):
         draw_curves(axes, lines, name)
     mark_faults(panels, results)
     subjects = {series.subject for series in lines.values()}
+    if len(subjects) > 1 and resource is not None:
+        raise DsimError(f"resource: {resource!r} fits several; choose one of {', '.join(map(repr, sorted(subjects)))}")
     if len(subjects) > 1:
         notes.append("; ".join(f"{line}: {series.subject}" for line, series in lines.items()) + ".")
     drawn = {series.variant for series in lines.values()}
@@ -69,6 +70,28 @@ def over_time(
     if notes:
         style.footnote(figure, *notes)
     return figure
+
+
+def _equivalent_selection(
+    results: Results, names: Sequence[str], flow: str | None, resource: str | None
+) -> Selection | None:
+    """Return the selection that has these measures of one subject, if there is one.
+
+    Time windows remain for older results, and for the measures of jobs that describe their queue and its deliveries.
+    """
+    try:
+        if resource is not None:
+            selection = results.select(resource=resource)
+        else:
+            selection = results.select(flow=flow or results.sources[:1])
+    except DsimError:
+        return None
+    subject = selection._readers[0].subject
+    if isinstance(subject, Flow) and subject.is_job and set(names) <= QUEUE_MEASURES:
+        return None
+    has_periods = resource is not None or all(run._flow_periods for run in results.runs)
+    has_measures = all(name in selection.measures or percentile(name) for name in names)
+    return selection if has_periods and has_measures and len(selection.subjects) == 1 else None
 
 
 def series_by_line(results: Results, flow: str | None, resource: str | None) -> dict[str, TimeSeries]:
@@ -114,31 +137,4 @@ def draw_curves(axes: Axes, lines: Mapping[str, TimeSeries], measure: str) -> No
         is_alone = is_known[1:-1] & ~is_known[:-2] & ~is_known[2:]
         dots = {"marker": ".", "markevery": is_alone.tolist()}
         axes.plot(lines[name].times_s, curve.values / unit.scale, label=name, **looks[name], **dots)
-    symbol = unit.symbol.replace("/s", "per second")
-    axes.set_ylabel(fill(f"{first.label} ({symbol})" if symbol else first.label, LABEL_CHARS))
-    top = highest / unit.scale or 1.0
-    axes.set_ylim(-0.02 * top, 1.08 * top)  # a line at 0 stays visible
-
-
-def _load_spikes(results: Results) -> list[Episode]:
-    variants: dict[tuple[float, float], list[str]] = {}
-    for variant, model in results.models.items():
-        for span_s in dict.fromkeys(spike for source in model.sources for spike in source.spikes):
-            variants.setdefault(span_s, []).append(variant)
-    return [Episode(SPIKE, *span_s, tuple(names), lasts=False, fault=SPIKE) for span_s, names in variants.items()]
-
-
-def mark_faults(panels: Sequence[Axes], results: Results) -> None:
-    """Shade the faults and load spikes in panels that share their time axis, and name them above the first."""
-    faults, until_s = [*episodes(results), *_load_spikes(results)], max(run.duration_s for run in results.runs)
-    from_s = min(run.warmup_s for run in results.runs)
-    for axes in panels:
-        shade_warmup_and_faults(axes, 0.0, until_s, faults)
-        axes.set_xlim(from_s, until_s)
-    starts_s = {
-        fault_of_episode(fault.name) + variants_suffix_text(fault, results): max(fault.start_s, from_s)
-        for fault in reversed(faults)
-        if fault.end_s >= from_s
-    }
-    label_faults(panels[0], until_s, starts_s, 0.8 * style.WIDTH_IN * until_s / (until_s - from_s))
-    style.set_time_axis(panels[-1], until_s)
+    set_value_axis(axes, first.label, unit, highest / unit.scale or 1.0)

@@ -13,6 +13,7 @@ from sim.answer.claims import checked_claim_lines
 from sim.core.grid import TextTable
 from sim.core.numbers import format_estimate
 from sim.experiment import Results
+from sim.experiment._selection.selection import Selection
 from sim.experiment._verdicts.comparison import Comparison
 from sim.experiment.checking import CheckResult
 from sim.experiment.state_runs import WeightedStates
@@ -25,6 +26,7 @@ from sim.search.capacity.results import Capacities, Capacity
 from sim.search.linting.lint import Lint
 from sim.ui.report import calibration, fit
 from sim.ui.report._scorecard import ranked_verdicts, scorecard_grid
+from sim.ui.report._selection_text import selection_grid
 from sim.ui.report.capacity import capacity_caveats, capacity_sentences
 from sim.ui.report.comparison import baseline_sentence
 from sim.ui.report.lint import print_lint
@@ -83,6 +85,7 @@ LINES: dict[type, Callable[[Any], Iterable[str]]] = {
     Lint: lambda found: [_captured(lambda console: print_lint(found, console, False))],
     Results: lambda found: [_captured(lambda console: print_summary(found, console))],
     RootCause: lambda found: [found.sentence, found.fix.sentence if found.fix else found.no_fix],
+    Selection: lambda found: [_table(selection_grid(found)), *found.notes],
     States: lambda found: [*states_sentences(found), _table(states_grid(found))],
     Sweep: lambda found: [sweep_heading(found), *sweep_sentences(found), _table(sweep_grid(found))],
     Verification: lambda found: [*found.sentences, _table(found.table())],

@@ -11,7 +11,7 @@ import numpy as np
 from matplotlib.axes import Axes
 from matplotlib.ticker import NullLocator
 
-from sim.engine.measures import MEASURES
+from sim.engine.measures import MEASURES, Measure
 from sim.experiment._swept_values import in_numeric_order
 from sim.experiment.sweep import Sweep
 from sim.scenario._variants.ranges import KeyRange
@@ -26,12 +26,13 @@ TALL = 20.0
 
 
 @style.styled
-def plot_sweep(sweep: Sweep, metric: str = "latency_p99_s") -> style.Picture:
+def plot_sweep(sweep: Sweep, metric: str = "latency_p99_s", *, _measure: Measure | None = None) -> style.Picture:
     """Plot a metric of `Results.estimates` along the swept range. Points without an interval have no band."""
+    measure = _measure or MEASURES[metric]
     sweep = replace(sweep, ranges=tuple(map(in_numeric_order, sweep.ranges)))
     lines = {series_label(sweep, line): line for line in sweep_series(sweep)}
     values = [estimate.value for line in lines.values() for estimate in line.estimates_by_value(metric).values()]
-    unit = MEASURES[metric].unit_of(values)
+    unit = measure.unit_of(values)
     figure, (axes,) = style.make_panels(1, columns=1)
     looks = style.line_styles(list(lines))
     for number, (name, line) in enumerate(lines.items()):
@@ -41,11 +42,11 @@ def plot_sweep(sweep: Sweep, metric: str = "latency_p99_s") -> style.Picture:
         reason = next(iter(lines.values())).estimates[0][metric].reason
         axes.text(0.5, 0.5, fill(reason, 50), transform=axes.transAxes, ha="center", color=style.GREY)
     finite = [value for value in values if np.isfinite(value) and value > 0]
-    if MEASURES[metric].unit == "time" and finite and max(finite) > TALL * min(finite):
+    if measure.unit == "time" and finite and max(finite) > TALL * min(finite):
         axes.set_yscale("log")
     _label_x_axis(axes, next(iter(lines.values())).along)
-    axes.set_ylabel(", ".join(filter(None, [MEASURES[metric].label, unit.symbol.replace("/s", "per second")])))
-    style.draw_heading(figure, f"{MEASURES[metric].label}: {sweep.title}", list(lines))
+    axes.set_ylabel(", ".join(filter(None, [measure.label, unit.symbol.replace("/s", "per second")])))
+    style.draw_heading(figure, f"{measure.label}: {sweep.title}", list(lines))
     return figure
 
 

@@ -57,13 +57,22 @@ def test_replications_that_differ_widen_the_interval() -> None:
     assert wide.half_width / wide.value > 5 * narrow.half_width / narrow.value
 
 
-def test_withheld_where_a_replication_has_fewer_than_ten_beyond() -> None:
-    enough = histogram(np.full(1000, 0.01))
-    short = histogram(np.full(999, 0.01))
+def test_short_runs_together_give_an_interval_that_covers_the_quantile() -> None:
+    generator, truth_s, trials = np.random.default_rng(3), 0.01 * math.log(100), 200
+    covered = 0
+    for _ in range(trials):
+        estimate = pooled_quantile([histogram(generator.exponential(0.01, 200)) for _ in range(5)], [0] * 5, 0.99)
+        covered += estimate.low <= truth_s <= estimate.high
+    assert covered / trials >= 0.95 - 2 * math.sqrt(0.95 * 0.05 / trials)
+
+
+def test_withheld_where_all_replications_have_fewer_than_ten_beyond() -> None:
+    enough = histogram(np.full(500, 0.01))
+    short = histogram(np.full(499, 0.01))
     assert pooled_quantile([enough, enough], [0, 0], 0.99).value == pytest.approx(0.01, rel=1e-3)
     estimate = pooled_quantile([enough, short], [0, 0], 0.99)
     assert math.isnan(estimate.value)
-    assert estimate.reason == "p99 needs at least 1,000 requests a run"
+    assert estimate.reason == "p99 needs at least 1,000 requests in all runs"
     assert "p99.9 needs at least 10,000" in pooled_quantile([enough], [0], 0.999).reason
 
 

@@ -1,0 +1,121 @@
+"""The measurements of a traffic class or a flow in some periods, in the form that measures and scorecards read."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, replace
+
+import numpy as np
+
+from sim.engine.observed._flow_periods import merged_scope, merged_work
+from sim.engine.observed._flow_scopes import flows_of_run
+from sim.engine.observed._period_table import COUNTS, FlowPeriods, SeriesKey
+from sim.engine.observed._subjects import Flow, TrafficClass
+from sim.engine.observed.run import Run, Scope
+from sim.engine.observed.series import Series
+
+
+@dataclass(frozen=True)
+class Users:
+    """The traffic classes and regions whose requests and jobs count. An empty collection allows all."""
+
+    sources: Collection[str] = ()
+    regions: Collection[str] = ()
+
+    def have(self, key: SeriesKey) -> bool:
+        return (not self.sources or key.source in self.sources) and (not self.regions or key.region in self.regions)
+
+
+def flows_of(run: Run) -> list[Flow]:
+    return [Flow(name, is_job=scope.kind == "flow") for name, scope in flows_of_run(run).items()]
+
+
+def period_edges_s(run: Run) -> np.ndarray:
+    """Return the edges of a run's periods. An older run has one period, and one that stopped in its warm-up none."""
+    if run._flow_periods:
+        return run._flow_periods.edges_s
+    return np.array([run.warmup_s, run.end_s] if run.measured_s > 0.0 else [run.warmup_s])
+
+
+class FlowInRun:
+    """One traffic class or flow in one run."""
+
+    def __init__(self, run: Run, subject: TrafficClass | Flow, users: Users) -> None:
+        self._run, self._subject, self._table = run, subject, run._flow_periods
+        is_job = isinstance(subject, Flow) and subject.is_job
+        self.is_split = bool(users.regions or (is_job and users.sources))
+        """Whether it may leave out some of the subject's items."""
+        keys, work_keys = (self._table.keys, self._table.work_keys) if self._table else ([], [])
+        own = [number for number, key in enumerate(keys) if self._has(key) and users.have(key)]
+        self.series = [number for number in own if keys[number].kind != "done"]
+        self._done_series = [number for number in own if keys[number].kind == "done"]
+        self._work = [number for number, key in enumerate(work_keys) if self._has(key) and users.have(key)]
+
+    def _has(self, key: SeriesKey) -> bool:
+        if isinstance(self._subject, Flow):
+            return key.flow == self._subject.name
+        return key.kind != "flow" and key.source == self._subject.name
+
+    def is_whole(self, periods: np.ndarray) -> bool:
+        """Return whether the run's own totals answer for these periods. They have finer histograms."""
+        return self._table is None or (bool(periods.all()) and not self.is_split)
+
+    def scope(self, periods: np.ndarray) -> Scope:
+        """Return the requests or the jobs."""
+        subject = self._subject
+        if self._table is None or self.is_whole(periods):
+            if isinstance(subject, Flow):
+                return flows_of_run(self._run)[subject.name]
+            return self._run.scope("source", subject.name)
+        scope = merged_scope(self._table, self.series, periods, str(subject))
+        scope.work = merged_work(self._table, self._work, periods)
+        if isinstance(subject, Flow):
+            scope.kind = "flow" if subject.is_job else "request"
+        else:
+            scope.kind, scope.unasked = "source", self._unsent(self._table, periods)
+        return scope
+
+    def all_work(self, periods: np.ndarray) -> list[Scope]:
+        """Return the scope of a traffic class's requests with all their work, if the system has background work."""
+        if isinstance(self._subject, Flow) or self._run.all_work != "done":
+            return []
+        if self._table is None or self.is_whole(periods):
+            return [self._run.scope("done", self._subject.name)]
+        return [replace(merged_scope(self._table, self._done_series, periods, self._subject.name), kind="done")]
+
+    def _unsent(self, table: FlowPeriods, periods: np.ndarray) -> float:
+        """Return the part of `Scope.unasked` for these periods, in proportion to the time for which users hung."""
+        if not (total := self._run.scope("source", str(self._subject)).unasked):
+            return 0.0
+
+        def hanging_s(series: Sequence[int]) -> np.ndarray:
+            cells = table.cells_of(series, np.ones_like(periods))
+            begun = np.bincount(table.period[cells], table.counts[cells, COUNTS.index("unfinished")], len(periods))
+            return np.asarray(begun.cumsum() * table.lengths_s)
+
+        everyone = FlowInRun(self._run, self._subject, Users()).series
+        if all_s := hanging_s(everyone).sum():
+            return float(total * hanging_s(self.series)[periods].sum() / all_s)
+        # These users have hung since the warm-up.
+        return float(total * periods.mean() * len(self.series) / max(len(everyone), 1))
+
+
+def run_with_only(run: Run, scopes: list[Scope], length_s: float) -> Run:
+    """Return a run of this measured length that has nothing but these scopes."""
+    identity = run.scenario, run.variant, run.replication, run.seed
+    no_windows = Series(np.empty(0), [])
+    return Run(
+        *identity, 0.0, length_s, run.stopped, length_s, scopes, [], no_windows, None, 0, 0.0, sampled=run.sampled
+    )
+
+
+def restricted_run(run: Run, subjects: Sequence[TrafficClass | Flow], users: Users, periods: np.ndarray) -> Run:
+    """Return a run with only some flows in some periods, for a comparison."""
+    scopes, series = [], set[int]()
+    for subject in subjects:
+        flow = FlowInRun(run, subject, users)
+        scopes += [replace(flow.scope(periods), name=str(subject)), *flow.all_work(periods)]
+        series.update(flow.series)
+    restricted = run_with_only(run, scopes, float(np.diff(period_edges_s(run))[periods].sum()))
+    restricted._flow_periods = run._flow_periods and run._flow_periods.restricted(sorted(series), periods)
+    return restricted

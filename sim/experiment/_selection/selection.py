@@ -1,0 +1,278 @@
+"""`Selection`: some variants, subjects and periods of finished runs, as a table, a plot or a comparison."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import cached_property
+from typing import TYPE_CHECKING, NamedTuple, Unpack
+
+import numpy as np
+
+from sim.core.errors import DsimError
+from sim.core.statistics import Estimate, Samples
+from sim.core.statistics.means import CONFIDENCE
+from sim.core.words import listed
+from sim.engine.measures import Measure
+from sim.engine.measures._names import claim_name
+from sim.engine.measures.measure import MARGIN
+from sim.engine.observed.run import Run
+from sim.experiment._metrics.replications import Replications
+from sim.experiment._selection.criteria import Criteria, Keywords, Names, Time, read_names
+from sim.experiment._selection.flows import period_edges_s, restricted_run
+from sim.experiment._selection.periods import SLACK_S, Span, Steps, Timing, covered_span, read_seconds, span_text
+from sim.experiment._selection.readers import FlowReader, Masks, SubjectReader, check_histograms
+from sim.experiment._selection.subjects import ChosenSubjects, check_periods
+from sim.experiment._storage.tables import make_data_frame
+from sim.experiment._verdicts import comparison
+from sim.experiment._verdicts.comparison import Comparison
+from sim.experiment.display import NotebookDisplay
+from sim.model.forms import unknown
+
+if TYPE_CHECKING:
+    import pandas as pd
+    from matplotlib.axes import Axes
+    from matplotlib.figure import Figure
+
+
+class Row(NamedTuple):
+    """One measure of one subject in one time range."""
+
+    reader: SubjectReader
+    replication: int | None
+    span: Span
+    name: str
+    measure: Measure
+    estimate: Estimate
+    notes: Sequence[str]
+
+    def columns(self) -> dict[str, object]:
+        reader, estimate = self.reader, self.estimate
+        return {
+            "variant": reader.variant,
+            **({} if self.replication is None else {"replication": self.replication}),
+            "kind": reader.subject.keyword,
+            "subject": str(reader.subject),
+            "region": reader.region,
+            "from_s": self.span[0],
+            "to_s": self.span[1],
+            "measure": self.name,
+            "value": estimate.value,
+            "low": estimate.low,
+            "high": estimate.high,
+            "note": "; ".join(filter(None, [*self.notes, estimate.reason])),
+        }
+
+
+class Selection(NotebookDisplay):
+    """The result of `Results.select`. It prints as a table of its main measures. None of its methods simulates."""
+
+    def __init__(self, results: Replications, criteria: Criteria) -> None:
+        self._all_results, self._criteria = results, criteria
+        self._chosen = ChosenSubjects(results, criteria)
+        self._results, self._readers = self._chosen.results, self._chosen.readers
+        self._timing = Timing(criteria.conditions, self._results.runs, results.runs)
+        if self._readers and not any(map(self._masks, self._readers)):
+            measured = span_text((results.runs[0].warmup_s, max(run.end_s for run in self._results.runs)))
+            raise DsimError(f"select: nothing of that time was measured; these runs cover {measured}")
+
+    def select(self, **keywords: Unpack[Keywords]) -> Selection:
+        """Narrow this selection, with the arguments of `Results.select`. A name replaces earlier ones of its kind."""
+        return Selection(self._all_results, self._criteria.with_keywords(keywords))
+
+    @property
+    def subjects(self) -> list[str]:
+        """Return the full names of the selected subjects."""
+        return list(dict.fromkeys(str(reader.subject) for reader in self._readers))
+
+    @property
+    def measures(self) -> list[str]:
+        """Return the names of the measures that the subjects have for any period."""
+        return list(dict.fromkeys(name for reader in self._readers for name in reader.measures))
+
+    @cached_property
+    def notes(self) -> tuple[str, ...]:
+        """Return sentences on the times that were rounded, and on the variants that lack the subjects."""
+        notes = [note for reader in self._readers for note in self._rounding_notes(reader)]
+        measured = {reader.variant for reader in self._readers if self._masks(reader)}
+        if lacking := [variant for variant in self._results.variants if variant not in measured]:
+            notes.append(f"nothing of this selection was measured in {listed(lacking)}")
+        return tuple(dict.fromkeys(notes))
+
+    def table(self, measures: Names | None = None, *, every: Time | None = None, each: bool = False) -> pd.DataFrame:
+        """Return one row per variant, subject, region, time range and measure, with its `value`, and with `low` and
+        `high` for its 95 % interval. Times are in seconds, rates per second, shares from 0 to 1, and counts per run.
+
+        Args:
+            measures: names as in claims, such as `p99` or `errors`; by default the main ones.
+            every: divide the time into ranges of this length, such as "10s".
+            each: return a row for each replication, without intervals.
+
+        Raises: DsimError for a measure that no subject has.
+        """
+        return make_data_frame([row.columns() for row in self._rows(measures, every, each=each)])
+
+    def plot(
+        self, measures: Names | None = None, *, every: Time | None = None, ax: Axes | Sequence[Axes] | None = None
+    ) -> Figure | Axes | Sequence[Axes]:
+        """Plot measures over time with their 95 % intervals, and return the new figure, or `ax` if it is given.
+
+        Args:
+            measures: as for `table`; each gets a panel.
+            every: the time for which each point stands; by default one that has enough items.
+        """
+        from sim.ui.report._selection_plot import plot_selection
+
+        drawn: Figure | Axes | Sequence[Axes] = plot_selection(self, measures, every, ax=ax)
+        return drawn
+
+    def compare(
+        self, baseline: str | None = None, *, margin: float = MARGIN, confidence: float = CONFIDENCE
+    ) -> Comparison:
+        """Compare the variants on this selection, as `Results.compare` does on everything.
+
+        Without a subject, all requests and jobs of the selected time and users count.
+        """
+        if self._chosen.has_components or len(self._chosen.users.regions) > 1:
+            found = comparison.compare_samples(
+                self._samples(),
+                baseline or self._results.variants[0],
+                part=self._text,
+                margin=margin,
+                confidence=confidence,
+            )
+        else:
+            found = comparison.compare(self._restricted(), baseline, margin=margin, confidence=confidence)
+        return replace(found, notes=(*self.notes, *found.notes))
+
+    def _of_runs(self, runs: Sequence[Run]) -> Selection:
+        """Return the same subjects and times in some runs of one variant."""
+        part = self.select(replication=[run.replication for run in runs])
+        part._readers = [reader for reader in part._readers if reader.variant == runs[0].variant]
+        return part
+
+    # Periods
+
+    def _masks(self, reader: SubjectReader) -> Masks:
+        """Return the selected periods of the runs that have any."""
+        masks = (
+            self._timing.mask(edges, run.replication) for run, edges in zip(reader.runs, reader.edges_s, strict=True)
+        )
+        return {position: mask for position, mask in enumerate(masks) if mask.any()}
+
+    def _rounding_notes(self, reader: SubjectReader) -> list[str]:
+        """Return the notes of the first run that has any. Random faults would give other ones for each run."""
+        for run, edges_s in zip(reader.runs, reader.edges_s, strict=True):
+            if notes := list(self._timing.rounding_notes(edges_s, run.replication)):
+                return notes
+        return []
+
+    @cached_property
+    def _span(self) -> Span:
+        spans = [_span_of(reader, masks) for reader in self._readers if (masks := self._masks(reader))]
+        return min(start_s for start_s, _ in spans), max(end_s for _, end_s in spans)
+
+    @property
+    def _text(self) -> str:
+        """A description such as `web.search during app-2 dies (60 s to 70 s)`."""
+        names = dict(self._criteria.names)
+        regions = names.pop("region", ())
+        subjects = [name for key, given in names.items() if key not in ("variant", "replication") for name in given]
+        words = [f"for {listed(subjects)}"] if subjects and "*" not in subjects else []
+        words += [f"in {listed(self._chosen.users.regions)}"] if regions else []
+        if faults := self._timing.fault_phrases():
+            return " ".join([*words, *faults, f"({span_text(self._span)})"])
+        return " ".join([*words, f"from {span_text(self._span)}"])
+
+    def _time_ranges(self, reader: SubjectReader, every_s: float | None) -> Iterator[tuple[Masks, list[str]]]:
+        """Yield the periods of each row, with the notes on their rounding."""
+        masks, notes = self._masks(reader), self._rounding_notes(reader)
+        if not masks:
+            return
+        if every_s is None:
+            yield masks, notes
+            return
+        starts_later = not all(mask[0] for mask in masks.values())
+        steps = Steps.nearest(
+            every_s, max(reader.edges_s, key=len), _span_of(reader, masks)[0] if starts_later else 0.0
+        )
+        if abs(steps.length_s - every_s) > SLACK_S and every_s < self._span[1]:
+            notes.append(f"every {every_s:g} s was rounded to {steps.length_s:g} s; run.window sets the resolution")
+        numbers = {position: steps.numbers(reader.edges_s[position]) for position in masks}
+        for step in np.unique(np.concatenate([numbers[position][mask] for position, mask in masks.items()])):
+            in_step = {position: mask & (numbers[position] == step) for position, mask in masks.items()}
+            yield {position: mask for position, mask in in_step.items() if mask.any()}, notes
+
+    # Rows
+
+    def _measure_names(self, measures: Names | None) -> list[str]:
+        if not self._readers:
+            raise DsimError('select: this scenario has no traffic; name a subject, such as service="*"')
+        if measures is None:
+            return list(dict.fromkeys(name for reader in self._readers for name in reader.default_measures))
+        names = list(dict.fromkeys(map(claim_name, read_names("measures", measures))))
+        for name in names:
+            if not any(reader.has(name) for reader in self._readers):
+                raise DsimError(f"measure of {self._readers[0].name}: {unknown('measure', name, self.measures)}")
+        return names
+
+    def _rows(self, measures: Names | None, every: Time | None, *, each: bool = False) -> Iterator[Row]:
+        names = self._measure_names(measures)
+        every_s = None if every is None else read_seconds("every", every)
+        if every_s == 0.0:
+            raise DsimError(f'every: got {every!r}; must be longer than 0, such as "10s"')
+        if every_s and any(isinstance(reader, FlowReader) for reader in self._readers):
+            check_periods(self._results)
+        for reader in self._readers:
+            own = reader.default_measures if measures is None else list(filter(reader.has, names))
+            for masks, notes in self._time_ranges(reader, every_s):
+                groups: dict[int | None, Masks] = {None: masks}
+                if each:
+                    groups = {reader.runs[position].replication: {position: mask} for position, mask in masks.items()}
+                for replication, group in groups.items():
+                    for name, (measure, _, estimate) in zip(own, reader.read(own, group), strict=True):
+                        yield Row(reader, replication, _span_of(reader, group), name, measure, estimate, notes)
+
+    # Comparisons
+
+    def _replications(self) -> set[int]:
+        """Return the replications that have a selected period. A random fault may spare the others."""
+        return {reader.runs[position].replication for reader in self._readers for position in self._masks(reader)}
+
+    def _restricted(self) -> Replications:
+        """Return results with only the selected flows and periods."""
+        results, chosen = self._results, self._chosen
+        if not self._criteria.conditions and self._criteria.names.keys() <= {"variant", "replication"}:
+            return results
+        self._measure_names(None)
+        if chosen.users.sources:
+            check_periods(results)
+        check_histograms(results.runs)
+        runs, models, replications = [], {}, self._replications()
+        for variant, model in results.models.items():
+            flows = chosen.compared_flows(variant)
+            for run in (run for run in results.of(variant) if run.replication in replications):
+                periods = self._timing.mask(period_edges_s(run), run.replication)
+                runs.append(restricted_run(run, flows, chosen.users, periods))
+            sources = tuple(source for source in model.sources if ("source", source.name) in runs[-1].scope_of)
+            models[variant] = replace(model, sources=sources)
+        origin = replace(results.origin, expectations=())
+        return type(results)(models, runs, 0.0, origin=origin, warmup=results.warmup, _part=self._text)
+
+    def _samples(self) -> dict[str, list[tuple[str, Measure, Samples]]]:
+        samples: dict[str, list[tuple[str, Measure, Samples]]] = {variant: [] for variant in self._results.variants}
+        replications = self._replications()
+        for reader in self._readers:
+            masks = {
+                position: self._timing.mask(reader.edges_s[position], run.replication)
+                for position, run in enumerate(reader.runs)
+                if run.replication in replications
+            }
+            readings = reader.read(reader.default_measures, masks)
+            samples[reader.variant] += [(reader.name, one.measure, one.samples) for one in readings]
+        return samples
+
+
+def _span_of(reader: SubjectReader, masks: Masks) -> Span:
+    spans = [covered_span(reader.edges_s[position], mask) for position, mask in masks.items()]
+    return min(start_s for start_s, _ in spans), max(end_s for _, end_s in spans)

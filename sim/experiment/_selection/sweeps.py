@@ -1,0 +1,103 @@
+"""`SweepSelection`: the same selection at every point of a sweep."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Literal, Unpack
+
+from sim.core.errors import DsimError
+from sim.core.statistics import Estimate
+from sim.core.statistics.means import CONFIDENCE
+from sim.engine.measures.measure import MARGIN
+from sim.experiment._selection.criteria import Criteria, Keywords, Names, Time
+from sim.experiment._selection.selection import Selection
+from sim.experiment._storage.tables import make_data_frame
+from sim.experiment._swept_values import with_numeric_keys
+from sim.experiment._verdicts.comparison import Comparison
+
+if TYPE_CHECKING:
+    import pandas as pd
+    from matplotlib.axes import Axes
+    from matplotlib.figure import Figure
+
+    from sim.experiment.sweep import Sweep, SweepPoint
+
+Values = tuple[str, ...]
+
+
+class SweepSelection:
+    """The result of `Sweep.select`. A point that lacks the selected subject or time has no rows."""
+
+    def __init__(self, sweep: Sweep, criteria: Criteria) -> None:
+        self._sweep, self._criteria = sweep, criteria
+        _, first = next(self._selections())  # a wrong name is reported at once
+        self._text = first._text
+
+    def __repr__(self) -> str:
+        return f"<Selection of the sweep {self._sweep.title}, {self._text}>"
+
+    def select(self, **keywords: Unpack[Keywords]) -> SweepSelection:
+        """Narrow this selection, as `Selection.select` does."""
+        return SweepSelection(self._sweep, self._criteria.with_keywords(keywords))
+
+    def table(self, measures: Names | None = None, *, every: Time | None = None, each: bool = False) -> pd.DataFrame:
+        """Return the rows of `Selection.table` for all points, with the columns of the swept keys in front."""
+        keys = [span.key for span in self._sweep.ranges]
+        rows = [
+            {**dict(zip(keys, values, strict=True)), **row.columns()}
+            for values, selection in self._selections()
+            for row in selection._rows(measures, every, each=each)
+        ]
+        return with_numeric_keys(make_data_frame(rows), keys)
+
+    def plot(
+        self,
+        measure: str | None = None,
+        *,
+        kind: Literal["lines", "heatmap"] | None = None,
+        ax: Axes | Sequence[Axes] | None = None,
+    ) -> Figure | Axes | Sequence[Axes]:
+        """Plot one measure along the swept keys, by default the subject's first. See `Sweep.plot` for the rest."""
+        if not isinstance(measure, str | None):
+            raise DsimError(f'measure: got {measure!r:.60}; a sweep plots one at a time, such as "p99"')
+        estimates: dict[tuple[str, Values], dict[str, dict[str, Estimate]]] = {}
+        for values, selection in self._selections():
+            measure = measure or selection._measure_names(None)[0]
+            for row in selection._rows(measure, None):
+                shown = row.measure
+                estimates.setdefault((row.reader.variant, values), {})[row.reader.name] = {shown.name: row.estimate}
+        sweep = self._sweep
+        points = tuple(replace(one, estimates=estimates.get((one.variant, one.values), {})) for one in sweep.points)
+        title = self._text.removeprefix("for ")
+        drawn: Figure | Axes | Sequence[Axes] = replace(sweep, points=points, title=title)._draw(shown, kind, ax)
+        return drawn
+
+    def compare(
+        self, baseline: str | None = None, *, margin: float = MARGIN, confidence: float = CONFIDENCE
+    ) -> dict[Values, Comparison]:
+        """Return the comparison of the variants at each point, by its swept values."""
+        selections = self._selections()
+        return {values: one.compare(baseline, margin=margin, confidence=confidence) for values, one in selections}
+
+    def _selections(self) -> Iterator[tuple[Values, Selection]]:
+        """Yield one point at a time, which bounds the memory. Raises: DsimError if no point has the selection."""
+        points: dict[Values, list[SweepPoint]] = {}
+        for point in self._sweep.points:
+            points.setdefault(point.values, []).append(point)
+        error, has_any = DsimError("select: this sweep has not kept its runs; run it again"), False
+        for values, of_variants in points.items():
+            if not (parts := list(filter(None, map(self._sweep._results_of, of_variants)))):
+                continue
+            models = {variant: model for part in parts for variant, model in part.models.items()}
+            designs = {variant: design for part in parts for variant, design in part.origin.models.items()}
+            runs, origin = [run for part in parts for run in part.runs], replace(parts[0].origin, models=designs)
+            try:
+                selection = Selection(replace(parts[0], models=models, runs=runs, origin=origin), self._criteria)
+            except DsimError as missing:  # another point may have it, such as a third instance
+                error = missing
+            else:
+                has_any = True
+                yield values, selection
+        if not has_any:
+            raise error
