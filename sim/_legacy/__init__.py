@@ -7,6 +7,7 @@
 The other modules:
 
 - `difference_texts`: Released functions that put single differences into words.
+- `variant_pairs`: Released functions that judge differences which a caller supplies.
 - `versions`: The functions of `sim.kernel.rpc.versions` that find a key from the request's number, and know no
   tables.
 """

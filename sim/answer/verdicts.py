@@ -34,7 +34,7 @@ def verdicts(comparison: Comparison) -> tuple[Verdict, ...]:
 
 
 def _variant_verdicts(variant: str, overall: OverallVerdict) -> Iterator[Verdict]:
-    cells = without_repeats([cell for cell in overall.cells if cell.state in ("better", "worse", "open")])
+    cells = without_repeats([cell for cell in overall.cells if cell.is_notable and cell.state != "not counted"])
     if overall.word == "trade-off" or not cells:
         yield Verdict(overall.word, variant, overall.text)
     for cell in cells:

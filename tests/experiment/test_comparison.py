@@ -14,7 +14,6 @@ import sim
 from sim.answer import not_compared, verdicts
 from sim.answer.bimodal import bimodal_sentence
 from sim.core.errors import DsimError
-from sim.core.statistics import holm
 from sim.experiment._metrics.estimates import scope_estimates
 from sim.experiment._running.warmup import Warmup
 from sim.experiment._verdicts.comparison import Comparison, Difference, compare
@@ -60,18 +59,17 @@ def test_differences_are_other_minus_base_in_pairs() -> None:
     assert back.difference.value == pytest.approx(-difference.difference.value)
 
 
-def test_primary_metrics_are_adjusted_over_all_variants_and_sources() -> None:
+def test_p_values_are_adjusted_over_the_cells_of_each_variant() -> None:
     slower = {"users": common_luck(1.01), "robots": common_luck(1.1)}
     results = made.results({"base": dict.fromkeys(slower, common_luck()), "one": slower, "two": slower})
     comparison = compare(results)
     primary = [difference for difference in comparison.differences if difference.primary]
     assert len(primary) == 2 * 2 * 3
-    assert [d.adjusted_p for d in primary] == holm([d.p_value for d in primary])
-    samples = [results.measured(v, "users").samples(P99) for v in ("base", "one")]
-    bonferroni = samples[1].difference_from(samples[0]).interval(1 - 0.05 / 12)
-    assert comparison.of("one", "users", P99).difference.low == pytest.approx(bonferroni.low)
-    exploratory = [difference for difference in comparison.differences if not difference.primary]
-    assert all(math.isnan(difference.adjusted_p) for difference in exploratory)
+    cells = [cell for cell in comparison.overall["one"].cells if cell.before != cell.after]
+    tested = [comparison.of("one", cell.flow, cell.metric) for cell in cells]
+    assert len(tested) == 2 * 3
+    expected = stats.false_discovery_control([entry.p_value for entry in tested])
+    assert [entry.adjusted_p for entry in tested] == pytest.approx(expected, abs=0.0, rel=1e-9)
 
 
 @pytest.mark.parametrize(
@@ -118,8 +116,7 @@ def test_without_failures_there_is_a_bound_never_plus_minus_zero() -> None:
     difference = comparison.of("other", "users", "availability")
     assert difference.difference.value == 0.0
     assert difference.difference.low < 0.0 < difference.difference.high
-    assert difference.verdict == "undecided"
-    assert difference.more_replications is not None
+    assert (difference.verdict, difference.more_replications) == ("equal", None)
     many = compared(common_luck(requests=10_000), common_luck(requests=10_000))
     assert many.of("other", "users", "availability").verdict == "equal"
 
@@ -189,7 +186,9 @@ def test_sources_that_one_variant_lacks_are_explained() -> None:
 
 def test_withheld_and_infinite_quantiles_are_explained() -> None:
     short = compared(common_luck(1.4, requests=900))
-    assert not_compared(short) == ("Not compared: p99 in other, since p99 needs at least 1,000 requests a run",)
+    assert not_compared(short) == ()
+    (sentence,) = not_compared(compared(common_luck(1.4, requests=90)))
+    assert sentence.startswith("Not compared: p99 in other, since p99 needs at least 1,000 requests")
     assert said(short).startswith("p99 rises")  # all runs together have enough requests
     comparison = compared(common_luck(failed=100))
     infinite = comparison.of("other", "users", P99)

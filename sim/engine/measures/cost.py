@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from sim.core.numbers import format_number, format_quantity
 from sim.core.parameters import Parameter
-from sim.core.statistics import Estimate, Samples
+from sim.core.statistics import Estimate
 from sim.core.words import listed
 from sim.engine.measures.instance_hours import HOUR_S, instance_hours
 from sim.engine.measures.measure import Measure, MeasureInput, register
@@ -31,16 +31,12 @@ class ResourceCost(Measure):
     def limit(self) -> Parameter:
         return Parameter("number", at_least=0.0)
 
-    def verdict(self, base: Samples, own: Samples) -> str:
-        before, now = base.estimate().value, own.estimate().value
-        if not abs(now - before) > self.margin(before, 0.005):
-            return ""
-        change = (
-            f" ({format_quantity(abs(now / before - 1.0), 'share', 2)} {'less' if now < before else 'more'})"
-            if before
-            else ""
-        )
-        return change_clause(self.label, format_quantity(before), format_quantity(now), rises=now > before) + change
+    def change_text(self, before: Estimate, now: Estimate) -> str:
+        old, new = before.value, now.value
+        clause = change_clause(self.label, format_quantity(old), format_quantity(new), rises=new > old)
+        if not old:
+            return clause
+        return f"{clause} ({format_quantity(abs(new / old - 1.0), 'share', 2)} {'less' if new < old else 'more'})"
 
 
 @register

@@ -37,11 +37,11 @@ class InstanceHours(Measure):
         scope = " in all services" if len(seen.services) > 1 else ""
         return f"{self.text(of, spread=False)} instance-hours, {mean} instances on average{scope}{providers}"
 
-    def verdict(self, base: Samples, own: Samples) -> str:
-        before, now = base.estimate().value, own.estimate().value
-        change = self._format_change(before, now)
-        clause = change_clause(self.label, format_quantity(before), format_quantity(now), rises=now > before)
-        return change and f"{clause} ({change})"
+    def change_text(self, before: Estimate, now: Estimate) -> str:
+        old, new = before.value, now.value
+        change = self._format_change(old, new)
+        clause = change_clause(self.label, format_quantity(old), format_quantity(new), rises=new > old)
+        return f"{clause} ({change})" if change else clause
 
     def aside(self, base: Samples, own: Samples) -> str:
         change = self._format_change(base.estimate().value, own.estimate().value)

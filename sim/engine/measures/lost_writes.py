@@ -36,10 +36,7 @@ class LostWrites(Measure):
     def alert(self, of: Estimate) -> str:
         return f"{format_quantity(of.value)} acknowledged writes were lost"
 
-    def verdict(self, base: Samples, own: Samples) -> str:
-        before, now = base.estimate(), own.estimate()
-        if not (now.low > before.high or now.high < before.low):
-            return ""
+    def change_text(self, before: Estimate, now: Estimate) -> str:
         old, new = format_quantity(before.value), format_quantity(now.value)
         return change_clause(self.label, old, new, rises=now.value > before.value)
 

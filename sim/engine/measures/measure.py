@@ -110,8 +110,7 @@ class Measure:
     place: int = 100
     """The sort order in tables."""
     primary: bool = False
-    """Whether comparisons of variants judge this measure as better, worse or equal. The confidence intervals of all
-    such measures hold together at 95 %."""
+    """Whether this is one of the main measures of a comparison, which the forest plot always shows."""
     phrase: str = ""
     """The format string with which the web page shows a value of this measure when it judges a change: `p99 {}`."""
     shared: str = ""
@@ -217,7 +216,10 @@ class Measure:
         return ""
 
     def verdict(self, base: Samples, own: Samples) -> str:
-        """Describe how a variant differs from the baseline; empty if that is uncertain or within the margin."""
+        """Describe how a variant differs from the baseline; empty if that is uncertain or within the margin.
+
+        Comparisons do not call this: the scorecard decides, and `change_text` gives the words.
+        """
         contrast, before, now = own.difference_from(base), base.estimate(), own.estimate()
         if decide(contrast.interval(), self.margin(before.value), contrast.p_value() <= 1.0 - CONFIDENCE) != "differs":
             return ""

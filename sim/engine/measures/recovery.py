@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from sim.core.numbers import format_quantity
-from sim.core.statistics import Averages, Estimate, Samples
+from sim.core.statistics import Averages, Estimate
 from sim.core.statistics.contrast import Contrast
 from sim.core.statistics.estimate import withheld_estimate
 from sim.core.statistics.means import CONFIDENCE
@@ -96,14 +96,6 @@ class RecoveryTime(Measure):
 
     def missing_value_sentence(self, of: Estimate) -> str:
         return of.reason
-
-    def verdict(self, base: Samples, own: Samples) -> str:
-        contrast = own.difference_from(base)
-        if not math.isinf(contrast.value):
-            return super().verdict(base, own)
-        if contrast.p_value() > 1.0 - CONFIDENCE:
-            return ""
-        return f"{self.change_text(base.estimate(), own.estimate())}: {contrast.reason}"
 
 
 def _recoveries(run: Run, seen: MeasureInput) -> list[Recovery]:

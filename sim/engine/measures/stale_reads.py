@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from sim.core.statistics import Estimate, Samples, Shares
+from sim.core.statistics import Estimate, Shares
 from sim.engine.measures.measure import MARGIN, Measure, MeasureInput, register
 from sim.engine.measures.wording import change_clause
 from sim.engine.observed.run import Run
@@ -77,10 +77,7 @@ class StaleReads(Measure):
             "with `key`, and a run without sampling. Reads of etcd are not checked"
         )
 
-    def verdict(self, base: Samples, own: Samples) -> str:
-        before, now = base.estimate(), own.estimate()
-        if math.isnan(before.value + now.value) or not super().verdict(base, own):
-            return ""
+    def change_text(self, before: Estimate, now: Estimate) -> str:
         old, new = (self.text(one, spread=False) if one.value else "0 %" for one in (before, now))
         return change_clause(self.label, old, new, rises=now.value > before.value)
 

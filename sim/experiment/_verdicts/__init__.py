@@ -2,7 +2,8 @@
 
 - `comparison`: Compare variants with a baseline on common random numbers: differences, confidence intervals and
   verdicts.
-- `differences`: Paired differences between two variants, with a verdict for each traffic class, endpoint and metric.
+- `differences`: One cell of a comparison, as `Comparison.of` and `Comparison.differences` give it.
+- `views`: The lists of a comparison, derived from its cells: `differences`, `endpoints` and `changes`.
 - `robustness`: Check whether a comparison's verdict also holds with all uncertain parameters pessimistic, and with
   all optimistic.
 - `corner_verdicts`: Whether a comparison's verdicts also hold with all uncertain parameters at their pessimistic or

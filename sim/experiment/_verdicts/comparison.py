@@ -5,33 +5,28 @@ docs/reference/statistics.md explains the methods.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+import math
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from sim.core.errors import DsimError
 from sim.core.statistics import (
     Estimate,
+    Samples,
 )
 from sim.core.statistics.means import CONFIDENCE
-from sim.core.statistics.paired import sign_test
 from sim.engine.measures import MEASURES, Measure
 from sim.engine.measures._names import ERRORS, SUCCESSES, column_name, subtracted_from
 from sim.engine.measures.measure import MARGIN
+from sim.engine.observed._subjects import Flow
 from sim.experiment._metrics.bimodal import BimodalOutcome
-from sim.experiment._metrics.estimates import Estimates
 from sim.experiment._metrics.replications import Replications
-from sim.experiment._storage.tables import make_data_frame, record_to_row
-from sim.experiment._verdicts.differences import (
-    Difference,
-    Meaning,
-    VariantPair,
-    differences,
-    endpoint_differences,
-    traffic_class_pair,
-)
-from sim.experiment._verdicts.scorecard.cells import cell_of_difference
-from sim.experiment._verdicts.scorecard.readings import read_variant
+from sim.experiment._storage.tables import estimate_columns, make_data_frame, record_to_row
+from sim.experiment._verdicts import views
+from sim.experiment._verdicts.differences import Difference, Meaning, cell_of_difference, difference_of_cell
+from sim.experiment._verdicts.scorecard.cells import Cell
+from sim.experiment._verdicts.scorecard.readings import VariantReadings, measure_reading, read_variant, samples_reading
 from sim.experiment._verdicts.scorecard.verdict import OverallVerdict, judge
 from sim.experiment.display import NotebookDisplay
 
@@ -42,9 +37,11 @@ if TYPE_CHECKING:
     from sim.scenario.analysis.outlook import Outlook
 
 
-__all__ = ["Comparison", "Difference", "Meaning", "VariantPair", "compare", "differences"]
+__all__ = ["Comparison", "Difference", "Meaning", "compare", "compare_samples"]
 
 KEYS = ("variant", "source", "metric")
+_PART_NOTE = "Measures of the whole run, such as cost and lost writes, are not compared."
+_TEST_COLUMNS = ("difference", "difference_low", "difference_high", "margin")
 _CELL_COLUMNS = ("flow", "metric", "label", "before", "after", "state", "is_large", "more_runs")
 
 
@@ -82,7 +79,9 @@ class Comparison(NotebookDisplay):
     """Acknowledged writes that a database lost, by variant, as in `extras`; empty if no variant lost any."""
     overall: Mapping[str, OverallVerdict] = field(default_factory=dict, kw_only=True, repr=False)
     """The verdict on each variant, which follows from its `scorecard`: its `word` (better, worse, trade-off, equal or
-    undecided), its `text`, and its `gains` and `losses`."""
+    undecided), its `text`, and its `gains` and `losses`. `unshared` lists the work that it adds or removes."""
+    part: str = field(default="", kw_only=True)
+    """The selection that was compared, such as `during app-2 dies (60 s to 70 s)`; empty for the whole runs."""
 
     def __post_init__(self) -> None:
         """Keep `instance_hours` and `lost_writes` equal to their entries in `extras`. If either field is given, it
@@ -109,13 +108,18 @@ class Comparison(NotebookDisplay):
 
         `flow` is empty for a measure of the whole system. `before` and `after` are the values of the baseline and the
         variant, in seconds, shares from 0 to 1, or counts per run. `state` is `better`, `worse`, `same`, `open` or
-        `not counted`, and `more_runs` estimates the further runs that would decide an open cell.
+        `not counted`, and `more_runs` estimates the further runs that would decide an open cell. `difference` is
+        `after` − `before`, with its interval in `difference_low` and `difference_high`. A cell is the same if that
+        interval lies within ±`margin`, or if its paired runs are identical.
         """
-        return make_data_frame(self._scorecard_rows()).reindex(columns=["variant", *_CELL_COLUMNS])
+        return make_data_frame(self._scorecard_rows()).reindex(columns=["variant", *_CELL_COLUMNS, *_TEST_COLUMNS])
 
     def _scorecard_rows(self) -> list[dict[str, object]]:
         return [
-            {"variant": variant} | {name: getattr(cell, name) for name in _CELL_COLUMNS}
+            {"variant": variant}
+            | {name: getattr(cell, name) for name in _CELL_COLUMNS}
+            | estimate_columns("difference", cell.evidence.difference)
+            | {"margin": cell.evidence.margin}
             for variant, verdict in self.overall.items()
             for cell in verdict.cells
         ]
@@ -123,16 +127,23 @@ class Comparison(NotebookDisplay):
     def of(self, variant: str, source: str, metric: str) -> Difference:
         """Return the difference for one variant, traffic class and metric, such as `p99` or `latency_p99_s`.
 
-        Raises: DsimError if it was not compared.
+        `source` can also name a flow as a claim does, such as `worker.thumbnail`, or be "" for the whole system.
+
+        Raises: DsimError if it was not compared, or if `source` fits several flows.
         """
         column = SUCCESSES if metric == ERRORS else column_name(metric)
-        for difference in self.differences:
-            if (difference.variant, difference.source, difference.metric) == (variant, source, column):
-                return _as_errors(difference) if metric == ERRORS else difference
-        known = {key: dict.fromkeys(getattr(d, key) for d in self.differences) for key in KEYS}
+        cells = views.index_cells(self.overall[variant]).values() if variant in self.overall else ()
+        entries = [*self.differences, *(difference_of_cell(variant, cell, primary=False) for cell in cells)]
+        own = [entry for entry in entries if entry.variant == variant]
+        source = source if any(entry.source == source for entry in own) else _flow_meant_by(source, cells)
+        for entry in own:
+            if entry.source == source and entry.metric in (column, metric):
+                return _as_errors(entry) if (metric, entry.metric) == (ERRORS, SUCCESSES) else entry
+        known = {key: dict.fromkeys(getattr(entry, key) or '""' for entry in entries) for key in KEYS}
+        known["metric"] = dict.fromkeys(entry.metric for entry in own if entry.source == source) or known["metric"]
         allowed = "; ".join(f"{key}: {', '.join(names) or 'none'}" for key, names in known.items())
         why = "".join(f"; {note}" for note in self.notes)
-        for key, given in zip(KEYS, (variant, source, column), strict=True):
+        for key, given in zip(KEYS, (variant, source or '""', column), strict=True):
             if given not in known[key]:
                 why += f"; the {key} {given} is not among these"
         if column in MEASURES and column not in known["metric"]:
@@ -143,10 +154,18 @@ class Comparison(NotebookDisplay):
 
     def to_frame(self) -> pd.DataFrame:
         """Return one row per variant, traffic class and metric. Each estimate has value, `_low` and `_high` columns."""
-        rows = map(record_to_row, self.differences)
+        rows = (record_to_row(entry, *entry._columns()) for entry in self.differences)
         return make_data_frame(rows).drop(
             columns=["unpaired", "called"], errors="ignore"
         )  # `unpaired` has the same value
+
+
+def _flow_meant_by(reference: str, cells: Iterable[Cell]) -> str:
+    """Return the full name of the flow that a claim would mean, or else the reference itself."""
+    names = sorted({cell.flow for cell in cells if isinstance(cell.key, Flow) and cell.key.name.is_meant_by(reference)})
+    if len(names) > 1:
+        raise DsimError(f"comparison: got {reference}, which fits several flows; must be one of {'; '.join(names)}")
+    return names[0] if names else reference
 
 
 def _as_errors(successes: Difference) -> Difference:
@@ -170,34 +189,107 @@ def compare(
         baseline: the name of a variant; by default the first.
         margin: the relative difference that still counts as equal. It is a share of the value for rates and latencies,
             and of the unavailability for availability (at least 1 request in 10,000 by default).
-        confidence: the joint confidence level of a variant's scorecard, and that of all primary differences.
+        confidence: the confidence level of each interval, and of all decided cells of a variant together.
 
     Raises: DsimError if there is nothing to compare.
     """
+    _check_margin(margin)
+    baseline = _choose_baseline(results.variants, baseline)
+    replications = len(results.of(baseline))
+    extra = [] if results._part else results.extra_measures()
+    before = _read_with_extras(results, baseline, extra)
+    overall, found, endpoints = {}, list[Difference](), list[Difference]()
+    for variant in (variant for variant in results.variants if variant != baseline):
+        after, classes = _read_with_extras(results, variant, extra), _shared_classes(results, baseline, variant)
+        old = replace(before, details=[*before.details, *(r for one in classes for r in one.readings(one.base))])
+        new = replace(after, details=[*after.details, *(r for one in classes for r in one.readings(one.other))])
+        verdict = judge(old, new, margin, confidence, with_details=True)
+        overall[variant] = verdict = verdict if replications > 1 else views.without_verdict(verdict)
+        cells = views.index_cells(verdict)
+        found += [entry for one in classes for entry in one.differences(cells)]
+        if results._part and not classes:
+            found += _all_differences(variant, verdict)
+        elif results.judged is None:
+            endpoints += views.endpoint_view(variant, verdict, found)
+    notes = tuple(_comparison_notes(results, baseline))
+    comparison = Comparison(
+        baseline, replications, tuple(found), (), notes, results.caveat, endpoints=tuple(endpoints), overall=overall
+    )
+    return replace(comparison, part=results._part) if results._part else _with_whole_run(comparison, results, extra)
+
+
+def compare_samples(
+    samples: Mapping[str, Sequence[tuple[str, Measure, Samples]]],
+    baseline: str | None = None,
+    *,
+    part: str = "",
+    margin: float = MARGIN,
+    confidence: float = CONFIDENCE,
+) -> Comparison:
+    """Compare any measurements, such as those of calls or resources, with the same test as `compare`.
+
+    Args:
+        samples: for each variant, the name of a subject, a measure, and its `Averages`, `Latencies` or `Shares` in the
+            order of the replications. The measure need not be registered.
+        part: describes the selection.
+
+    Raises: DsimError if there is nothing to compare.
+    """
+    _check_margin(margin)
+    baseline = _choose_baseline(list(samples), baseline)
+    readings = {variant: _read_samples(own) for variant, own in samples.items()}
+    counts = {len(reading.by_run) for own in readings.values() for reading in own.others}
+    if len(counts) != 1:
+        given = f"{' and '.join(map(str, sorted(counts)))} replications" if counts else "no measurements"
+        raise DsimError(f"comparison: got {given}; must be the same replications of every variant")
+    replications, overall = counts.pop(), {}
+    for variant in (variant for variant in samples if variant != baseline):
+        verdict = judge(readings[baseline], readings[variant], margin, confidence)
+        overall[variant] = verdict if replications > 1 else views.without_verdict(verdict)
+    found = tuple(entry for variant, verdict in overall.items() for entry in _all_differences(variant, verdict))
+    subjects = [{name for name, _, _ in own} for own in samples.values()]
+    partial = sorted(set.union(*subjects) - set.intersection(*subjects))
+    notes = [f"Compared only where both variants have it: {', '.join(partial)}."] if partial else []
+    return Comparison(baseline, replications, found, (), (*notes, _PART_NOTE), overall=overall, part=part)
+
+
+def _read_samples(samples: Sequence[tuple[str, Measure, Samples]]) -> VariantReadings:
+    readings = []
+    for name, measure, values in samples:
+        reading = replace(samples_reading(measure, values, name), is_relevant=True)
+        is_withheld = math.isnan(values.estimate().value)
+        readings.append(replace(reading, value=math.nan) if is_withheld else reading)
+    return VariantReadings([], readings, [], has_stopped=False, design={})
+
+
+def _all_differences(variant: str, verdict: OverallVerdict) -> list[Difference]:
+    return [difference_of_cell(variant, cell) for cell in verdict.cells or verdict.details]
+
+
+def _check_margin(margin: float) -> None:
     if not isinstance(margin, int | float) or not 0.0 <= margin < 1.0:
         raise DsimError(f"margin: got {margin!r}; must be a share from 0 to below 1; give e.g. 0.05 for 5 %")
-    baseline = _choose_baseline(results, baseline)
-    replications = len(results.of(baseline))
-    found = differences(list(_variant_pairs(results, baseline)), replications, margin, confidence)
-    notes, extra = tuple(_comparison_notes(results, baseline)), results.extra_measures()
+
+
+def _read_with_extras(results: Replications, variant: str, extra: Sequence[Measure]) -> VariantReadings:
+    details = [measure_reading(measure, results.measured(variant).seen, "") for measure in extra]
+    return replace(read_variant(results, variant), details=details)
+
+
+def _with_whole_run(comparison: Comparison, results: Replications, extra: Sequence[Measure]) -> Comparison:
+    """Add what only whole runs have: optional measures, bimodal outcomes and outlooks."""
     measured = {variant: results.measured(variant) for variant in results.variants}
-    extras = {measure.name: {variant: own[measure.name] for variant, own in measured.items()} for measure in extra}
-    changes = [change for measure in extra for change in _extra_measure_changes(results, measure, measured, baseline)]
-    outlooks = _variant_outlooks(results)
-    offered = {variant: measured[variant]["offered_per_s"].value for variant in outlooks}
-    bimodal = results.fates()
-    changes += _bimodal_changes(bimodal, found, baseline, replications, confidence)
-    others = [variant for variant in results.variants if variant != baseline]
-    sides = [((results, baseline), (results, variant)) for variant in others]
-    endpoints = endpoint_differences(sides, found, margin, confidence)
-    overall = dict.fromkeys(others, OverallVerdict("undecided"))
-    if replications > 1:
-        before = read_variant(results, baseline)
-        overall = {variant: judge(before, read_variant(results, variant), margin, confidence) for variant in others}
-    return Comparison(
-        baseline, replications, found, bimodal, notes, results.caveat, extras, tuple(changes), outlooks, offered, (),
-        endpoints, overall=overall,
-    )  # fmt: skip
+    bimodal, outlooks = results.fates(), _variant_outlooks(results)
+    changes = [change for measure in extra for change in views.measure_changes(measure, comparison.overall)]
+    changes += views.bimodal_changes(bimodal, comparison.differences, comparison.baseline, comparison.replications)
+    return replace(
+        comparison,
+        fates=bimodal,
+        extras={measure.name: {variant: own[measure.name] for variant, own in measured.items()} for measure in extra},
+        changes=tuple(changes),
+        outlooks=outlooks,
+        offered_per_s={variant: measured[variant]["offered_per_s"].value for variant in outlooks},
+    )
 
 
 def _variant_outlooks(results: Replications) -> dict[str, Outlook]:
@@ -207,68 +299,27 @@ def _variant_outlooks(results: Replications) -> dict[str, Outlook]:
     return outlooks if any(found.unknowns or found.recorded_per_s for found in outlooks.values()) else {}
 
 
-def _extra_measure_changes(
-    results: Replications, measure: Measure, measured: Mapping[str, Estimates], baseline: str
-) -> Iterator[tuple[Meaning, str, str]]:
-    name, base = measure.name, measured[baseline]
-    for variant, own in measured.items():
-        if variant != baseline and (text := measure.verdict(base.samples(name), own.samples(name))):
-            yield measure.meaning(own[name].value - base[name].value), variant, text
-
-
-def _bimodal_changes(
-    bimodal: Sequence[BimodalOutcome], found: Sequence[Difference], baseline: str, replications: int, confidence: float
-) -> Iterator[tuple[Meaning, str, str]]:
-    """Compare variants by their numbers of runs that went badly, if their runs split into two groups (a bimodal
-    outcome) and the means are therefore inconclusive."""
-    decided = {(entry.variant, entry.source) for entry in found if entry.primary and entry.verdict == "differs"}
-    groups = {(outcome.variant, outcome.source): outcome for outcome in bimodal}
-    several = len({entry.source for entry in found}) > 1
-    for entry in found:
-        own, base = (groups.get((variant, entry.source)) for variant in (entry.variant, baseline))
-        outcome = own or base
-        if outcome is None or outcome.metric != entry.metric or (entry.variant, entry.source) in decided:
-            continue
-        if own and base and own.happened != base.happened:
-            continue
-        bad, bad_before = (set(side.groups[0].replications if side else ()) for side in (own, base))
-        meaning: Meaning = "worse" if len(bad) > len(bad_before) else "better"
-        agrees = entry.measure.meaning(entry.difference.value) == meaning  # without two groups, all runs may be bad
-        if agrees and sign_test(len(bad - bad_before), len(bad_before - bad)) <= 1.0 - confidence:
-            whose = f" for {entry.source}" if several else ""
-            text = f"{len(bad)} of {replications} runs {outcome.happened}{whose}, instead of {len(bad_before)}"
-            yield meaning, entry.variant, text
-
-
-def _choose_baseline(results: Replications, baseline: str | None) -> str:
-    if len(results.variants) < 2:
+def _choose_baseline(variants: Sequence[str], baseline: str | None) -> str:
+    if len(variants) < 2:
         raise DsimError(
-            f"comparison: got the results of variant {results.variants[0]} alone; must be at least two; "
+            f"comparison: got the results of variant {variants[0]} alone; must be at least two; "
             "add variants: to the scenario, or run them all"
         )
-    baseline = results.variants[0] if baseline is None else baseline
-    if baseline not in results.variants:
-        raise DsimError(f"baseline: got {baseline}; must be one of {', '.join(results.variants)}")
+    baseline = variants[0] if baseline is None else baseline
+    if baseline not in variants:
+        raise DsimError(f"baseline: got {baseline}; must be one of {', '.join(variants)}")
     return baseline
 
 
-def _variant_pairs(results: Replications, baseline: str) -> Iterator[VariantPair]:
-    """Yield the estimates to compare with the baseline's, for each other variant and each traffic class that both
-    have."""
-    for variant in results.variants:
-        for source in results.sources:
-            if variant != baseline and {variant, baseline} <= set(results.variants_with(source)):
-                yield _variant_pair(results, variant, baseline, source)
-
-
-def _variant_pair(results: Replications, variant: str, baseline: str, source: str) -> VariantPair:
+def _shared_classes(results: Replications, baseline: str, variant: str) -> list[views.ClassMetrics]:
     numbers = [sorted(run.replication for run in results.of(name)) for name in (baseline, variant)]
     if numbers[0] != numbers[1]:
         raise DsimError(
             f"comparison: got {len(numbers[1])} replications of {variant} and {len(numbers[0])} of {baseline}; must be "
             "the same ones, since they are compared in pairs; run both again"
         )
-    return traffic_class_pair((results, baseline), (results, variant), source)
+    shared = [source for source in results.sources if {variant, baseline} <= set(results.variants_with(source))]
+    return [views.ClassMetrics((results, baseline), (results, variant), source) for source in shared]
 
 
 def _comparison_notes(results: Replications, baseline: str) -> Iterator[str]:
@@ -282,3 +333,5 @@ def _comparison_notes(results: Replications, baseline: str) -> Iterator[str]:
         yield from results.scenario.comparison_notes
     if results.warmup is not None and not results.warmup.found:
         yield results.warmup.sentence
+    if results._part:
+        yield _PART_NOTE

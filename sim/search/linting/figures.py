@@ -13,6 +13,9 @@ from sim.engine.measures.availability import pooled_availability
 from sim.engine.measures.measure import MeasureInput
 from sim.engine.measures.stale_reads import StaleReads
 from sim.engine.observed.run import Run, combine_scopes
+from sim.experiment._verdicts.scorecard.evidence import holds_in_every_pair
+from sim.experiment._verdicts.scorecard.readings import Reading
+from sim.experiment._verdicts.scorecard.rows import Row
 
 MIN_FIXED_SHARE = 1.0 / 3.0
 """A fix must remove at least this fraction of the harm. The rest may have other causes, such as the fault itself."""
@@ -64,10 +67,15 @@ class TrialMetric:
         return 1.0 - better / worse if worse > 0.0 else 0.0
 
     def is_worse(self, one: Sequence[Run], other: Sequence[Run]) -> bool:
-        """Return whether `one` is significantly worse than `other` overall, and worse in every pair of runs."""
+        """Return whether `one` is worse than `other` by at least `least`, by the scorecard's rule for few runs."""
         least = self.least if self.kind == "share" else 1.0 - 1.0 / self.least
-        pairs = (self.harm_score(self.compute([a]), self.compute([b])) for a, b in zip(one, other, strict=False))
-        return self.harm_score(self.compute(one), self.compute(other)) >= least and all(harm > 0.0 for harm in pairs)
+        pairs = min(len(one), len(other))
+        row = Row(self._reading(other, pairs), self._reading(one, pairs))
+        return self.harm_score(row.after.value, row.before.value) >= least and holds_in_every_pair(row)
+
+    def _reading(self, runs: Sequence[Run], pairs: int) -> Reading:
+        by_run = tuple(self.compute([run]) for run in runs[:pairs])
+        return Reading("", self.name, self.name, self.kind, "other", self.compute(runs), by_run, self.is_availability)
 
 
 def _mean_ignoring_nan(values: Iterable[float]) -> float:

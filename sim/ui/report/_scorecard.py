@@ -6,13 +6,17 @@ from collections.abc import Sequence
 
 from sim.answer.verdicts import ORDER
 from sim.core.grid import TextTable
+from sim.core.numbers import MISSING, format_number, format_quantity
 from sim.experiment._verdicts.comparison import Comparison
 from sim.experiment._verdicts.scorecard.cells import Cell
 from sim.experiment._verdicts.scorecard.readings import JOB_COUNT
+from sim.experiment._verdicts.scorecard.shared_work import UnsharedWork
 from sim.experiment._verdicts.scorecard.verdict import OverallVerdict, without_repeats
 
 MOST_ROWS, FEWEST_ROWS = 10, 3
 """The rows of the table without `--full`, and those that each variant gets however many variants there are."""
+MOST_UNSHARED = 3
+"""The rows of added or removed work that each variant gets without `--full`."""
 WHOLE_SYSTEM = "whole system"
 
 
@@ -26,20 +30,49 @@ def scorecard_grid(comparison: Comparison, *, full: bool) -> list[TextTable]:
     """Return the table of the cells that differ, if there are any. Its caption counts those that do not fit."""
     verdicts = ranked_verdicts(comparison)
     most, is_single = max(MOST_ROWS // max(len(verdicts), 1), FEWEST_ROWS), len(verdicts) == 1
-    rows, hidden = list[list[str]](), list[Cell]()
+    rows, hidden = list[list[str]](), list[str]()
     for variant, verdict in verdicts:
-        differing = [cell for cell in verdict.cells if cell.state != "same"]
+        differing = [cell for cell in verdict.cells if cell.is_notable]
         differing = differing if full else without_repeats(differing)
         shown = differing if full else _most_important(verdict, differing, most)
-        hidden += [] if full else [cell for cell in differing if cell not in shown]
-        for cell in shown:
-            name = [] if is_single else [variant if cell is shown[0] else ""]
-            rows.append([*name, cell.flow or WHOLE_SYSTEM, cell.label, *cell.value_texts, cell.state_text])
+        unshared = verdict.unshared if full else verdict.unshared[:MOST_UNSHARED]
+        hidden += [] if full else [cell.state for cell in differing if cell not in shown]
+        hidden += [work.change for work in verdict.unshared[len(unshared) :]]
+        own = [[cell.flow or WHOLE_SYSTEM, cell.label, *cell.value_texts, cell.state_text] for cell in shown]
+        for position, row in enumerate([*own, *map(_unshared_row, unshared)]):
+            rows.append(row if is_single else ["" if position else variant, *row])
     if not rows:
         return []
     names = ["flow", "measure"] if is_single else ["variant", "flow", "measure"]
     headers = [*names, comparison.baseline, verdicts[0][0] if is_single else "variant", ""]
     return [TextTable("", headers, rows, len(names), _hidden_text(hidden))]
+
+
+def interval_grid(comparison: Comparison) -> list[TextTable]:
+    """Return the table of the intervals of all cells that are not the same, if there are any."""
+    rows = [
+        [variant, cell.flow or WHOLE_SYSTEM, cell.label, _interval_text(cell), cell.state]
+        for variant, verdict in ranked_verdicts(comparison)
+        for cell in verdict.cells
+        if cell.state != "same"
+    ]
+    title = f"Intervals of the differences from {comparison.baseline}, for the cells that are not the same"
+    return [TextTable(title, ["variant", "flow", "measure", "difference", ""], rows, names=3)] if rows else []
+
+
+def _interval_text(cell: Cell) -> str:
+    interval = cell.evidence.difference
+    if not interval.has_interval:
+        return MISSING
+    ends = dict.fromkeys(format_quantity(end, cell.unit, 2) for end in (interval.low, interval.high))
+    text = " to ".join(ends)
+    return f"{text.replace(' %', '')} points" if cell.unit == "share" else text
+
+
+def _unshared_row(work: UnsharedWork) -> list[str]:
+    count = format_number(work.per_run, 3)
+    values = [MISSING, count] if work.change == "added" else [count, MISSING]
+    return [work.flow, f"{work.label} per run", *values, work.change]
 
 
 def _most_important(verdict: OverallVerdict, cells: Sequence[Cell], most: int) -> list[Cell]:
@@ -49,8 +82,7 @@ def _most_important(verdict: OverallVerdict, cells: Sequence[Cell], most: int) -
     return [cell for cell in cells if cell in chosen]
 
 
-def _hidden_text(cells: Sequence[Cell]) -> str:
+def _hidden_text(states: Sequence[str]) -> str:
     """Return `--full shows more cells: 3 worse, 1 open`."""
-    states = [cell.state for cell in cells]
     counts = ", ".join(f"{states.count(state)} {state}" for state in dict.fromkeys(states))
-    return f"--full shows more cells: {counts}" if cells else ""
+    return f"--full shows more cells: {counts}" if states else ""

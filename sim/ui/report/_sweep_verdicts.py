@@ -45,6 +45,10 @@ def best_point_sentences(points: Sequence[SweepPoint], label: Label, settings: L
         )
         if equal := [label(point) for point, _ in by_word["equal"]]:
             yield f"  As good: {join_first_few(equal)}."
+        if unclear := [(point, verdict) for point, verdict in by_word["undecided"] if verdict.least_certain_cell]:
+            at = f"at {label(unclear[0][0])}, " if unclear[1:] else ""
+            where = join_first_few([label(point) for point, _ in unclear])
+            yield f"  Possibly as good: {where} ({at}{unclear[0][1].text})."
     for word, introduction in INTRODUCTIONS.items():
         if found := [entry for entry in by_word[word] if entry[1].leading_cells]:
             example, verdict = max(found, key=lambda entry: _largest_ratio(entry[1]))

@@ -29,7 +29,7 @@ from sim.ui.report._labelled_lines import (
     simplified_lines,
     worst_period_lines,
 )
-from sim.ui.report._scorecard import ranked_verdicts, scorecard_grid
+from sim.ui.report._scorecard import interval_grid, ranked_verdicts, scorecard_grid
 from sim.ui.report._variants_table import (
     done_cells,
     measure_and_bottleneck_cells,
@@ -72,7 +72,7 @@ def print_comparison(
     if many:
         print_fitting_columns(console, variants_grid(found, comparison))
         console.print()
-    if full or not many or comparison.replications == 1:
+    if full or not many or comparison.part or comparison.replications == 1:
         print_paragraph(console, baseline_sentence(comparison))
     names = max(len(summary.variant) for summary in found) + 2
     for summary in found:
@@ -109,7 +109,7 @@ def print_comparison(
     if full:
         from sim.ui.report.evidence import full_details
 
-        print_parts(console, (*difference_grids(comparison), *full_details(results)))
+        print_parts(console, (*interval_grid(comparison), *difference_grids(comparison), *full_details(results)))
     print_causes(results, tested if full or not many else {}, console, full=full)
 
 
@@ -171,10 +171,11 @@ def _verdict_prefix(word: str, variant: str, names: int, style: str) -> Text:
 
 
 def baseline_sentence(comparison: Comparison) -> str:
-    """Return the sentence that names the baseline and the number of runs."""
+    """Return the sentence that names the baseline, the selected part and the number of runs."""
+    start = ", ".join(filter(None, [f"Compared with {comparison.baseline}", comparison.part]))
     if comparison.replications == 1:
-        return f"Compared with {comparison.baseline}: one run shows no spread, so there is no verdict; run at least two"
-    return f"Compared with {comparison.baseline}, {comparison.replications} runs each:"
+        return f"{start}: one run shows no spread, so there is no verdict; run at least two"
+    return f"{start}, {comparison.replications} runs each:"
 
 
 def values_grid(found: Sequence[Answer]) -> TextTable:
@@ -196,18 +197,28 @@ def values_grid(found: Sequence[Answer]) -> TextTable:
 def difference_grids(comparison: Comparison) -> Iterator[TextTable]:
     """Yield the table of every metric of every variant, with the gain from common random numbers."""
     several = len({difference.source for difference in comparison.differences}) > 1
+    scored = {
+        (name, cell.flow, cell.metric)
+        for name, one in comparison.overall.items()
+        for cell in one.cells
+        if not cell.span
+    }
+
+    def verdict_text(entry: Difference) -> str:
+        return entry.verdict if (entry.variant, entry.source, entry.metric) in scored else f"({entry.verdict})"
+
     columns: dict[str, Callable[[Difference], str] | None] = {
         "variant": lambda difference: difference.variant,
         "traffic": (lambda difference: difference.source) if several else None,
         "metric": lambda difference: difference.measure.label,
-        "": lambda difference: difference.verdict if difference.primary else f"({difference.verdict})",
+        "": verdict_text,
         "value": lambda difference: format_estimate(difference.other, difference.measure.unit),
         comparison.baseline: lambda difference: format_estimate(difference.base, difference.measure.unit),
         "narrower": _interval_gain,
     }
     yield TextTable.of(
-        "All metrics of the traffic, with the tests of their plain differences. Those in brackets are exploratory: one "
-        "in twenty differs by chance. Narrower: the factor by which common random numbers narrowed the interval",
+        "All metrics of the traffic. Those in brackets are not on the scorecard, and do not affect the verdict. "
+        "Narrower: the factor by which common random numbers narrowed the interval",
         comparison.differences,
         columns,
         names=3 + several,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from dataclasses import asdict, fields, replace
+from dataclasses import asdict, replace
 from typing import TYPE_CHECKING, Any
 
 from sim.answer import Answer, answer, verdicts
@@ -76,10 +76,13 @@ def comparison_document(results: Results, comparison: Comparison) -> dict[str, A
         ],
         "scorecard": comparison._scorecard_rows(),
         "verdicts": [asdict(verdict) for verdict in verdicts(comparison)],
-        "differences": [
-            {field.name: getattr(difference, field.name) for field in fields(difference)}
-            for difference in comparison.differences
+        "differences": [difference._columns() for difference in comparison.differences],
+        "unshared_work": [
+            {"variant": variant, **work._asdict()}
+            for variant, one in comparison.overall.items()
+            for work in one.unshared
         ],
+        "part": comparison.part,
         "notes": comparison.notes,
         "across_unknowns": {entry.variant: _robustness_document(entry) for entry in comparison.robustness},
     }

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import math
+import textwrap
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Any
 
 from matplotlib.axes import Axes
@@ -14,15 +15,18 @@ from matplotlib.patheffects import withStroke
 from matplotlib.ticker import FuncFormatter, MaxNLocator
 
 from sim.answer.verdicts import not_compared
+from sim.core.errors import DsimError
 from sim.core.numbers import MINUS, MISSING, DisplayUnit, format_estimate, format_quantity
-from sim.core.statistics import Verdict
 from sim.core.words import quoted
-from sim.engine.measures import MEASURES
 from sim.experiment._verdicts.comparison import Comparison, Difference, Meaning
-from sim.experiment._verdicts.scorecard.cells import State
+from sim.experiment._verdicts.differences import difference_of_cell
 from sim.ui.report import style
+from sim.ui.report._scorecard import WHOLE_SYSTEM
 
 ROW_HEIGHT_IN, AXIS_HEIGHT_IN = 0.62, 0.9
+_MOST_COLUMNS = 3
+_TITLE_CHARACTERS, _NAME_CHARACTERS = 60, 24
+"""The width at which text is wrapped: that of the titles in one row of panels together, and that of a row's name."""
 HALF_BAND = 0.2
 """Half the height, in rows, of the forest plot's shaded band within which a difference counts as equal."""
 Row = tuple[str, str | None]
@@ -53,52 +57,73 @@ VERDICT_STYLES: dict[Meaning, VerdictStyle] = {
 def forest(comparison: Comparison) -> style.Picture:
     """Plot each variant's difference from the baseline with its interval, one panel per comparable primary metric.
 
-    There is one row per variant, grouped by traffic class if there are several. Differences are in the metric's unit,
-    and also given in percent.
+    Further panels show the cells that the verdicts name, such as stale reads. There is one row per variant, grouped by
+    flow if there are several. Differences are in the metric's unit, and also given in percent.
     """
-    primary = [_as_on_scorecard(comparison, one) for one in comparison.differences if one.primary]
-    known = [difference for difference in primary if math.isfinite(difference.difference.value)]
-    metrics = list(dict.fromkeys(difference.metric for difference in known or primary))
-    rows = _plot_rows(primary)
-    height_in = AXIS_HEIGHT_IN + ROW_HEIGHT_IN * len(rows)
-    figure, (panels,) = style.make_axes_grid(1, len(metrics), height_in=height_in, sharey=True)
-    for axes, metric in zip(panels, metrics, strict=True):
-        _draw_panel(axes, [difference for difference in primary if difference.metric == metric], rows)
-    _name_rows(panels[0], rows)
+    shown = _shown_differences(comparison)
+    if not shown:
+        raise DsimError("forest: the variants have no measure in common; must share a traffic class or a flow")
+    known = [difference for difference in shown if math.isfinite(difference.difference.value)]
+    decided = [entry for entry in shown if entry.verdict == "differs" and not entry.primary]
+    titles = list(dict.fromkeys(map(_panel_title, [*known, *decided] or shown)))
+    columns = math.ceil(len(titles) / math.ceil(len(titles) / _MOST_COLUMNS))
+    bands = [titles[start : start + columns] for start in range(0, len(titles), columns)]
+    has_headings = len({entry.source for entry in shown}) > 1
+    band_rows = [_plot_rows([one for one in shown if _panel_title(one) in band], has_headings) for band in bands]
+    heights = [len(rows) for rows in band_rows]
+    height_in = AXIS_HEIGHT_IN + ROW_HEIGHT_IN * sum(heights) / len(bands)
+    figure, grid = style.make_axes_grid(len(bands), columns, height_in=height_in, sharey="row", height_ratios=heights)
+    for panels, band, rows in zip(grid, bands, band_rows, strict=True):
+        for axes, title in zip(panels, band, strict=False):
+            axes.set_title(textwrap.fill(title, _TITLE_CHARACTERS // columns))
+            _draw_panel(axes, [entry for entry in shown if _panel_title(entry) == title], rows)
+        for unused in panels[len(band) :]:
+            unused.set_axis_off()
+        _name_rows(panels[0], rows)
     signs = dict.fromkeys(VERDICT_STYLES[difference.meaning] for difference in known)
     style.draw_legend(
         figure,
-        f"How each variant differs from {quoted(comparison.baseline)}",
+        ", ".join(filter(None, [f"How each variant differs from {quoted(comparison.baseline)}", comparison.part])),
         [*map(_legend_handle, signs), Patch(color=style.PALE, label="counts as equal")],
     )
-    lines = f"Lines: 95 % intervals of {comparison.replications} pairs of runs, which hold jointly."
+    lines = f"Lines: confidence intervals from {comparison.replications} pairs of runs."
     style.footnote(figure, lines, *not_compared(comparison))
     return figure
 
 
-def _as_on_scorecard(comparison: Comparison, difference: Difference) -> Difference:
-    """Return a difference with the verdict of its cell, if the scorecard has one."""
-    verdicts: dict[State, Verdict] = {"better": "differs", "worse": "differs", "same": "equal"}
-    for cell in comparison.overall[difference.variant].cells:
-        if (cell.flow, cell.metric, cell.span) == (difference.source, difference.metric, None):
-            return replace(difference, verdict=verdicts.get(cell.state, "undecided"))
-    return difference
+def _shown_differences(comparison: Comparison) -> list[Difference]:
+    """Return the primary differences, and for all variants the rows that any variant's verdict names."""
+    shown = [entry for entry in comparison.differences if entry.primary]
+    present = {(entry.variant, entry.source, entry.metric, None) for entry in shown}
+    named = {
+        (cell.flow, cell.metric, cell.span)
+        for verdict in comparison.overall.values()
+        for cell in filter(None, [*verdict.leading_cells, verdict.least_certain_cell])
+    }
+    for variant, verdict in comparison.overall.items():
+        for cell in (*verdict.cells, *verdict.details):
+            row = cell.flow, cell.metric, cell.span
+            if row in named and (variant, *row) not in present:
+                shown.append(difference_of_cell(variant, cell, primary=False))
+    return shown
 
 
-def _plot_rows(differences: Sequence[Difference]) -> list[Row]:
+def _panel_title(entry: Difference) -> str:
+    return entry.measure.label if entry.primary else entry.label
+
+
+def _plot_rows(differences: Sequence[Difference], has_headings: bool) -> list[Row]:
     """Return the plot's rows from top to bottom."""
     sources: dict[str, dict[Row, None]] = {}
     for difference in differences:
         sources.setdefault(difference.source, {})[difference.source, difference.variant] = None
-    if len(sources) == 1:
+    if not has_headings:
         return [row for rows in sources.values() for row in rows]
     return [row for source, rows in sources.items() for row in ((source, None), *rows)]
 
 
 def _draw_panel(axes: Axes, differences: Sequence[Difference], rows: Sequence[Row]) -> None:
-    metric = differences[0].metric
-    unit = MEASURES[metric].unit_of([value for d in differences for value in (d.base.value, d.other.value)])
-    axes.set_title(MEASURES[metric].label)
+    unit = differences[0].measure.unit_of([value for d in differences for value in (d.base.value, d.other.value)])
     axes.axvline(0, color=style.GREY, linewidth=1.0, zorder=1)
     axes.grid(axis="y", visible=False)
     axes.tick_params(axis="y", length=0, labelcolor=style.BLACK)
@@ -177,7 +202,8 @@ def _draw_overflow_arrows(axes: Axes, change: Difference, y: int, unit: DisplayU
 
 
 def _name_rows(axes: Axes, rows: Sequence[Row]) -> None:
-    axes.set_yticks(range(len(rows)), [variant or source for source, variant in reversed(rows)])
+    names = [variant or textwrap.fill(source or WHOLE_SYSTEM, _NAME_CHARACTERS) for source, variant in reversed(rows)]
+    axes.set_yticks(range(len(rows)), names)
     axes.set_ylim(-0.45, len(rows) - 0.3)
     for label, (_, variant) in zip(axes.get_yticklabels(), reversed(rows), strict=True):
         if variant is None:

@@ -19,7 +19,7 @@ from sim.engine.measures import MEASURES
 from sim.engine.measures.measure import MARGIN
 from sim.experiment._metrics.groups import OutlierGroup
 from sim.experiment._verdicts.concerns import NOTABLE_SHARE
-from sim.experiment._verdicts.scorecard.cells import LARGE_MARGINS
+from sim.experiment._verdicts.scorecard.evidence import LARGE_MARGINS
 from sim.experiment.sweep import Objective, Sweep, SweepPoint
 from sim.scenario._variants.ranges import KeyRange
 from sim.scenario.analysis import words

@@ -10,7 +10,8 @@ import numpy as np
 import pytest
 from scipy import stats
 
-from sim.experiment._verdicts.scorecard.cells import Cell, _discoveries
+from sim.experiment._verdicts.scorecard.cells import Cell
+from sim.experiment._verdicts.scorecard.evidence import adjusted_p_values
 from sim.experiment._verdicts.scorecard.readings import Reading, Topic, VariantReadings
 from sim.experiment._verdicts.scorecard.verdict import judge, verdict_word
 
@@ -37,6 +38,7 @@ KINDS = {
     "=": cell("same", "worse", is_large=False),
     "slight+": cell("better", "better", is_large=False),
     "slight-": cell("worse", "worse", is_large=False),
+    "wide": cell("open", "worse", is_large=False),
     "void+": cell("not counted", "better"),
 }
 
@@ -56,6 +58,9 @@ KINDS = {
         ("slight+ slight-", "trade-off"),
         ("slight- +?", "undecided"),
         ("- void+", "worse"),
+        ("= wide", "undecided"),
+        ("+ wide", "better"),
+        ("slight+ wide", "better"),
         ("", "undecided"),
     ],
 )
@@ -115,4 +120,5 @@ def test_the_discoveries_are_those_of_scipy() -> None:
     generator = np.random.default_rng(3)
     for _ in range(20):
         p_values = generator.uniform(0.0, 1.0, 12) ** 4
-        assert _discoveries(p_values.tolist(), 0.95) == (stats.false_discovery_control(p_values) <= 0.05).tolist()
+        adjusted = adjusted_p_values(p_values.tolist())
+        assert [adjusted[p] for p in p_values] == pytest.approx(stats.false_discovery_control(p_values))

@@ -14,15 +14,18 @@ from typing import Literal, NamedTuple
 import numpy as np
 
 from sim.core.compiled.histogram import quantile
-from sim.core.names import _FlowName
+from sim.core.names import BacklogName, _FlowName
 from sim.core.numbers import Kind, format_configured_duration
-from sim.core.statistics import Latencies, Shares
+from sim.core.statistics import Averages, Latencies, Samples, Shares
+from sim.core.statistics.quantiles import RESOLUTION
 from sim.engine.measures import CLAIMED, MEASURES, Measure, MeasureInput, measures_of
 from sim.engine.measures.wording import subject
 from sim.engine.observed._clients import CONNECTED, client_counts
+from sim.engine.observed._flow_periods import job_scopes_by_source
 from sim.engine.observed._flow_scopes import flows_of_run
 from sim.engine.observed._processes import RAISED
-from sim.engine.observed.run import Run, Scope
+from sim.engine.observed._subjects import Flow, TrafficClass
+from sim.engine.observed.run import Run, Scope, combine_scopes
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._verdicts.concerns import DIAGNOSTICS, concerns
 
@@ -31,6 +34,8 @@ Topic = Literal["runs", "data", "success", "latency", "other", "cost"]
 FlowKind = Literal["class", "endpoint", "job", "all work"]
 """A traffic class, its requests to one endpoint, a kind of background work, or a class with all work that it causes."""
 Span = tuple[float, float]
+JobsBySource = Mapping[str, Sequence[Scope]]
+"""The jobs of one flow in each run, by the traffic class that caused them; "" stands for none."""
 PERCENTILES = (50, 90, 95, 99)
 STOPPED_RUNS = "runs"
 """The metric of the runs that stop early."""
@@ -63,18 +68,41 @@ class Reading:
     """False if the figure gets a row only where it is relevant in the other variant."""
     currency: str = ""
     span: Span | None = None
+    key: TrafficClass | Flow | None = None
+    """The traffic class or flow that `flow` names; None for any other subject."""
+    items: int = 0
+    """For a share, the number of all items in all runs."""
+    resolution: float = 0.0
+    """The largest relative error from the bins of a histogram."""
+    least_margin: float = 0.0
+    """The measure's own lower limit for the margin, in its unit."""
+    is_neutral: bool = False
+    """Whether neither direction is better, as for utilization."""
 
 
 class FlowReadings(NamedTuple):
     """The figures of one flow. `items` counts those of all runs."""
 
-    name: str
+    key: TrafficClass | Flow
     kind: FlowKind
     items: int
     succeeded: Reading
     percentiles: Mapping[int, Reading]
     mean: Reading
     further: Sequence[Reading]
+    by_source: JobsBySource | None = None
+    """None for requests, and if the runs do not have this split."""
+    consumers: tuple[str, ...] = ()
+    """The services whose `delivery_*` measures include these jobs."""
+
+    @property
+    def name(self) -> str:
+        return str(self.key)
+
+    @property
+    def origin(self) -> str:
+        """The traffic class or the queue from which the items come."""
+        return self.key.name.origin if isinstance(self.key, Flow) else self.key.name
 
 
 class Question(NamedTuple):
@@ -96,6 +124,8 @@ class VariantReadings:
     has_stopped: bool
     design: Mapping[str, object]
     """The model as plain data; empty if the results do not have it."""
+    details: Sequence[Reading] = ()
+    """Further figures that a comparison reports, but that do not affect its verdict."""
 
     def all_readings(self) -> Iterator[Reading]:
         for flow in self.flows:
@@ -104,9 +134,13 @@ class VariantReadings:
 
 
 def read_variant(results: Replications, variant: str) -> VariantReadings:
-    """Return the figures of one variant."""
-    runs, questions = results.of(variant), _questions(results, variant)
-    others = [*_run_readings(runs), *_measure_readings(results, variant), *_asked_readings(results, variant, questions)]
+    """Return the figures of one variant. A selected part of the runs has only those of its flows."""
+    runs = results.of(variant)
+    others, questions = [_stop_reading(runs)], []
+    if not results._part:
+        questions = _questions(results, variant)
+        others += [*_run_readings(runs), *_measure_readings(results, variant)]
+        others += _asked_readings(results, variant, questions)
     return VariantReadings(
         [*_class_flows(results, variant), *_handler_flows(runs)],
         others,
@@ -122,7 +156,7 @@ def read_variant(results: Replications, variant: str) -> VariantReadings:
 def _class_flows(results: Replications, variant: str) -> Iterator[FlowReadings]:
     runs = results.of(variant)
     for source in results.models[variant].sources:
-        requests = _flow_readings(source.name, "class", [run.scope("source", source.name) for run in runs])
+        requests = flow_readings(TrafficClass(source.name), "class", [run.scope("source", source.name) for run in runs])
         # Open traffic sets its own rate, and the requests of long-lived clients are reconnects.
         if source.is_closed and not client_counts(runs[0], CONNECTED, [source.name]):
             rate = measure_reading(
@@ -130,17 +164,36 @@ def _class_flows(results: Replications, variant: str) -> Iterator[FlowReadings]:
             )
             requests = requests._replace(further=[*requests.further, rate])
         yield requests
-        yield _flow_readings(source.name, "all work", [run.scope(run.all_work, source.name) for run in runs])
+        yield flow_readings(
+            TrafficClass(source.name), "all work", [run.scope(run.all_work, source.name) for run in runs]
+        )
 
 
 def _handler_flows(runs: Sequence[Run]) -> Iterator[FlowReadings]:
     by_run = [flows_of_run(run) for run in runs]
+    splits = [job_scopes_by_source(run) for run in runs]
+    queues = {str(BacklogName.parse(scope.name).queue) for scope in runs[0].scopes if scope.kind == "queue"}
     for name in (name for name in by_run[0] if all(name in flows for flows in by_run)):
         scopes = [flows[name] for flows in by_run]
-        yield _flow_readings(str(name), "job" if scopes[0].kind == "flow" else "endpoint", scopes)
+        if scopes[0].kind != "flow":
+            yield flow_readings(Flow(name, is_job=False), "endpoint", scopes)
+            continue
+        yield flow_readings(Flow(name, is_job=True), "job", scopes)._replace(
+            by_source=_jobs_by_source([split.get(name, {}) for split in splits]) or None,
+            consumers=tuple(handler.service for handler in name.handlers) if name.origin in queues else (),
+        )
 
 
-def _flow_readings(name: str, kind: FlowKind, scopes: Sequence[Scope]) -> FlowReadings:
+def _jobs_by_source(by_run: Sequence[Mapping[str, Scope]]) -> JobsBySource:
+    """Return one flow's jobs in each run, for the traffic classes that cause any."""
+    sources = dict.fromkeys(name for scopes in by_run for name, scope in scopes.items() if scope.cohort.offered)
+    no_jobs = combine_scopes([])
+    return {name: [scopes.get(name, no_jobs) for scopes in by_run] for name in sources}
+
+
+def flow_readings(key: TrafficClass | Flow, kind: FlowKind, scopes: Sequence[Scope]) -> FlowReadings:
+    """Return the figures of one flow from its measurements in each run."""
+    name = str(key)
     offered, failures = [one.intended_request_count for one in scopes], [one.unsuccessful_count for one in scopes]
     family, suffix = ("done", " until all work is done") if kind == "all work" else ("latency", "")
     success = ("done_share", "share of work done") if kind == "all work" else ("answered_share", "success rate")
@@ -156,7 +209,15 @@ def _flow_readings(name: str, kind: FlowKind, scopes: Sequence[Scope]) -> FlowRe
     mean_s = float(fmean(np.nan_to_num(means_s), counts)) if any(counts) else math.nan
     label = f"mean time{suffix}" if kind in ("job", "all work") else "mean latency"
     mean = Reading(name, f"{family}_mean_s", label, "time", "latency", mean_s, means_s, is_of_survivors=True)
-    return FlowReadings(name, kind, sum(offered), succeeded, percentiles, mean, list(_flow_shares(name, kind, scopes)))
+    return FlowReadings(
+        key,
+        kind,
+        sum(offered),
+        replace(succeeded, key=key),
+        {level: replace(reading, key=key) for level, reading in percentiles.items()},
+        replace(mean, key=key),
+        [replace(reading, key=key) for reading in _flow_shares(name, kind, scopes)],
+    )
 
 
 def _flow_shares(name: str, kind: FlowKind, scopes: Sequence[Scope]) -> Iterator[Reading]:
@@ -185,27 +246,39 @@ def _share(flow: str, metric: str, label: str, topic: Topic, shares: Shares, *, 
     value, bad_items = hits / trials if trials else math.nan, trials - hits if is_more_better else hits
     is_relevant = is_more_better or hits > 0  # harm that neither variant has needs no row
     return Reading(
-        flow, metric, label, "share", topic, value, by_run, is_more_better, bad_items, is_relevant=is_relevant
+        flow,
+        metric,
+        label,
+        "share",
+        topic,
+        value,
+        by_run,
+        is_more_better,
+        bad_items,
+        is_relevant=is_relevant,
+        items=trials,
     )
 
 
 def _percentile(flow: str, metric: str, label: str, latencies: Latencies) -> Reading:
     histograms, failures, q = latencies.histograms, latencies.failures, latencies.q
     by_run = tuple(quantile(counts, q, failed) for counts, failed in zip(histograms, failures, strict=True))
-    return Reading(
-        flow, metric, label, "time", "latency", quantile(np.sum(histograms, axis=0), q, sum(failures)), by_run
-    )
+    pooled = quantile(np.sum(histograms, axis=0), q, sum(failures))
+    return Reading(flow, metric, label, "time", "latency", pooled, by_run, resolution=RESOLUTION)
 
 
 # The whole system
 
 
-def _run_readings(runs: Sequence[Run]) -> Iterator[Reading]:
-    """Yield the early stops, the violated invariants, the jobs that were given up, and the order of messages."""
+def _stop_reading(runs: Sequence[Run]) -> Reading:
     has_raised = any(run.stopped and run.logged(RAISED) for run in runs)
     label = "runs that raise an exception" if has_raised else "runs that stop at a limit"
     stops = Shares([run.stopped is not None for run in runs], [1] * len(runs))
-    yield _share("", STOPPED_RUNS, label, "runs", stops, is_more_better=False)
+    return _share("", STOPPED_RUNS, label, "runs", stops, is_more_better=False)
+
+
+def _run_readings(runs: Sequence[Run]) -> Iterator[Reading]:
+    """Yield the violated invariants, the jobs that were given up, and the order of messages."""
     violations = tuple(float(len(run.violations)) for run in runs)
     label, mean = "invariant violations", fmean(violations)
     yield Reading("", "invariants", label, "count", "data", mean, violations, is_relevant=mean > 0.0)
@@ -250,12 +323,30 @@ def _measure_readings(results: Replications, variant: str) -> Iterator[Reading]:
 
 def measure_reading(measure: Measure, seen: MeasureInput, flow: str) -> Reading:
     """Return the figure of any registered measure."""
-    samples, label, topic = measure.samples(measure.looks_at(seen)), subject(measure.label), topic_of(measure)
+    samples = measure.samples(measure.looks_at(seen))
+    if not isinstance(samples, Shares | Latencies):
+        samples = Averages(_values_by_run(measure, seen))
+    currency = seen.billing.currency if measure.name == "monthly_cost" else ""
+    return replace(samples_reading(measure, samples, flow), currency=currency)
+
+
+def samples_reading(measure: Measure, samples: Samples, flow: str) -> Reading:
+    """Return the figure of a measure, registered or not, from its `Averages`, `Latencies` or `Shares`."""
+    ideal = 1.0 if measure.unit == "share" and (measure.better == "more" or measure.is_rest) else 0.0
+    reading = _plain_reading(measure, samples, flow)
+    return replace(reading, least_margin=measure.margin(ideal), is_neutral=measure.better == "neither")
+
+
+def _plain_reading(measure: Measure, samples: Samples, flow: str) -> Reading:
+    label, topic = subject(measure.label), topic_of(measure)
     if isinstance(samples, Shares):
+        if measure.is_rest:
+            samples = Shares(np.subtract(samples.trials, samples.good).tolist(), samples.trials)
         return _share(flow, measure.name, label, topic, samples, is_more_better=measure.better == "more")
     if isinstance(samples, Latencies):
         return replace(_percentile(flow, measure.name, label, samples), is_of_survivors=measure.name.endswith("_ok_s"))
-    by_run = _values_by_run(measure, seen)
+    assert isinstance(samples, Averages)
+    by_run = tuple(samples.values)
     # A check may be undecided in some runs, and still prove harm in the others.
     known = [value for value in by_run if not math.isnan(value)] if topic == "data" else by_run
     return Reading(
@@ -268,7 +359,6 @@ def measure_reading(measure: Measure, seen: MeasureInput, flow: str) -> Reading:
         by_run,
         is_more_better=measure.better == "more",
         is_of_survivors=topic == "latency",
-        currency=seen.billing.currency if measure.name == "monthly_cost" else "",
     )
 
 
@@ -312,8 +402,11 @@ def _asked_readings(results: Replications, variant: str, questions: Sequence[Que
         measure = MEASURES[metric]
         if measure.better == "neither" or metric in SUMS:
             continue
+        keys: dict[str, Flow] = {}
         if _FlowName.is_reference(source):
-            subjects = [str(name) for name in flows_of_run(results.of(variant)[0]) if name.is_meant_by(source)]
+            flows = flows_of_run(results.of(variant)[0]).items()
+            keys = {str(name): Flow(name, scope.kind == "flow") for name, scope in flows if name.is_meant_by(source)}
+            subjects = list(keys)
         elif source:
             subjects = [source] if source in (consumers if measure._of_consumers else classes) else []
         elif measure._of_consumers:
@@ -324,7 +417,7 @@ def _asked_readings(results: Replications, variant: str, questions: Sequence[Que
         for name in subjects:
             reference = source if _FlowName.is_reference(source) else name
             seen = results.measured(variant, *filter(None, [reference]), span=span).seen
-            reading = measure_reading(measure, seen, name)
+            reading = replace(measure_reading(measure, seen, name), key=keys.get(name))
             yield replace(reading, label=reading.label + _span_text(span, seen.runs[0]), span=span, is_relevant=True)
 
 

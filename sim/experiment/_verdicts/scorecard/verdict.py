@@ -2,32 +2,37 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple
 
 from sim.core.statistics.means import CONFIDENCE
 from sim.engine.measures.measure import MARGIN
 from sim.experiment._verdicts.differences import Meaning, Side
-from sim.experiment._verdicts.scorecard.cells import Cell, Direction, scorecard
+from sim.experiment._verdicts.scorecard.cells import NEUTRAL, Cell, gain_from_faults, judge_rows
+from sim.experiment._verdicts.scorecard.evidence import Direction
 from sim.experiment._verdicts.scorecard.readings import VariantReadings, read_variant
+from sim.experiment._verdicts.scorecard.rows import detail_rows, scorecard_rows
+from sim.experiment._verdicts.scorecard.shared_work import SharedWork, UnsharedWork
 
 Word = Literal["better", "worse", "trade-off", "equal", "undecided"]
 
 
 def verdict_word(cells: Sequence[Cell]) -> Word:
-    """Return the verdict. It is `undecided` if the open cells would change it, or if nothing could be compared."""
+    """Return the verdict. It is `undecided` if the large open cells would change it, or if nothing could be compared.
+    Any open cell prevents `equal`."""
     decided = [cell for cell in cells if cell.state in ("better", "worse")]
     open_cells = [cell for cell in cells if cell.state == "open"]
+    if not decided:
+        is_compared = any(cell.topic != "runs" and cell.state == "same" for cell in cells)
+        return "equal" if is_compared and not open_cells else "undecided"
     word = _word(decided)
-    is_compared = bool(decided) or any(cell.topic != "runs" for cell in cells)
-    return word if is_compared and word == _word(decided + open_cells) else "undecided"
+    return word if word == _word(decided + [cell for cell in open_cells if cell.is_large]) else "undecided"
 
 
 def _word(differing: Sequence[Cell]) -> Word:
     directions = {cell.direction for cell in _deciding(differing)}
-    if not directions:
-        return "equal"
     return "trade-off" if len(directions) == 2 else directions.pop()
 
 
@@ -55,6 +60,10 @@ class OverallVerdict:
     losses: tuple[Change, ...] = ()
     cells: tuple[Cell, ...] = field(default=(), repr=False)
     """The scorecard from which the verdict follows."""
+    details: tuple[Cell, ...] = field(default=(), repr=False)
+    """Further cells of a comparison, such as the other percentiles. They do not affect the verdict."""
+    unshared: tuple[UnsharedWork, ...] = field(default=(), repr=False)
+    """The work that the variant adds or removes."""
 
     @classmethod
     def from_cells(cls, cells: Sequence[Cell]) -> OverallVerdict:
@@ -88,11 +97,20 @@ class OverallVerdict:
     @property
     def leading_cells(self) -> list[Cell]:
         """The cells that `text` names: the main gain and loss. A side without a decided cell has an open one."""
-        open_cells = [cell for cell in self.cells if cell.state == "open" and self.word == "undecided"]
-        candidates = [*self.deciding_cells, *open_cells]
+        open_cells = [cell for cell in self.cells if cell.state == "open" and cell.is_large]
+        candidates = [*self.deciding_cells, *(open_cells if self.word == "undecided" else ())]
         sides: tuple[Direction, ...] = ("better", "worse")
         leading = (next((cell for cell in candidates if cell.direction == side), None) for side in sides)
         return sorted(filter(None, leading), key=lambda cell: (cell.state == "open", not cell.is_asked))
+
+    @property
+    def least_certain_cell(self) -> Cell | None:
+        """If only wide intervals prevent `equal`, the cell whose interval spans the most margins."""
+        if self.leading_cells:
+            return None
+        open_cells = [cell for cell in self.cells if cell.state == "open"]
+        bounded = [cell for cell in open_cells if math.isfinite(cell.bound) and cell.evidence.margin > 0.0]
+        return max(bounded, key=lambda cell: cell.bound / cell.evidence.margin, default=next(iter(open_cells), None))
 
     @property
     def text(self) -> str:
@@ -102,6 +120,15 @@ class OverallVerdict:
             return ", but ".join(sides)
         if any(cell.topic == "runs" and cell.before and cell.after for cell in self.cells):
             return "runs of both variants stop early, so they cannot be compared"
+        neutral = [one for one in self.cells if one.remark == NEUTRAL and one.evidence.verdict == "differs"]
+        seen = f"{self.clause(neutral[0])}, which is neither better nor worse" if neutral else ""
+        if uncertain := self.least_certain_cell:
+            interval = uncertain.evidence.difference
+            excludes_zero = interval.low > 0.0 or interval.high < 0.0
+            seen = seen or ("no large difference seen" if excludes_zero else "no difference seen")
+            return f"{seen}; {self.clause(uncertain)}"
+        if seen:
+            return seen
         return "no relevant difference" if self.word == "equal" else "no significant difference so far"
 
     def clause(self, cell: Cell) -> str:
@@ -124,10 +151,20 @@ def without_repeats(cells: Sequence[Cell]) -> list[Cell]:
 
 
 def judge(
-    before: VariantReadings, after: VariantReadings, margin: float = MARGIN, confidence: float | None = CONFIDENCE
+    before: VariantReadings,
+    after: VariantReadings,
+    margin: float = MARGIN,
+    confidence: float | None = CONFIDENCE,
+    *,
+    with_details: bool = False,
 ) -> OverallVerdict:
-    """Return the verdict on the figures of two variants that have the same replications; see `scorecard`."""
-    return OverallVerdict.from_cells(scorecard(before, after, margin, confidence))
+    """Return the verdict on the figures of two variants that have the same replications; see `weigh`."""
+    work = SharedWork(before, after)
+    rows = scorecard_rows(work)
+    further_rows = detail_rows(work, rows) if with_details else []
+    cells, details = judge_rows(rows, further_rows, margin, confidence, gain_from_faults(before.design, after.design))
+    unshared = () if before.has_stopped or after.has_stopped else tuple(work.unshared())
+    return replace(OverallVerdict.from_cells(cells), details=details, unshared=unshared)
 
 
 def first_look(base: Side, other: Side) -> OverallVerdict:
