@@ -25,6 +25,7 @@ from sim.engine._lifecycle.pods import PodScheduler
 from sim.engine._lifecycle.spares import SpareInstances
 from sim.engine._lifecycle.stops import PodTerminator
 from sim.engine._locks.cache_locks import CacheLocks
+from sim.engine._locks.lock_meters import LockMeters
 from sim.engine._locks.mutexes import Mutexes
 from sim.engine.clock import Environment
 from sim.engine.daemons import Daemon, operation_key
@@ -80,6 +81,11 @@ class Cluster(FaultInjector):
     def _failure_notes(self) -> FailureNotes:
         """The reasons of the failures that arise in Python."""
         return FailureNotes(self.env.tables)
+
+    @cached_property
+    def _lock_meters(self) -> LockMeters:
+        """The use of all locks by time window."""
+        return LockMeters(self.env)
 
     @cached_property
     def hosts(self) -> HostTable:

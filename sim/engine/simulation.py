@@ -47,6 +47,7 @@ from sim.engine.observed._handler_times import handler_times
 from sim.engine.observed.blame import attribute_lost_time
 from sim.engine.observed.journal import MOST_OPEN
 from sim.engine.observed.run import Run
+from sim.engine.observed.series import Series
 from sim.engine.observed.traces import Tracing
 from sim.engine.sampling.eligibility import is_sampled
 from sim.engine.sampling.sampler import PeriodSampler
@@ -188,6 +189,9 @@ class Simulation:
         if self.behaviours._runtime:
             self.behaviours._runtime.network.usage.add_to(run)
             self.behaviours._runtime.network.reports.add_libraries_to(run)
+        if observer.components and len(lengths_s := observer.window_lengths_s):
+            blocks = [*observer.components.finish(lengths_s), *self.cluster._lock_meters.finish(lengths_s)]
+            run._more_windows = Series(run.windows.start_s, blocks)
         return run
 
     def _start(self, *, may_sample: bool = False, is_brief: bool = False) -> None:
@@ -198,6 +202,8 @@ class Simulation:
         with np.errstate(over="ignore"):
             self.observer = observer = MetricsObserver(env)
             self._periods = None if is_brief else PeriodRecorder(self.tables)
+            if not is_brief:
+                observer.record_components()
             self._sampler = self._make_sampler(observer, is_brief=is_brief) if may_sample else None
             measure_at = self._sampler.measure_at if self._sampler else env.call_later
             self.cluster.start_components()

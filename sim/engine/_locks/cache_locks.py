@@ -21,6 +21,8 @@ from typing import Any
 import simpy
 
 from sim.core.compiled.jit import KERNEL
+from sim.core.names import Endpoint
+from sim.engine._locks.lock_meters import LockMeter
 from sim.kernel.rpc.versions import report_shared_entry
 from sim.kernel.state.codes import FOUND_USABLE_ON_ERROR
 from sim.model.cache_protection import CacheProtection
@@ -77,7 +79,8 @@ class CacheLocks:
             if request.now >= deadline_s:
                 return (yield request.run_operation("call")) == "ok"
             lock = self._locks[name]
-            yield from self._wait_for_lock(request, name, protection, deadline_s)
+            with _meter(request, name).waiting():
+                yield from self._wait_for_lock(request, name, protection, deadline_s)
             if has_stale and lock.has_failed:
                 return False
             outcome = yield request.run_operation("ask")
@@ -106,11 +109,13 @@ class CacheLocks:
         """Take the lock, make the call, store the response and release the lock. Return whether the call succeeded."""
         self._release_lock(name)
         lock = self._locks[name] = CacheLock(request.now + age_s, request.env.event())
-        crashes = request.crash_count
+        crashes, meter = request.crash_count, _meter(request, name)
+        meter.acquire(name)
         try:
             lock.has_failed = not (yield from self._call_and_store(request, name))
             return not lock.has_failed
         finally:
+            meter.release(name)
             if not request.is_run_over and self._locks.get(name) is lock:
                 is_orphaned = request.crash_count > crashes and request.now < lock.expires_s < inf
                 if not is_orphaned:  # the lock of a crashed process stays until it is too old
@@ -127,6 +132,12 @@ class CacheLocks:
     def _release_lock(self, name: EntryName) -> None:
         if name in self._locks:
             self._locks.pop(name).released.succeed()
+
+
+def _meter(request: Any, name: EntryName) -> LockMeter:
+    store, callee, *_ = name
+    meter: LockMeter = request.cluster._lock_meters.meter(str(Endpoint(*callee)), store, parts="entries")
+    return meter
 
 
 def _entry_name(request: Any, step: Any) -> EntryName:

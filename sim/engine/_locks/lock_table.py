@@ -117,6 +117,7 @@ class LockTable:
         del owner.held[name]
         if lock.holders.pop(owner):
             self._usage.add_exclusive_hold(name, lock.exclusive_since_s, owner.endpoint)
+            self._usage.meter(*name).release(name.row)
         self._grant_to_waiters(name)
 
     def is_deadlocked(self, request: LockRequest) -> bool:
@@ -171,5 +172,6 @@ class LockTable:
         was_exclusive = lock.holders.get(request.owner, False)
         if request.is_exclusive and not was_exclusive:
             lock.exclusive_since_s = self._usage.now
+            self._usage.meter(*request.name).acquire(request.name.row)
         lock.holders[request.owner] = was_exclusive or request.is_exclusive
         request.owner.held[request.name] = self

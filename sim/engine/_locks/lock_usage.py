@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from heapq import nlargest
 from typing import Any
 
+from sim.engine._locks.lock_meters import LockMeter, LockMeters
 from sim.engine.clock import Environment
 from sim.engine.observed.locks import LOCK_CONTENTION, LockContention, wait_rank
 
@@ -40,7 +41,15 @@ class _Totals:
 class LockUsage:
     """The totals of the locks at one `place`: a database server, or a process with mutexes."""
 
-    def __init__(self, env: Environment, record: Callable[[str, str, str, str], None], owner: str, place: str) -> None:
+    def __init__(
+        self,
+        env: Environment,
+        record: Callable[[str, str, str, str], None],
+        owner: str,
+        place: str,
+        meters: LockMeters | None = None,
+    ) -> None:
+        self._meters = meters or LockMeters(env)
         self._env, self._record, self._owner, self._place = env, record, owner, place
         self._start_s, self._end_s = env.tables.model.run.warmup_s, env.tables.model.run.duration_s
         self._totals: defaultdict[Hashable, _Totals] = defaultdict(_Totals)
@@ -54,6 +63,10 @@ class LockUsage:
     def now(self) -> float:
         return self._env.now
 
+    def meter(self, key: str, row: Hashable) -> LockMeter:
+        """Return what measures a lock by time window."""
+        return self._meters.meter(key, self._owner, self._place, "" if row is None else "rows")
+
     def add_exclusive_hold(self, name: Hashable, since_s: float, endpoint: str = "") -> None:
         totals = self._totals[name]
         if held_s := self._measured_s(since_s):
@@ -66,11 +79,13 @@ class LockUsage:
 
     def begin_wait(self, request: Any) -> None:
         self._waiting[request] = None
+        self.meter(*request.name).change_waiting(1)
         if request.is_exclusive:
             self.count(request.name, "queued")
 
     def end_wait(self, request: Any, reason: str) -> None:
         del self._waiting[request]
+        self.meter(*request.name).change_waiting(-1)
         self._add_wait(request, is_given_up=bool(reason))
         if reason:
             self.count(request.name, reason)

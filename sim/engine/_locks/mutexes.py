@@ -21,7 +21,9 @@ class Mutexes:
         """Wait for the mutex of a `sim.model.steps.mutex.Mutex` step, run its steps, and release it."""
         if request.instance not in self._tables:
             service = Endpoint.parse(step.endpoint).service
-            usage = LockUsage(request.env, request.cluster.record, service, request.instance)
+            usage = LockUsage(
+                request.env, request.cluster.record, service, request.instance, request.cluster._lock_meters
+            )
             self._tables[request.instance] = LockTable(usage)
         table, granted = self._tables[request.instance], request.env.event()
         wanted = LockRequest(LockOwner(step.endpoint), LockName(step.key), step.is_exclusive, granted.succeed)

@@ -4,6 +4,7 @@
 - `flows`: What the kernel has counted for each flow, and the items that still wait.
 - `periods`: Measure each flow by period, traffic class and region.
 - `collect`: Convert the kernel's counters into the measurements of a run.
+- `components`: Record the requests of each instance and queue, and the use of pools and limits, in each time window.
 - `scopes`: Map the kernel's counter rows to the measured objects (scopes): traffic classes, calls, endpoints,
   services, instances and nodes.
 - `spans`: Measure the traffic in parts of a run (spans) separately, for claims with `after` or `before`.

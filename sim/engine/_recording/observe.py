@@ -14,6 +14,7 @@ from sim.core.compiled.addresses import address_in_python, release_addresses
 from sim.core.compiled.histogram import BINS, bin_middles
 from sim.core.compiled.jit import KERNEL
 from sim.engine import loop
+from sim.engine._recording.components import ComponentRecorder
 from sim.engine._recording.flows import delivery_counts
 from sim.engine._recording.scopes import ScopeGrouping, gauge_groupings, stat_groupings
 from sim.engine._recording.unanswered import count_open_calls_by_window
@@ -57,8 +58,18 @@ class MetricsObserver:
         self.roots = self._root_edge_histogram_rows()
         self._record, self._arrays = self._allocate_time_series()
         tables.state["time_series"] = address_in_python(self._record)
+        self.components: ComponentRecorder | None = None
         self.at_warmup = self.at_end = self.read_totals()
         self.deliveries_at_end: dict[str, dict[str, int]] = {}
+
+    def record_components(self) -> None:
+        """Also record the series of `Run._more_windows`. Call this before the run starts."""
+        self.components = ComponentRecorder(self.env.tables, self.stat_groupings, int(self._record["windows"]))
+        self._record["components"] = self.components.address
+
+    @property
+    def window_lengths_s(self) -> np.ndarray:
+        return np.diff(self._arrays["ends_s"][: int(self._record["window"]) + 1])
 
     def _allocate_time_series(self) -> tuple[Any, dict[str, np.ndarray]]:
         """Return the kernel's time-series record, and the arrays that it points to."""

@@ -38,7 +38,7 @@ class ClientLimit:
 
     @property
     def name(self) -> str:
-        return f"{self.client} → {self.service}"
+        return _limit_name(self.client, self.service)
 
     @property
     def kind(self) -> str:
@@ -75,6 +75,10 @@ class ClientLimit:
         with_waiting = sum(scope.throughput_per_s * scope.latency.mean_s for scope, _ in calls)
         slots = round(self.bound.most)
         return min(max(share * at_servers, _mean_calls_in_service(share * with_waiting, slots)) / slots, 1.0)
+
+
+def _limit_name(client: str, service: str) -> str:
+    return f"{client} → {service}"
 
 
 def _mean_calls_in_service(present: float, slots: int) -> float:

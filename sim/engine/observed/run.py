@@ -295,6 +295,8 @@ class Run:
     """The top-level modules that hosted applications have imported."""
     _library_versions: dict[str, str] = field(default_factory=dict, compare=False, repr=False, kw_only=True)
     """The versions of the libraries among them, in the process that has simulated the run."""
+    _more_windows: Series | None = field(default=None, compare=False, repr=False, kw_only=True)
+    """Further series over the same windows, which are in no released table; None in brief runs and older results."""
 
     def recorded(self, name: str) -> _processes.Recorded:
         """Return the `count`, `sum`, `mean`, `min`, `p50`, `p95`, `p99` and `max` of the values that processes gave

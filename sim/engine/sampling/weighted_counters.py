@@ -44,6 +44,8 @@ class WeightedCounters:
             name: state["instance"][f"{name}_area"][: self._places] for name in ("in_system", "queue", "busy")
         }
         self._areas["throttled"] = state["scheduler"]["throttled_area"][: self._places]
+        if observer.components:
+            self._areas["meters"] = observer.components.levels["offset"]
         self._last = self._read_counters()
         self._added = {name: np.zeros_like(values) for name, values in self._last.items()}
         self._histograms = tables.bins.reshape(-1, BINS)
@@ -83,7 +85,9 @@ class WeightedCounters:
     def _read_counters(self) -> dict[str, np.ndarray]:
         areas = self._observer.read_totals().areas
         counts = {name: values.copy() for name, values in self._fields.items()}
-        return counts | {name: areas[name][: self._places] for name in self._areas}
+        if components := self._observer.components:
+            areas["meters"] = components.levels["offset"] + components.levels["value"] * self._observer.env.now
+        return counts | {name: areas[name][: len(values)] for name, values in self._areas.items()}
 
     def _accumulate(self) -> None:
         current = self._read_counters()

@@ -8,14 +8,15 @@ from functools import partial
 import numpy as np
 
 from sim.core.names import BacklogName
+from sim.engine.observed._more_windows import Columns, recorded
 from sim.engine.observed._subjects import Call, Component, Instance, Queue, Service
 from sim.engine.observed.outline import Outline, ServiceOutline
 from sim.engine.observed.run import CALLS, Run
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._selection.lifetimes import running_shares
 from sim.experiment._selection.resource_use import consumer_use, cpu_use
-from sim.experiment._selection.resources import limited_resources
-from sim.experiment._selection.windowed import Columns, Measures, Windowed, recorded, time_average
+from sim.experiment._selection.resources import computed_resources, limited_resources
+from sim.experiment._selection.windowed import Measures, Windowed, time_average
 from sim.experiment.bottleneck._activity import Activity, window_lengths_s
 
 __all__ = ["Windowed", "components_of", "windowed"]
@@ -39,7 +40,10 @@ def windowed(results: Replications, variant: str, subject: Component) -> list[Me
 
 
 def _readers(results: Replications, variant: str, keyword: str) -> dict[Component, Reader]:
-    return dict(_ENTRIES[keyword](results.of(variant), results.models[variant]))
+    readers = dict(_ENTRIES[keyword](results.of(variant), results.models[variant]))
+    for resource, read in computed_resources(results, variant) if keyword == "resource" else ():
+        readers.setdefault(resource, read)
+    return readers
 
 
 def _calls(runs: Sequence[Run], outline: Outline) -> Entries:
@@ -121,10 +125,11 @@ def _load_measures(service: ServiceOutline, instances: Sequence[str], activity: 
 
 def _queue_measures(name: str, activity: Activity) -> Measures:
     oldest_s, lengths_s = activity.gauge("queue", [name], "oldest_s").sum(axis=0), activity.lengths_s
-    use = consumer_use(name, activity)
+    waiting = activity.gauge("queue", [name], "queue").sum(axis=0)
+    of_consumers = {measure: one for measure, one in consumer_use(name, activity).items() if measure != "waiting"}
     return {
         "backlog": Windowed("age of the oldest message", "time", "less", oldest_s, lengths_s, "max"),
-        "waiting": use["waiting"],
+        "waiting": time_average("waiting messages", "less", waiting, lengths_s),
         **_request_measures(recorded(activity.run, "queue", [name]), lengths_s, "messages"),
-        **use,
+        **of_consumers,
     }

@@ -27,3 +27,7 @@ def running_shares(activity: Activity, service: ServiceOutline, instances: Seque
             is_running[line.subject] = IS_RUNNING_AFTER[line.event]
             shares[rows[line.subject]] += change * np.clip((ends_s - line.time_s) / activity.lengths_s, 0.0, 1.0)
     return np.maximum(shares, 0.0)
+
+
+def running_count(activity: Activity, service: ServiceOutline, instances: Sequence[str]) -> np.ndarray:
+    return np.asarray(running_shares(activity, service, instances).sum(axis=0))

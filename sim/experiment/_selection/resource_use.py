@@ -8,11 +8,12 @@ from collections.abc import Iterable, Sequence
 import numpy as np
 
 from sim.core.names import _FlowName
+from sim.engine.observed._more_windows import REDELIVERY, recorded_total
 from sim.engine.observed._resources import NamedResource
 from sim.engine.observed.backlog_growth import _outbox_backlogs
 from sim.engine.observed.outline import ServiceOutline
 from sim.engine.observed.run import Run
-from sim.experiment._selection.lifetimes import running_shares
+from sim.experiment._selection.lifetimes import running_count, running_shares
 from sim.experiment._selection.windowed import Measures, Windowed, time_average
 from sim.experiment.bottleneck._activity import Activity, between_ends
 from sim.experiment.bottleneck._handlers import ServiceLoad
@@ -22,7 +23,7 @@ from sim.experiment.bottleneck._relays import relay_loads
 CPU_WAITERS = "requests (estimated)"
 
 
-def _use(
+def use_measures(
     activity: Activity,
     units: str,
     held: np.ndarray,
@@ -47,7 +48,7 @@ def _use(
 def _unused(activity: Activity, units: str, waiters: str = "requests") -> Measures:
     """Return the measures of a resource whose size is unknown, because only its use would show that."""
     zeros = np.zeros_like(activity.lengths_s)
-    measures = _use(activity, units, zeros, zeros, 1.0, waiters)
+    measures = use_measures(activity, units, zeros, zeros, 1.0, waiters)
     del measures["capacity"]
     return measures
 
@@ -62,10 +63,6 @@ def _total(activity: Activity, kind: str, names: Sequence[str], column: str) -> 
     return np.asarray(activity.gauge(kind, names, column).sum(axis=0))
 
 
-def _running(activity: Activity, service: ServiceOutline, instances: Sequence[str]) -> np.ndarray:
-    return np.asarray(running_shares(activity, service, instances).sum(axis=0))
-
-
 def cpu_use(service: ServiceOutline, instances: Sequence[str], activity: Activity) -> Measures:
     if not (sizes := _sizes(activity.run, "instance", service.all_instances)):
         return _unused(activity, "cores", CPU_WAITERS)
@@ -76,7 +73,7 @@ def cpu_use(service: ServiceOutline, instances: Sequence[str], activity: Activit
     busy, loads = cores @ utilization, [ServiceLoad(activity, service.name)]
     waiting = waiting_for_cores(loads, "instance", instances, busy, utilization / usable[:, None])
     capacity = (cores * usable) @ running_shares(activity, service, instances)
-    return _use(activity, "cores", busy, waiting, capacity, CPU_WAITERS)
+    return use_measures(activity, "cores", busy, waiting, capacity, CPU_WAITERS)
 
 
 def node_use(node: str, activity: Activity) -> Measures:
@@ -86,20 +83,36 @@ def node_use(node: str, activity: Activity) -> Measures:
     hosted = [one.name for one in services if any(place.node == node for place in one.all_placed_instances)]
     busy, loads = cores * utilization[0], [ServiceLoad(activity, name) for name in hosted]
     waiting = waiting_for_cores(loads, "node", [node], busy, utilization)
-    return _use(activity, "cores", busy, waiting, cores, CPU_WAITERS)
+    return use_measures(activity, "cores", busy, waiting, cores, CPU_WAITERS)
 
 
 def worker_use(service: ServiceOutline, instances: Sequence[str], activity: Activity) -> Measures:
     assert service.workers
     present, queued = (activity.gauge("instance", instances, column) for column in ("in_system", "queue"))
-    held = np.minimum(present - queued, service.workers).sum(axis=0)
-    capacity = service.workers * _running(activity, service, instances)
-    return _use(activity, f"{service.worker_noun}s", held, queued.sum(axis=0), capacity)
+    held = np.clip(present - queued - _statements(service, instances, activity), 0.0, service.workers).sum(axis=0)
+    capacity = service.workers * running_count(activity, service, instances)
+    return use_measures(activity, f"{service.worker_noun}s", held, queued.sum(axis=0), capacity)
+
+
+def _statements(service: ServiceOutline, instances: Sequence[str], activity: Activity) -> np.ndarray | float:
+    """Estimate the statements in service that share the connection of their transaction; shape (instances, windows)."""
+    total = np.zeros_like(activity.lengths_s)
+    for calls in activity.calls_to(service.name) if activity.outline.statements else ():
+        share = activity.outline.statements.get((str(calls.name.caller), str(calls.name.to)))
+        if share and calls.scope.latency.mean_s > 0.0:
+            served_s = activity.run.scope("endpoint", str(calls.name.to)).latency.mean_s
+            total += share * calls.mean_in_flight * min(1.0, served_s / calls.scope.latency.mean_s)
+    if not total.any():
+        return 0.0
+    # They run at the primary. It is the first instance, until that has too few requests because of a failover.
+    present = activity.gauge("instance", service.all_instances, "in_system")
+    primaries = np.array(service.all_instances)[np.where(present[0] >= total, 0, present.argmax(axis=0))]
+    return np.array([np.where(primaries == name, total, 0.0) for name in instances])
 
 
 def function_use(service: ServiceOutline, activity: Activity) -> Measures:
     present, queued = (_total(activity, "instance", service.all_instances, name) for name in ("in_system", "queue"))
-    return _use(activity, "slots", present - queued, queued, service.function_limit)
+    return use_measures(activity, "slots", present - queued, queued, service.function_limit)
 
 
 def channel_worker_use(
@@ -107,30 +120,33 @@ def channel_worker_use(
 ) -> Measures:
     names = [f"{instance} {pool}" for instance in instances]
     busy, queued = (_total(activity, "workers", names, column) for column in ("utilization", "queue"))
-    return _use(activity, "workers", count * busy, queued, count * _running(activity, service, instances), "items")
+    return use_measures(
+        activity, "workers", count * busy, queued, count * running_count(activity, service, instances), "items"
+    )
 
 
 def device_use(kind: str, name: str, activity: Activity) -> Measures:
     """Return the use of a disk or a link."""
     busy, queued = (_total(activity, kind, [name], column) for column in ("utilization", "queue"))
-    return _use(activity, f"{kind}s", busy, queued, 1.0, "operations" if kind == "disk" else "messages")
+    return use_measures(activity, f"{kind}s", busy, queued, 1.0, "operations" if kind == "disk" else "messages")
 
 
 def consumer_use(backlog: str, activity: Activity) -> Measures:
     present, queued = (_total(activity, "queue", [backlog], column) for column in ("in_system", "queue"))
     readers, capacity = activity.outline.consumers_of(backlog), None
     if readers and all(one.consumes[backlog] < sys.maxsize for one in readers):
-        slots = [one.consumes[backlog] * _running(activity, one, one.all_instances) for one in readers]
+        slots = [one.consumes[backlog] * running_count(activity, one, one.all_instances) for one in readers]
         brokers_limit = _sizes(activity.run, "queue", [backlog]).get(backlog, np.inf)
         capacity = np.minimum(np.sum(slots, axis=0), brokers_limit)
-    return _use(activity, "consumer slots", present - queued, queued, capacity, "messages")
+    overdue, delayed = (recorded_total(activity.run, REDELIVERY, [backlog], name) for name in ("held", "waiting"))
+    return use_measures(activity, "consumer slots", present - queued + overdue, queued - delayed, capacity, "messages")
 
 
 def relay_use(flow: _FlowName, activity: Activity) -> Measures:
     idle = np.zeros_like(activity.lengths_s)
     busy = next((load.utilization for load in relay_loads(activity) if load.flow == str(flow)), idle)
     rows = between_ends(_outbox_backlogs(activity.run).get(flow, idle))
-    return _use(activity, "relays", busy, rows - busy, 1.0, "rows")
+    return use_measures(activity, "relays", busy, rows - busy, 1.0, "rows")
 
 
 def process_resource_use(resource: NamedResource, instances: Sequence[str], activity: Activity) -> Measures:
@@ -141,4 +157,4 @@ def process_resource_use(resource: NamedResource, instances: Sequence[str], acti
     units = np.array([sizes.get(name, largest) for name in names])
     held = units @ np.array([_total(activity, resource.kind, [name], "utilization") for name in names])
     capacity = units @ running_shares(activity, service, instances)
-    return _use(activity, "units", held, _total(activity, resource.kind, names, "queue"), capacity, "tasks")
+    return use_measures(activity, "units", held, _total(activity, resource.kind, names, "queue"), capacity, "tasks")

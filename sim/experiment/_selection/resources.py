@@ -6,15 +6,19 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
 from sim.core.names import BacklogName
-from sim.core.station_kinds import _PROCESS_RESOURCE
+from sim.core.station_kinds import _PROCESS_RESOURCE, resource_kind
+from sim.engine.observed import _more_windows as series
 from sim.engine.observed._resources import named_resources
 from sim.engine.observed._subjects import Resource
 from sim.engine.observed.backlog_growth import _outbox_backlogs
 from sim.engine.observed.outline import Outline, ServiceOutline
 from sim.engine.observed.run import Run
+from sim.experiment._metrics.replications import Replications
+from sim.experiment._selection import limit_use
 from sim.experiment._selection import resource_use as use
 from sim.experiment._selection.windowed import Measures
 from sim.experiment.bottleneck._activity import Activity
+from sim.experiment.bottleneck.inputs import StationInputs
 
 Entries = Iterator[tuple[Resource, Callable[[Activity], Measures]]]
 
@@ -27,6 +31,21 @@ def limited_resources(runs: Sequence[Run], outline: Outline) -> Entries:
     for run in runs[:1]:
         yield from _of_devices_and_queues(run, outline)
     yield from _of_processes(runs, outline)
+    yield from _of_server_limits(runs, outline)
+    yield from _of_clients(runs, outline)
+    for kind in (series.LOCK, series.ROW_LOCKS):
+        for label in series.recorded_names(runs, kind):
+            yield Resource("lock", label, preposition="on"), partial(limit_use.lock_use, kind, label)
+
+
+def computed_resources(results: Replications, variant: str) -> Entries:
+    """Yield the limits whose demand per request follows from the scenario, such as that of a partition."""
+    runs = results.of(variant)
+    inputs = StationInputs(runs, results.models[variant], runs, partial(results.outlook, variant))
+    for limit in inputs.computed_limits(only_if_shown=True):
+        if limit.endpoints and limit.rate_per_s > 0.0:
+            kind = resource_kind(limit.kind)
+            yield Resource(kind.noun, limit.name, kind.preposition), partial(limit_use.computed_use, limit)
 
 
 def _groups(service: ServiceOutline) -> Iterator[tuple[str, Sequence[str]]]:
@@ -45,6 +64,33 @@ def _of_service(service: ServiceOutline) -> Entries:
             yield Resource(kind, owner), partial(use.channel_worker_use, service, instances, pool, count)
     if service.function_limit:
         yield Resource("concurrency limit", service.name), partial(use.function_use, service)
+
+
+def _of_server_limits(runs: Sequence[Run], outline: Outline) -> Entries:
+    metered = {kind: set(series.recorded_names(runs, kind)) for kind in (series.CONNECTION_LIMIT, series.SESSIONS)}
+    adaptive = {line.subject for run in runs for line in run.logged("limit", "limits")}
+    for service in outline.services:
+        is_adaptive = not adaptive.isdisjoint(service.all_instances)
+        for owner, instances in _groups(service):
+            if service.rate_limit_per_s and runs[0]._more_windows:
+                yield Resource("rate limit", owner), partial(limit_use.rate_limit_use, service, instances)
+            if is_adaptive:
+                yield Resource("concurrency limit", owner), partial(limit_use.adaptive_limit_use, service, instances)
+            for kind, names in metered.items():
+                if not names.isdisjoint(instances):
+                    yield Resource(kind, owner), partial(limit_use.connection_use, kind, service, instances)
+
+
+def _of_clients(runs: Sequence[Run], outline: Outline) -> Entries:
+    """Yield the client-side limits. A bulkhead is a `pool`, as in the other tables, unless the client has both."""
+    for pool in outline.pools:
+        limited: tuple[series.ClientLimitKind, ...] = ("rate",) if pool.bound.is_rate else ("connections", "calls")
+        kinds = [series.client_limit_series(pool.scopes, one) for one in limited]
+        metered = [kind for kind in kinds if series.recorded(runs[0], kind, [pool.name])]
+        for noun, kind in zip((pool.kind, "bulkhead"), metered, strict=False):
+            yield Resource(noun, pool.name), partial(limit_use.client_limit_use, kind, pool)
+        if not metered:
+            yield Resource(pool.kind, pool.name), partial(limit_use.estimated_client_limit_use, pool)
 
 
 def _of_nodes(outline: Outline) -> Entries:

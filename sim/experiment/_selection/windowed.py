@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import Literal, NamedTuple
 
 import numpy as np
 
 from sim.core.numbers import Kind
-from sim.engine.observed.run import Run
 
 Better = Literal["more", "less", "neither"]
-Columns = dict[str, np.ndarray]
 
 
 class Windowed(NamedTuple):
@@ -34,9 +31,3 @@ Measures = dict[str, Windowed]
 def time_average(label: str, better: Better, means: np.ndarray, lengths_s: np.ndarray) -> Windowed:
     """Return the measure of a level, such as the length of a queue, given its mean in each window."""
     return Windowed(label, "count", better, means * lengths_s, lengths_s, "ratio")
-
-
-def recorded(run: Run, kind: str, names: Iterable[str]) -> list[Columns]:
-    """Return the series of some objects that are in no released table; none for brief runs and older results."""
-    series = getattr(run, "_more_windows", None)
-    return [columns for _, columns in series.columns_of_scopes(kind, names)] if series else []

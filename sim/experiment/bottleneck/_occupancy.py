@@ -13,6 +13,7 @@ import numpy as np
 
 from sim.core.names import BacklogName
 from sim.core.station_kinds import _PROCESS_RESOURCE, resource_kind
+from sim.engine.observed._more_windows import REDELIVERY, recorded_total
 from sim.engine.observed._resources import named_resources
 from sim.engine.observed.pools import ClientLimit
 from sim.experiment.bottleneck._activity import TINY, Activity, CallSeries, between_ends, latest_arrivals, proportions
@@ -143,7 +144,8 @@ def _consumers(activity: Activity, station: MeasuredStation) -> Occupancy | None
     for one, held in zip(deliveries, in_handlers * np.minimum(present - queued, capacity), strict=True):
         for flow, share in activity.flows_of_calls(one).items():
             holding[flow] = holding.get(flow, 0.0) + share * activity.mean(held)
-    return _of_jobs(activity, activity.mean(capacity), holding, activity.mean(queued))
+    delayed = recorded_total(activity.run, REDELIVERY, [backlog], "waiting")  # more consumers would not help these
+    return _of_jobs(activity, activity.mean(capacity), holding, activity.mean(np.maximum(queued - delayed, 0.0)))
 
 
 def _relay(activity: Activity, station: MeasuredStation) -> Occupancy | None:
@@ -209,6 +211,13 @@ def _pool(activity: Activity, station: MeasuredStation) -> Occupancy | None:
         waiting = between_ends(proportions(queued) * excess)
     totals = activity.mean(slots), activity.mean(held.sum(axis=0)), activity.mean(waiting.sum(axis=0))
     return Occupancy(*totals, "sampled", lambda: _pool_parts(activity, calls, held, waiting))
+
+
+def estimated_pool_use(activity: Activity, pool: ClientLimit) -> tuple[np.ndarray, np.ndarray]:
+    """Return the demand for a client-side limit and its capacity in each window: calls in flight, or per second."""
+    calls = [one for one in activity.calls_to(pool.service) if _takes_slot(activity, pool, one)]
+    demands = (one.started / activity.lengths_s if pool.bound.is_rate else one.mean_in_flight for one in calls)
+    return sum(demands, np.zeros_like(activity.lengths_s)), _slots(activity, pool)
 
 
 def _pool_parts(

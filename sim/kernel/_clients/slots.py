@@ -7,6 +7,7 @@ import numpy as np
 from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel._clients.routes import ARENA_WORDS
+from sim.kernel.metrics._meters import measure_connections
 from sim.kernel.rpc.channels import reset_channel
 from sim.kernel.state.codes import OK, TOO_MANY
 from sim.kernel.state.requests import choose_client_group
@@ -76,6 +77,7 @@ def take_slots(S, user):
     for hop in range(session.held_hops):
         instance = session.route[hop]
         annex(S).slots[instance].held += 1
+        measure_connections(S, instance)
         S.instance[instance].connections += 1
         S.listener[instance].peak = max(S.listener[instance].peak, used_slots(S, instance))
         notify_balancer(S, user, hop, True)
@@ -87,6 +89,7 @@ def release_slots(S, user, crashed):
     session = annex(S).session[user]
     for hop in range(session.held_hops):
         annex(S).slots[session.route[hop]].held -= 1
+        measure_connections(S, session.route[hop])
         S.instance[session.route[hop]].connections -= 1
         if hop == 0 or session.route[hop - 1] != crashed:
             notify_balancer(S, user, hop, False)

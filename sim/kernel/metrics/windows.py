@@ -9,6 +9,7 @@ from sim.core.compiled.histogram import BINS, BINS_PER_OCTAVE
 from sim.core.compiled.jit import KERNEL, f8, i8, kernel, u4s, u8, void
 from sim.core.compiled.row_types import row
 from sim.kernel.metrics import _periods
+from sim.kernel.metrics._components import record_components
 from sim.kernel.metrics.measure import flush_pending_bins
 from sim.kernel.state.codes import ALL, CANCELLED, OK, UPDATE_AGES
 from sim.kernel.state.hooks import call_compiled_unit, histogram_bins, state_at
@@ -36,6 +37,7 @@ TIME_SERIES = row(
     ("sources", "i8"),
     ("first_bin", "i8"),  # all latencies so far lie in the octaves [first_bin, end_bin)
     ("end_bin", "i8"),
+    ("components", "u8"),  # address of the COMPONENT_SERIES; 0: none
     # Addresses of arrays, with their shapes.
     ("ends_s", "u8"),  # (windows + 1,): end times, preceded by the start of the first window
     ("flow_of", "u8"),  # (stats, 2): the series that each stat row contributes to; -1 for none
@@ -226,6 +228,8 @@ def close_window(S, series):
     call_compiled_unit(S, S.queues, UPDATE_AGES, 0, 0)
     record_request_counts(S, series)
     record_gauges(S, series)
+    if series.components:
+        record_components(S, series.components, series.window)
     find_quantiles(S, series)
     series.window += 1
     floats_at(series.ends_s, series.windows + 1)[series.window] = S.now

@@ -8,6 +8,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import f8, i8, kernel, void
+from sim.kernel.metrics import _meters
 from sim.kernel.resources.timeouts import apply_clock_drift
 from sim.kernel.rpc.filters import first_filter_cell
 from sim.kernel.state import codes
@@ -64,10 +65,17 @@ def client_queue_cell(S, call_row):
     return first_filter_cell(S, call_row) + S.edge[S.call[call_row].edge].client_queue
 
 
+@kernel(i8, STATE, i8, inline=True)
+def _limit_meter(S, call_row):
+    return annex(S).flow[S.call[call_row].edge].limit_meter
+
+
 @kernel(void, STATE, i8)
 def count_attempt_sent(S, call_row):
     """Count an attempt as in flight for its client-side queue."""
     S.cell[client_queue_cell(S, call_row)].out += 1
+    _meters.change_level(S, _limit_meter(S, call_row), _meters.HELD, 1)
+    _meters.count_use(S, _limit_meter(S, call_row))
 
 
 @kernel(void, STATE, i8, i8)
@@ -75,6 +83,7 @@ def count_attempt_ended(S, call_row, server):
     """Count an attempt to `server` as finished, and wake the first queued call that may use that server."""
     queue = S.cell[client_queue_cell(S, call_row)]
     queue.out -= 1
+    _meters.change_level(S, _limit_meter(S, call_row), _meters.HELD, -1)
     wake_next_waiter(S, queue.first, server)
 
 
@@ -98,6 +107,7 @@ def wait_in_client_queue(S, call_row, wait_s, server):
         queue = S.cell[client_queue_cell(S, call_row)]
         waiter.since = max(S.now, 1e-300)
         queue.waiting += 1
+        _meters.change_level(S, _limit_meter(S, call_row), _meters.WAITING, 1)
         append(queue, annex(S).waiter, call_row)
     elif waiter.server not in (NONE, server):  # its session has moved, so others may have too
         wake_next_waiter(S, waiter.after, waiter.server)
@@ -116,6 +126,7 @@ def leave_client_queue(S, call_row):
         wake_next_waiter(S, waiter.after, waiter.server)
     waiter.since = 0.0
     queue.waiting -= 1
+    _meters.change_level(S, _limit_meter(S, call_row), _meters.WAITING, -1)
     remove(queue, annex(S).waiter, call_row)
 
 

@@ -62,6 +62,8 @@ SLOTS = row(
     ("held", "i4"),  # by long-lived connections
     ("opening", "i4"),  # requests present that open one
     ("carriers", "i4"),  # accepted TCP connections that only carry the requests of those, and so do not count again
+    ("meter", "i4"),  # of the open connections (`sim.kernel.metrics._meters`)
+    ("session_meter", "i4"),
 )
 """The connection slots of an instance."""
 

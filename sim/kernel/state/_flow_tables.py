@@ -20,6 +20,8 @@ FLOW_COUNTERS = (
 """What a flow counts besides its outcomes. All counts cover the measured items."""
 
 FLOW = row(
+    ("pool_meter", "i4"),  # of the edge's connection pool (`sim.kernel.metrics._meters`)
+    ("limit_meter", "i4"),  # of its client-side limit
     ("counted_at", "i4"),  # for the edge of a delivery or of an outbox: the edge that counts its flow; -1
     ("first_collector", "i4"),  # for the edge of a delivery: the collectors of its batches, by instance and lane; -1
     ("lanes", "i4"),  # collectors in each instance
@@ -36,6 +38,14 @@ DELIVERY_CALL = row(
     ("lane", "i4"),  # which of an instance's independent consumers has it
 )
 """Indexed by the row of a call that delivers a message."""
+
+REPEAT = row(
+    ("is_waiting", "i4"),
+    ("child", "i4"),  # the first one
+    ("before", "i4"),  # the previous sibling, or else the parent
+    ("after", "i4"),
+)
+"""A node in the heap of `sim.kernel.messaging._repeats`, indexed by message."""
 
 JOB = row(
     ("flow", "i4"),  # edge that counts it; -1: no channel has accepted it yet

@@ -14,7 +14,9 @@ LARGE = 1 << 20
 """A table with at least this many rows gets half of them, so tables that share row numbers stay equally long."""
 DIVISORS = dict.fromkeys(("arena", "channel", "pool", "time_wait", "route", "stat", "link"), 16)
 """The exceptions. A table that is indexed by the rows of another must not have a larger divisor than that one."""
-DIVISORS |= dict.fromkeys(("connection", "packet", "proposal", "message", "origin", "cell", "member", "latency"), 4)
+DIVISORS |= dict.fromkeys(
+    ("connection", "packet", "proposal", "message", "repeat", "origin", "cell", "member", "latency"), 4
+)
 DIVISORS |= {"key_write": 1, "key_bucket": 1}  # a full one forgets keys, which would change results silently
 DIVISORS |= {"delivery": DIVISORS["message"], "origin_version": DIVISORS["origin"]}
 DIVISORS |= dict.fromkeys(("period_cell", "period_bins", "period_flow", "period_wait"), 32)

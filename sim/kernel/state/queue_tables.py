@@ -25,6 +25,9 @@ QUEUE = row(
     ("limit", "i4"),  # failed deliveries after which a message is not put back; -1: none
     ("shard", "i4"),  # 1 + the service of the shard that consumes it, and gets only its own keys; 0: none
     ("dead_letters", "i4"),  # queue row; -1: they are dropped
+    ("repeats", "i4"),  # messages that wait for another delivery (`sim.kernel.messaging._repeats`)
+    ("oldest_repeat", "i4"),
+    ("meter", "i4"),  # of the messages that cannot be delivered yet (`sim.kernel.metrics._meters`)
     ("aged", "f8"),  # s, when the age of its oldest message was last integrated
     ("held_excess_area", "f8"),  # integral of the deliveries that consumers hold, minus the messages that do not wait
     ("deliveries", "i8"),

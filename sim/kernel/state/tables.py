@@ -23,7 +23,7 @@ from sim.kernel.state._calendar_tables import CALENDAR, CALENDAR_TABLES
 from sim.kernel.state._client_tables import CLIENT_CLASS, MAX_TENANTS, SESSION, SLOTS, TENANT, UPSTREAM
 from sim.kernel.state._common_path import INLINED_CALLS, USUAL_IN_STATE, USUAL_IN_TABLES
 from sim.kernel.state._effect_tables import BLOCK, EFFECT_TOTALS, EFFECTS, MAX_EFFECTS
-from sim.kernel.state._flow_tables import COLLECTOR, DELIVERY_CALL, FLOW, JOB, REQUEST_START
+from sim.kernel.state._flow_tables import COLLECTOR, DELIVERY_CALL, FLOW, JOB, REPEAT, REQUEST_START
 from sim.kernel.state._period_tables import PERIOD_CELL, PERIOD_WAIT, PERIODS
 from sim.kernel.state.codes import PENDING
 from sim.kernel.state.log_tables import EPOCH, GROUP, PEER, PEER_MESSAGE, PROPOSAL, REPLICA
@@ -292,6 +292,7 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "counts_connections": ("u1", 1 << 10),  # by balancing policy; 1: an open connection is an outstanding request
     "response_expiry": (_RESPONSE_EXPIRY, TASKS),
     "delivery": (_DELIVERY, 1 << 20),  # by message
+    "repeat": (REPEAT, 1 << 20),  # by message
     "origin_version": ("i8", 1 << 20),  # by origin: the request's last change of a read model's source; 0: none
     "tenant": (TENANT, MAX_TENANTS),
     "task_payload": (_PAYLOAD, TASKS),

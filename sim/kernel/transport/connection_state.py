@@ -5,6 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import b1, i8, kernel, void
+from sim.kernel.metrics import _meters
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.lists import doubly_linked_list
@@ -41,6 +42,7 @@ def bind_attempt(S, c, row):
         S.task[connection.first_stream].stream_previous = row
     connection.first_stream = row
     connection.streams += 1
+    _meters.change_level(S, annex(S).flow[task.edge].pool_meter, _meters.HELD, 1)
     if connection.streams >= S.transport[connection.transport].streams:
         mark_unavailable(S, pool_row, c)
     send_message(S, c, row, codes.REQUEST)
@@ -57,6 +59,7 @@ def unbind_attempt(S, c, row):
     if task.stream_next != NONE:
         S.task[task.stream_next].stream_previous = task.stream_previous
     connection.streams -= 1
+    _meters.change_level(S, annex(S).flow[task.edge].pool_meter, _meters.HELD, -1)
     task.connection = NONE
     if connection.listed and connection.streams == 0:
         S.pool[S.pool[connection.pool].keeper].idle += 1

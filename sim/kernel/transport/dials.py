@@ -6,6 +6,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
+from sim.kernel.metrics import _meters
 from sim.kernel.rpc import channels
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
@@ -32,6 +33,7 @@ def remove_from_connection_queue(S, pool_row, row):
     """Remove an attempt from its pool's wait queue."""
     remove_waiting(S.pool[pool_row], S.task, row)
     S.pool[pool_row].waiting -= 1
+    _meters.change_level(S, annex(S).flow[S.task[row].edge].pool_meter, _meters.WAITING, -1)
     S.task[row].connection = NONE
 
 
@@ -40,6 +42,7 @@ def wait_for_connection(S, pool_row, row):
     S.task[row].state = codes.DIALLING
     append_waiting(S.pool[pool_row], S.task, row)
     S.pool[pool_row].waiting += 1
+    _meters.change_level(S, annex(S).flow[S.task[row].edge].pool_meter, _meters.WAITING, 1)
 
 
 @kernel(void, STATE, i8, i8, i8, i8)

@@ -11,6 +11,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, i8, kernel, void
+from sim.kernel.metrics._meters import measure_connections
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.state import codes
 from sim.kernel.state.codes import LATE, NONE
@@ -59,6 +60,7 @@ def assign_free_sessions(S, server):
             start_setup_work(S, p, server, listener.accept_cpu)
         else:
             send_syn_ack(S, p, 1)
+    measure_connections(S, server)
 
 
 @kernel(b1, STATE, i8)
@@ -126,6 +128,7 @@ def remove_connection_from_counts(S, c):
         annex(S).slots[connection.server].carriers -= annex(S).is_carrier[connection.edge]
     listener.sessions -= connection.slot_state == SERVED
     connection.slot_state = UNCOUNTED
+    measure_connections(S, connection.server)
 
 
 @kernel(void, STATE, i8)

@@ -82,16 +82,20 @@ class Lock(Step):
         locks = request.cluster.component(self.store).locks
         name = f"{self.key}:{_row_of(request, self._rows)}" if self._is_per_key else self.key
         deadline_s = request.now + (math.inf if self.wait_s is None else self.wait_s)
-        holding = yield from locks.acquire(request.instance, name, self.lease_s, self.wait_s)
+        meter = request.cluster._lock_meters.meter(self.key, self.store, parts="rows" if self._is_per_key else "")
+        with meter.waiting():
+            holding = yield from locks.acquire(request.instance, name, self.lease_s, self.wait_s)
         if holding is None:
             kind = "lock_timeout" if request.now >= deadline_s - ROUNDING else "lock_not_acquired"
             request._fail(Reason("lost_lease" if locks._has_lost_lease else kind, self.key, self.store))
         before = request.hold(holding)
+        meter.acquire(name)
         try:
             outcome = yield request.run_body()
             request.hold(before)
             yield from holding.released()
         finally:
+            meter.release(name)
             holding.abandon()
             request.hold(before)
         if outcome != "ok":  # the release has taken time since the step that failed

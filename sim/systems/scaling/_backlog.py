@@ -6,7 +6,14 @@ import math
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
+    import numpy as np
+
     from sim.engine.cluster import Cluster
+
+
+def reported_messages(gauges: np.ndarray, row: int) -> int:
+    """Return the messages that a broker reports for a queue. Those that wait elsewhere for a retry are held back."""
+    return int(gauges["in_system"][row] - gauges["held_back"][row])
 
 
 class Backlog:
@@ -15,7 +22,7 @@ class Backlog:
     def __init__(self, cluster: Cluster, service: str) -> None:
         tables = cluster.env.tables
         consumer = next(one for one in tables.model.services if one.name == service)
-        self._lengths = tables.state["instance"]["in_system"]
+        self._gauges = tables.state["instance"]
         self._queues = [
             (
                 tables.queue_row[one.backlog(service)],
@@ -30,7 +37,7 @@ class Backlog:
     def concurrency(self) -> int:
         """Return how many messages or full batches of running brokers could be handled at once: one per partition."""
         return sum(
-            int(min(math.ceil(self._lengths[row] / batch_size), limit))
+            int(min(math.ceil(length / batch_size), limit))
             for row, limit, batch_size, brokers in self._queues
-            if self._lengths[row] and any(broker.is_running for broker in brokers)
+            if (length := reported_messages(self._gauges, row)) and any(broker.is_running for broker in brokers)
         )

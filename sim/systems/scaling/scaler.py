@@ -10,6 +10,7 @@ from sim.core.compiled.draws import draw, stream_key
 from sim.core.errors import PluginError
 from sim.kernel.rpc.hooked import HookPlugin, register_hook_plugin
 from sim.model import Component, PluginChoice, Service
+from sim.systems.scaling._backlog import reported_messages
 
 if TYPE_CHECKING:
     from sim.engine.clock import Process
@@ -91,7 +92,7 @@ class Scaler(HookPlugin):
         tables, name = self.cluster.env.tables, consumed.backlog(self.service)
         rules, own = tables.broker_rules_and_tables(consumed.broker)
         lag = rules.lag(own, list(tables.queue_row).index(name))
-        return int(tables.state["instance"]["in_system"][tables.queue_row[name]]) if lag is None else lag
+        return reported_messages(tables.state["instance"], tables.queue_row[name]) if lag is None else lag
 
     def scale_to(self, count: int) -> None:
         """Scale the service to `count` instances, limited by the switched-off instances that it has in reserve. When

@@ -80,7 +80,7 @@ class Transactions:
 
     def _server(self, instance: str) -> Server:
         if instance not in self._servers:
-            usage = LockUsage(self._cluster.env, self._cluster.record, self._name, instance)
+            usage = LockUsage(self._cluster.env, self._cluster.record, self._name, instance, self._cluster._lock_meters)
             self._servers[instance] = Server(usage, LockTable(usage))
         return self._servers[instance]
 

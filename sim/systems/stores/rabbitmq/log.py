@@ -9,6 +9,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.messaging import _repeats
 from sim.kernel.messaging._deliveries import begin_retry, count_dead_letter, count_delivery, expect_delivery
 from sim.kernel.messaging.completion import release_message_from_request
 from sim.kernel.messaging.queues import schedule_broker_timer
@@ -20,6 +21,7 @@ from sim.kernel.state.events import wake_task
 from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE, annex
 from sim.systems.stores.rabbitmq.deliveries import (
+    _count_delayed,
     add_ready_consumer,
     append_ready,
     append_returned,
@@ -95,6 +97,7 @@ def requeue(S, m):
         dead_letter(S, m)
     else:
         count_waiting(S, message.queue, 1)
+        _repeats.add_repeat(S, m)
         append_returned(queue, S.message, m)
 
 
@@ -102,6 +105,7 @@ def requeue(S, m):
 def _enqueue_retry(S, m):
     """Put a message whose delay is over behind all others."""
     message = S.message[m]
+    _count_delayed(S, message.queue, -1)
     count_waiting(S, message.queue, 1)
     message.since = S.now
     append_ready(S.queue[message.queue], S.message, m)
@@ -128,6 +132,8 @@ def apply_command(S, m):
     elif command == DISCARD:
         dead_letter(S, m)
     elif command == _RETRY_LATER and c != NONE:
+        _count_delayed(S, q, 1)
+        _repeats.add_repeat(S, m)
         schedule_broker_timer(S, S.now + begin_retry(S, m, c), S.queue[q].broker, m, _RETRY_DUE)
     else:
         requeue(S, m)

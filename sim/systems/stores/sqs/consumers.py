@@ -20,7 +20,9 @@ from sim.systems.stores.environment import CONTROL_MESSAGE_BYTES, NEVER, are_mut
 from sim.systems.stores.sqs import tables
 from sim.systems.stores.sqs.messages import (
     MAX_IN_FLIGHT,
+    _count_if_idle,
     _delay_retry,
+    _set_levels,
     answer_polls_soon,
     delete_message,
     first_visible,
@@ -52,6 +54,7 @@ def adjust_held_messages(S, own, c, change):
     consumer = S.consumer[c]
     update_queue_gauges(S, own, consumer.queue)
     queue_state(S, own, consumer.queue).held += change
+    _set_levels(S, own, consumer.queue)
     consumer.room -= change
 
 
@@ -85,6 +88,8 @@ def receive_batch(S, own, c, limit):
             S.message[m].calls += 1
             adjust_held_messages(S, own, c, 1)
             schedule_event(S, own, S.now + delay_s, tables.RECEIVED, m, c)
+        else:
+            _count_if_idle(S, own, m)
     start_long_poll(S, own, c)
 
 
@@ -120,6 +125,7 @@ def end_delivery(S, own, m, c, kind):
     if kind != tables.RELEASE and is_in_queue and not is_ignored and is_running(S, S.broker[own.row].instance):
         _settle_message(S, own, m, c, kind)
     message.calls -= 1
+    _count_if_idle(S, own, m)
     free_message(S, m)
     adjust_held_messages(S, own, c, -1)
     receive_batch(S, own, c, consumer.room)

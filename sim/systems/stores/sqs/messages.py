@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.messaging import _repeats
 from sim.kernel.messaging._deliveries import (
     begin_retry,
     count_dead_letter,
@@ -12,6 +13,7 @@ from sim.kernel.messaging._deliveries import (
     is_redelivery,
 )
 from sim.kernel.messaging.completion import free_message, release_message_from_request
+from sim.kernel.metrics import _meters
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.resources.processors import update_accounting
 from sim.kernel.state.codes import ERROR, NONE, OK
@@ -40,18 +42,41 @@ def first_visible(S, q):
 
 @kernel(void, STATE, SQS, i8)
 def update_queue_gauges(S, own, q):
-    """Bring the integrals of a queue's length, its consumers' load and its first visible message's age up to date.
+    """Bring the integrals of a queue's length, its consumers' load and its oldest waiting message's age up to date.
 
     The hidden messages are not those that consumers hold: a failed message stays hidden until its timeout, and a slow
     handler keeps its message after the timeout.
     """
-    queue, extra, m = S.queue[q], queue_state(S, own, q), first_visible(S, q)
-    queue.held_excess_area += (extra.held - extra.hidden) * (S.now - queue.aged)
-    if m != NONE:
-        mean_age_s = (S.now + queue.aged) / 2.0 - S.message[m].since
+    queue, extra, since_s = S.queue[q], queue_state(S, own, q), _repeats.oldest_repeat_s(S, q)
+    queue.held_excess_area += (extra.held - extra.hidden + extra.idle) * (S.now - queue.aged)
+    if queue.ready_head != NONE:
+        since_s = min(since_s, S.message[queue.ready_head].since)
+    if since_s < S.now:
+        mean_age_s = (S.now + queue.aged) / 2.0 - since_s
         S.instance[queue.place].busy_area += mean_age_s * (S.now - queue.aged)
     queue.aged = S.now
     update_accounting(S, queue.place)
+
+
+@kernel(void, STATE, SQS, i8)
+def _set_levels(S, own, q):
+    """Set a queue's backlog and its meter after a change. The backlog includes the hidden messages that are idle."""
+    queue, extra = S.queue[q], queue_state(S, own, q)
+    gauge, in_progress = S.instance[queue.place], extra.hidden - extra.idle
+    gauge.queue_length = gauge.in_system - in_progress
+    _meters.set_level(S, queue.meter, _meters.WAITING, extra.idle)
+    _meters.set_level(S, queue.meter, _meters.HELD, extra.held - in_progress)
+
+
+@kernel(void, STATE, SQS, i8)
+def _count_if_idle(S, own, m):
+    """Add a hidden message to the backlog if no consumer holds it."""
+    message = S.message[m]
+    if message.command == tables.HIDDEN and message.calls == 0:
+        update_queue_gauges(S, own, message.queue)
+        queue_state(S, own, message.queue).idle += 1
+        _repeats.add_repeat(S, m)
+        _set_levels(S, own, message.queue)
 
 
 @kernel(void, STATE, SQS, i8, i8)
@@ -67,8 +92,10 @@ def set_message_state(S, own, m, state):
     elif before == tables.HIDDEN:
         remove_hidden(extra, S.message, m)
         extra.hidden -= 1
+        extra.idle -= _repeats.waits_for_repeat(S, m)
     elif before == tables._DELAYED:
         extra.hidden -= 1
+        extra.idle -= 1
     if state == tables.NEW:
         append_new(queue, S.message, m)
     elif state == tables.EXPIRED:
@@ -78,10 +105,14 @@ def set_message_state(S, own, m, state):
         extra.hidden += 1
     elif state == tables._DELAYED:
         extra.hidden += 1
+        extra.idle += 1
+    if state in (tables.EXPIRED, tables._DELAYED):
+        _repeats.add_repeat(S, m)
+    else:
+        _repeats.remove_repeat(S, m)
     message.command, message.present = state, int(state != tables.GONE)
-    gauge = S.instance[queue.place]
-    gauge.in_system += message.present - int(before != tables.GONE)
-    gauge.queue_length = gauge.in_system - extra.hidden
+    S.instance[queue.place].in_system += message.present - int(before != tables.GONE)
+    _set_levels(S, own, message.queue)
 
 
 @kernel(void, STATE, SQS, i8)

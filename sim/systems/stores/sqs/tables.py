@@ -32,6 +32,7 @@ SQS_QUEUE = row(
     ("hidden_head", "i8"),  # hidden messages in the order of their receives, and so of their timeouts
     ("hidden_tail", "i8"),
     ("hidden", "i8"),  # length of that list
+    ("idle", "i8"),  # hidden messages that no consumer holds: they wait for their timeout
     ("held", "i8"),  # deliveries that occupy the consumers' prefetch
     ("has_expiry_timer", "i8"),
     ("has_poll_timer", "i8"),

@@ -1,0 +1,51 @@
+"""The kinds of series in `Run._more_windows`. Levels, such as `held` and `waiting`, are means over a window.
+
+`instance` and `queue` count requests and messages: `offered`, `ok`, `failed`, `rejected` and `latency_mean_s`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Literal
+
+import numpy as np
+
+from sim.engine.observed.run import Run
+
+Columns = dict[str, np.ndarray]
+
+REDELIVERY = "redelivery"
+"""By queue. `waiting` are the messages that wait for a retry or a visibility timeout, and `held` the deliveries that
+consumers still work on although their messages have expired."""
+CONNECTION_LIMIT, SESSIONS = "connection limit", "sessions"
+"""By instance: `held`, `waiting` and the `size` of the limit."""
+LOCK = "lock"
+"""By the lock's label: `held`, `waiting` and the `size`, which is the number of servers that have such a lock."""
+ROW_LOCKS = "row locks"
+"""By the label of a set of locks: `held`, `waiting`, and the utilization of each window's `busiest` lock."""
+ClientLimitKind = Literal["connections", "calls", "rate"]
+
+
+def client_limit_series(scope_kind: str, limited: ClientLimitKind) -> str:
+    """Return the kind of series for a limit on `request`s or `call`s, whose names are those of `ClientLimit`.
+
+    `held`, `waiting` and `uses` per second cover all clients. Each client has `size` units, plus `size_per_server` for
+    each server; that is `largest_size` with all servers that were called.
+    """
+    return f"{limited} of {scope_kind}s"
+
+
+def recorded(run: Run, kind: str, names: Iterable[str]) -> list[Columns]:
+    """Return the series of some objects; none for brief runs and older results."""
+    series = run._more_windows
+    return [columns for _, columns in series.columns_of_scopes(kind, names)] if series else []
+
+
+def recorded_total(run: Run, kind: str, names: Iterable[str], column: str) -> np.ndarray:
+    return sum((columns[column] for columns in recorded(run, kind, names)), np.zeros(len(run.windows)))
+
+
+def recorded_names(runs: Iterable[Run], kind: str) -> list[str]:
+    """Return the objects of one kind that any of the runs has."""
+    blocks = (block for run in runs if run._more_windows for block in run._more_windows.blocks if block.kind == kind)
+    return list(dict.fromkeys(name for block in blocks for name in block.names))

@@ -1,0 +1,54 @@
+"""Record the meters, and the requests of each instance and queue, when a time window ends."""
+
+from __future__ import annotations
+
+from sim.core.compiled.addresses import floats_at, integers_at, make_record_accessor
+from sim.core.compiled.jit import i8, kernel, u8, void
+from sim.core.compiled.row_types import row
+from sim.kernel.metrics._meters import LEVEL
+from sim.kernel.state.codes import ALL, CANCELLED, LOST, OK, REFUSED, SHED
+from sim.kernel.state.hooks import arena_records
+from sim.kernel.state.request_tables import OUTCOME_COUNT
+from sim.kernel.state.tables import STATE
+
+TOTALS = ("offered", "ok", "failed", "rejected", "latency_s")
+"""`rejected` are the failed requests that were never served, and `latency_s` is the sum over the successes."""
+TOTAL_COUNT = len(TOTALS)
+OFFERED, SUCCEEDED, FAILED, REJECTED, LATENCY = range(TOTAL_COUNT)
+
+COMPONENT_SERIES = row(
+    ("stats", "i8"),  # stat rows
+    ("components", "i8"),  # instances and queues
+    ("first_meter", "i8"),  # arena offset
+    ("levels", "i8"),  # of all meters, which are adjacent
+    # Addresses of arrays, with their shapes.
+    ("component_of", "u8"),  # (stats,); -1: none
+    ("totals", "u8"),  # (windows, components, TOTALS), since the start of the run
+    ("integrals", "u8"),  # (windows, levels), since the start of the run
+)
+component_series_at = make_record_accessor(COMPONENT_SERIES)
+
+
+@kernel(void, STATE, u8, i8)
+def record_components(S, address, window):
+    series = component_series_at(address)
+    component_of = integers_at(series.component_of, series.stats)
+    totals = floats_at(series.totals, (window + 1) * series.components * TOTAL_COUNT)
+    for stat_row in range(series.stats):
+        stat = S.stat[stat_row]
+        if component_of[stat_row] < 0 or stat.offered[ALL] == 0:
+            continue
+        ended = 0
+        for outcome in range(OUTCOME_COUNT):
+            ended += stat.outcome[outcome, ALL]
+        at = (window * series.components + component_of[stat_row]) * TOTAL_COUNT
+        totals[at + OFFERED] += stat.offered[ALL]
+        totals[at + SUCCEEDED] += stat.outcome[OK, ALL]
+        totals[at + FAILED] += ended - stat.outcome[OK, ALL] - stat.outcome[CANCELLED, ALL]
+        totals[at + REJECTED] += stat.outcome[SHED, ALL] + stat.outcome[REFUSED, ALL] + stat.outcome[LOST, ALL]
+        totals[at + LATENCY] += stat.flow_total
+    if series.levels:
+        levels = arena_records(S, series.first_meter, series.levels, LEVEL)
+        integrals = floats_at(series.integrals, (window + 1) * series.levels)
+        for number in range(series.levels):
+            integrals[window * series.levels + number] = levels[number].offset + levels[number].value * S.now
