@@ -44,6 +44,7 @@ nav:
       - guide/extending.md
       - Gallery: gallery/index.md  # built by tools/site_gallery.py
   - Running experiments:
+      - guide/exploring.md
       - guide/recipes.md
       - guide/why.md
       - guide/lint.md

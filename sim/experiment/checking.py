@@ -12,6 +12,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from sim.experiment import _budget
+from sim.experiment._metrics.replications import Replications
 from sim.experiment._running.execution import without_recording
 from sim.experiment._verdicts.comparison import compare
 from sim.experiment._verdicts.judging import ClaimJudgement, Status, claim_variant_pairs, judge_claim
@@ -54,7 +55,9 @@ def check_scenario(scenario: Scenario, run: Run, budget: _budget.Budget) -> Chec
     return CheckResult(scenario, [judged[line] for line in lines], time.perf_counter() - started_s)
 
 
-def replications_to_decide(run: Callable[..., Results], margin: float, budget: _budget.Budget) -> tuple[int, float]:
+def replications_to_decide(
+    run: Callable[..., Replications], margin: float, budget: _budget.Budget
+) -> tuple[int, float]:
     """Return the number of replications that decides every verdict of a comparison, and the confidence level to use.
 
     `run(replications=…)` must run all variants, the baseline first.

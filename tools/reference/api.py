@@ -82,13 +82,15 @@ PLUGIN_API = {
 
 ARGUMENTS = {
     "sim.search._counterexamples.result": ("Counterexamples", "Counterexample"),
+    "sim.experiment._selection.selection": ("Selection",),
+    "sim.experiment._selection.sweeps": ("SweepSelection",),
     "sim.engine._recording.meters": ("ServiceMetrics", "Window"),
     "sim.engine.behaviours": ("Request",),
     "sim.engine.cluster": ("Cluster",),
     "sim.engine.observed.run": ("Counts", "LatencyStats", "Scope"),
     "sim.systems._python.policies": ("RequestInfo", "Response", "Server"),
 }
-"""The classes of the objects that a user's own logic receives, by module."""
+"""The classes of the objects that a user's own logic receives, or that methods return, by module."""
 
 FUNCTIONS = """\
 # Python API: functions

@@ -59,7 +59,7 @@ def read_condition(keyword: str, given: object) -> Condition:
         if not isinstance(given, str):
             raise
         return AroundFault(keyword, given)
-    return TimeRange(0.0, time_s) if keyword == "before" else TimeRange(time_s, math.inf)
+    return TimeRange(-math.inf, time_s) if keyword == "before" else TimeRange(time_s, math.inf)
 
 
 def _read_range(given: object) -> TimeRange:
@@ -70,7 +70,7 @@ def _read_range(given: object) -> TimeRange:
         ends = [part.strip() or None for part in given.split("..")]
     if not isinstance(ends, tuple | list) or len(ends) != 2:
         raise DsimError(f'time: got {given!r:.60}; must be a start and an end, such as ("30s", "60s") or 30s..60s')
-    from_s = 0.0 if ends[0] is None else read_seconds("time", ends[0])
+    from_s = -math.inf if ends[0] is None else read_seconds("time", ends[0])
     to_s = math.inf if ends[1] is None else read_seconds("time", ends[1])
     if to_s <= from_s:
         raise DsimError(f"time: got {span_text((from_s, to_s))}; the end must come after the start")
@@ -78,7 +78,7 @@ def _read_range(given: object) -> TimeRange:
 
 
 def span_text(span: Span) -> str:
-    return f"{span[0]:.9g} s to " + ("the end" if span[1] == math.inf else f"{span[1]:.9g} s")
+    return f"{max(span[0], 0.0):.9g} s to " + ("the end" if span[1] == math.inf else f"{span[1]:.9g} s")
 
 
 def covered_span(edges_s: np.ndarray, mask: np.ndarray) -> Span:
@@ -134,7 +134,7 @@ class Timing:
                 if not np.allclose(used, measured, rtol=0.0, atol=SLACK_S):
                     yield f"{span_text(span)} was rounded to {span_text(used)}; run.window sets the resolution"
                     break
-                is_cut = span[0] < used[0] - SLACK_S or used[1] + SLACK_S < span[1] < math.inf
+                is_cut = -math.inf < span[0] < used[0] - SLACK_S or used[1] + SLACK_S < span[1] < math.inf
                 if is_cut and (isinstance(condition, TimeRange) or condition.keyword == "fault"):
                     yield f"{span_text(span)} was cut to the measured time, {span_text(used)}"
                     break

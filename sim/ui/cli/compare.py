@@ -13,7 +13,7 @@ import typer
 
 from sim.core._overrides import from_options
 from sim.core.errors import DsimError
-from sim.ui.cli import options
+from sim.ui.cli import _during, options
 from sim.ui.cli.causes import CauseTests, rerun_permission
 from sim.ui.cli.errors import CommandStage, ExitStatus, exit_status
 from sim.ui.cli.options import read_budget
@@ -29,6 +29,7 @@ from sim.ui.cli.simulate import (
 
 if TYPE_CHECKING:
     from sim.experiment import Results
+    from sim.experiment._metrics.replications import Replications
     from sim.experiment._verdicts.comparison import Comparison
     from sim.scenario import Scenario
 
@@ -71,6 +72,12 @@ def compare(
     ] = False,
     budget: options.BudgetTime = None,
     *,
+    during: Annotated[
+        str | None,
+        typer.Option(
+            help="Judge only this period: the name of a fault, or a range such as 30s..60s.", metavar="PERIOD"
+        ),
+    ] = None,
     given: options.RunOptions,
     out: options.Out = None,
     plots: Annotated[
@@ -94,22 +101,20 @@ def compare(
             results = _saved_results(selection, given, out, until_known)
         else:
             scenario, variants = _scenario_and_variants(selection, given)
+            if during is not None:
+                _during.check_period(during, scenario, variants)
             if until_known:
-                given, confidence = _plan_until_known(scenario, variants, stage, given, share, budget)
+                given, confidence = _plan_until_known(scenario, variants, stage, given, share, budget, during)
             results, save = stack.enter_context(_simulated(scenario, variants, stage, given, out))
             if any(map(scenario.unknowns_in, variants)):
                 save()  # the verdict needs further runs, which the user may interrupt
-        comparison = _compare_results(results, stage, given, share, confidence)
-        causes, plots = CauseTests(results, reruns, stage, given, save), plots or (out / PLOTS if out else None)
-        if as_json or as_markdown or given.quiet:
-            save()
-            pictures = _write_plots(results, comparison, plots)
-            if as_json or as_markdown or out:
-                causes.run()
-            if as_json or as_markdown:
-                _print_for_tools(results, comparison, pictures, as_json=as_json)
+        output = _Output(plots or (out / PLOTS if out else None), full, as_json, as_markdown, given.quiet)
+        if during is None:
+            comparison = _compare_results(results, stage, given, share, confidence)
+            _report_whole_runs(CauseTests(results, reruns, stage, given, save), comparison, output, is_saved=bool(out))
         else:
-            _print_comparison_output(causes, comparison, plots, full)
+            save()
+            comparison = _report_period(results, during, output, share, confidence)
         if until_known:
             _exit_if_undecided(comparison)
         exit_for_results(results, quiet=given.quiet or until_known)
@@ -124,6 +129,49 @@ class _Selection:
     variants: Sequence[str]
     baseline: str | None
     changes: Sequence[str]
+
+
+@dataclass(frozen=True)
+class _Output:
+    """The arguments of the command that say what to print and draw."""
+
+    plots: Path | None
+    full: bool
+    as_json: bool
+    as_markdown: bool
+    quiet: bool
+
+    @property
+    def is_for_tools(self) -> bool:
+        return self.as_json or self.as_markdown
+
+
+def _report_whole_runs(causes: CauseTests, comparison: Comparison, output: _Output, *, is_saved: bool) -> None:
+    if not (output.is_for_tools or output.quiet):
+        _print_comparison_output(causes, comparison, output.plots, output.full)
+        return
+    causes._save()
+    pictures = _write_plots(causes.results, comparison, output.plots)
+    if output.is_for_tools or is_saved:
+        causes.run()
+    if output.is_for_tools:
+        _print_for_tools(causes.results, comparison, pictures, as_json=output.as_json)
+
+
+def _report_period(
+    results: Results, period: str, output: _Output, margin: float, confidence: float | None
+) -> Comparison:
+    """Compare the variants in one period, print that, and return it. Causes are left out: they concern whole runs."""
+    from sim.core.statistics.means import CONFIDENCE
+
+    selection = _during.select_period(period, results)
+    comparison = selection.compare(margin=margin, confidence=confidence or CONFIDENCE)
+    pictures = _write_plots(results, comparison, output.plots)
+    if output.is_for_tools:
+        _during.print_period_for_tools(results, selection, comparison, pictures, as_json=output.as_json)
+    elif not output.quiet:
+        _during.print_period_text(results, selection, comparison, pictures, full=output.full)
+    return comparison
 
 
 def _check_options(plots: Path | None, budget: str | None, until_known: bool) -> None:
@@ -167,13 +215,15 @@ def _plan_until_known(
     given: options.RunOptions,
     margin: float,
     budget: str | None,
+    during: str | None,
 ) -> tuple[options.RunOptions, float]:
     """Return the options with enough replications to decide every verdict, and the confidence level to judge with."""
     from sim.experiment._running.execution import without_recording
     from sim.experiment.checking import replications_to_decide
 
-    def look(replications: int) -> Results:
-        return simulate(without_recording(scenario), variants, stage, replace(given, replications=replications))
+    def look(replications: int) -> Replications:
+        results = simulate(without_recording(scenario), variants, stage, replace(given, replications=replications))
+        return results if during is None else _during.select_period(during, results)._restricted()
 
     allowed = read_budget(given.replications, budget).for_sequential_test(len(variants))
     enough, confidence = replications_to_decide(look, margin, allowed)

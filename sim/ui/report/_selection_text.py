@@ -4,8 +4,16 @@ from __future__ import annotations
 
 import math
 
+from rich.console import Console
+
 from sim.core.grid import TextTable, html_paragraph, to_html
+from sim.core.markdown import bold_text, escape_markdown, join_blocks, markdown_table
 from sim.experiment._selection.selection import Selection
+from sim.experiment._verdicts.comparison import Comparison
+from sim.ui.report._scorecard import ranked_verdicts, scorecard_grid
+from sim.ui.report.comparison import _print_verdicts, baseline_sentence
+from sim.ui.report.document import _to_json_data
+from sim.ui.report.screen import print_paragraph, print_parts
 
 MOST_ROWS = 40
 
@@ -23,3 +31,29 @@ def selection_grid(selection: Selection) -> TextTable:
 
 def selection_html(selection: Selection) -> str:
     return to_html(selection_grid(selection)) + html_paragraph(list(selection.notes))
+
+
+def selection_rows(selection: Selection) -> object:
+    """Return the rows of the main measures as data for JSON."""
+    return _to_json_data([row.columns() for row in selection._rows(None, None)])
+
+
+def print_selection_comparison(selection: Selection, comparison: Comparison, console: Console, *, full: bool) -> None:
+    """Print the verdicts and the values of a selection, without anything that describes the whole run."""
+    print_paragraph(console, selection._results.title, style="bold")
+    console.print()
+    print_paragraph(console, baseline_sentence(comparison))
+    _print_verdicts(comparison, console, max(map(len, selection._results.variants)) + 2)
+    for sentence in comparison.notes:
+        print_paragraph(console, sentence)
+    print_parts(console, [*scorecard_grid(comparison, full=full), selection_grid(selection)])
+
+
+def selection_comment(selection: Selection, comparison: Comparison) -> str:
+    """Return the same as Markdown."""
+    verdicts = [f"{variant}, {verdict.word}: {verdict.text}" for variant, verdict in ranked_verdicts(comparison)]
+    return join_blocks(
+        bold_text(baseline_sentence(comparison)),
+        *map(escape_markdown, [*verdicts, *comparison.notes]),
+        *map(markdown_table, [*scorecard_grid(comparison, full=False), selection_grid(selection)]),
+    )

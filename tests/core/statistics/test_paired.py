@@ -130,7 +130,7 @@ def test_the_same_latencies_differ_by_the_resolution_at_most() -> None:
 
 
 def test_quantiles_that_are_withheld_or_both_infinite_are_not_compared() -> None:
-    base, other = tails(4, requests=900)
+    base, other = tails(4, requests=240)
     assert math.isnan(quantile_contrast(base, other, 0.99).value)
     assert "needs at least 1,000 requests" in quantile_contrast(base, other, 0.99).reason
     base, other = tails(4, failures=100)

@@ -110,7 +110,6 @@ def test_every_flow_and_resource_of_a_scenario_has_a_plot(name):
         ({"resource": "CPU"}, "'CPU of web'"),
         ({"flow": "users", "resource": "CPU of web"}, "both"),
         ({"measure": "utilization"}, "users has throughput, mean"),
-        ({"measure": "p99"}, "raise run.window"),
     ],
 )
 def test_a_wrong_name_gets_the_valid_ones(results, arguments, message):
@@ -126,5 +125,6 @@ def test_no_variant_is_left_out_silently():
     variants: {even: {}, skewed: {traffic.users.balance: pick_first}, idle: {services.web.cpu: 0s}}
     """
     figure = sim.run(sim.load_text(text, "skew.yaml"), workers=1).plot.over_time(resource="CPU of web")
-    assert [line.get_label() for line in figure.axes[0].lines] == ["even", "skewed"]
-    assert "skewed: CPU of web-" in figure.get_supxlabel() and "in idle" in figure.get_supxlabel()
+    assert [line.get_label() for line in figure.axes[0].lines] == ["even", "skewed", "idle"]
+    even, skewed, idle = (line.get_ydata().mean() for line in figure.axes[0].lines)
+    assert skewed == pytest.approx(even, rel=0.01) and idle == 0  # the same work, on the same three instances
