@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from sim.answer.verdicts import ORDER
 from sim.core.grid import TextTable
@@ -32,7 +32,7 @@ def scorecard_grid(comparison: Comparison, *, full: bool) -> list[TextTable]:
     most, is_single = max(MOST_ROWS // max(len(verdicts), 1), FEWEST_ROWS), len(verdicts) == 1
     rows, hidden = list[list[str]](), list[str]()
     for variant, verdict in verdicts:
-        differing = [cell for cell in verdict.cells if cell.is_notable]
+        differing = [cell for cell in verdict.cells if cell.is_notable and not _repeats_unshared(verdict, cell)]
         differing = differing if full else without_repeats(differing)
         shown = differing if full else _most_important(verdict, differing, most)
         unshared = verdict.unshared if full else verdict.unshared[:MOST_UNSHARED]
@@ -48,16 +48,17 @@ def scorecard_grid(comparison: Comparison, *, full: bool) -> list[TextTable]:
     return [TextTable("", headers, rows, len(names), _hidden_text(hidden))]
 
 
-def interval_grid(comparison: Comparison) -> list[TextTable]:
-    """Return the table of the intervals of all cells that are not the same, if there are any."""
-    rows = [
-        [variant, cell.flow or WHOLE_SYSTEM, cell.label, _interval_text(cell), cell.state]
-        for variant, verdict in ranked_verdicts(comparison)
-        for cell in verdict.cells
-        if cell.state != "same"
-    ]
-    title = f"Intervals of the differences from {comparison.baseline}, for the cells that are not the same"
-    return [TextTable(title, ["variant", "flow", "measure", "difference", ""], rows, names=3)] if rows else []
+def _repeats_unshared(verdict: OverallVerdict, cell: Cell) -> bool:
+    return cell.metric == JOB_COUNT and any(work.flow in (cell.flow, cell.flow_after) for work in verdict.unshared)
+
+
+def interval_grids(comparison: Comparison) -> Iterator[TextTable]:
+    """Yield for each variant the intervals of its cells that are not the same."""
+    for variant, verdict in ranked_verdicts(comparison):
+        cells = [cell for cell in verdict.cells if cell.state != "same"]
+        if rows := [[cell.flow or WHOLE_SYSTEM, cell.label, _interval_text(cell), cell.state] for cell in cells]:
+            title = f"How {variant} differs from {comparison.baseline}, with confidence intervals"
+            yield TextTable(title, ["flow", "measure", "difference", ""], rows, names=2)
 
 
 def _interval_text(cell: Cell) -> str:

@@ -29,7 +29,7 @@ from sim.ui.report._labelled_lines import (
     simplified_lines,
     worst_period_lines,
 )
-from sim.ui.report._scorecard import interval_grid, ranked_verdicts, scorecard_grid
+from sim.ui.report._scorecard import interval_grids, ranked_verdicts, scorecard_grid
 from sim.ui.report._variants_table import (
     done_cells,
     measure_and_bottleneck_cells,
@@ -109,7 +109,7 @@ def print_comparison(
     if full:
         from sim.ui.report.evidence import full_details
 
-        print_parts(console, (*interval_grid(comparison), *difference_grids(comparison), *full_details(results)))
+        print_parts(console, (*interval_grids(comparison), *difference_grids(comparison), *full_details(results)))
     print_causes(results, tested if full or not many else {}, console, full=full)
 
 

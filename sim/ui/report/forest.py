@@ -92,18 +92,12 @@ def forest(comparison: Comparison) -> style.Picture:
 
 
 def _shown_differences(comparison: Comparison) -> list[Difference]:
-    """Return the primary differences, and for all variants the rows that any variant's verdict names."""
+    """Return the primary differences, and the cells that each variant's verdict names."""
     shown = [entry for entry in comparison.differences if entry.primary]
     present = {(entry.variant, entry.source, entry.metric, None) for entry in shown}
-    named = {
-        (cell.flow, cell.metric, cell.span)
-        for verdict in comparison.overall.values()
-        for cell in filter(None, [*verdict.leading_cells, verdict.least_certain_cell])
-    }
     for variant, verdict in comparison.overall.items():
-        for cell in (*verdict.cells, *verdict.details):
-            row = cell.flow, cell.metric, cell.span
-            if row in named and (variant, *row) not in present:
+        for cell in filter(None, [*verdict.leading_cells, verdict.least_certain_cell]):
+            if (variant, cell.flow, cell.metric, cell.span) not in present:
                 shown.append(difference_of_cell(variant, cell, primary=False))
     return shown
 
@@ -160,8 +154,10 @@ def difference_label(change: Difference) -> str:
             if math.isnan(base)
             else f"{format_quantity(base, kind)} → {format_quantity(change.other.value, kind)}"
         )
-    if change.verdict != "differs":
-        return "about equal" if change.verdict == "equal" else "may be noise"
+    if change.verdict == "equal":
+        return "about equal"
+    if change.verdict == "undecided":
+        return "may be negligible" if change.difference.low > 0.0 or change.difference.high < 0.0 else "may be noise"
     sign = "+" if value > 0.0 else ""
     text = sign + format_estimate(change.difference, kind, spread=False)
     if kind == "share":

@@ -45,8 +45,9 @@ def scorecard_rows(work: SharedWork) -> list[Row]:
     flow_rows = (row for pair in pairs for row in _flow_rows(*pair, _lost_upstream(pair, pairs)))
     for row in (*flow_rows, *_other_rows(before.others, after.others, work)):
         if _is_comparable(row):
-            rows.setdefault(row.identity, _with_other_work(row, work))
+            rows.setdefault(row.identity, row)
     found = [_with_question(row, before.questions or after.questions) for row in rows.values()]
+    found = [_with_other_work(row, work) for row in found]
     if before.has_stopped or after.has_stopped:  # the runs cover different times, but harm that occurred is a fact
         return [
             row for row in found if row.before.topic == "runs" or (row.before.topic == "data" and _is_one_sided(row))
@@ -72,8 +73,11 @@ def _has_difference(row: Row) -> bool:
 
 
 def _with_other_work(row: Row, work: SharedWork) -> Row:
-    has_other_mix = row.before.topic == "latency" and row.before.flow in work.classes_with_other_endpoints
-    return row._replace(is_other_work=has_other_mix or row.before.metric == JOB_COUNT)
+    """Mark a number of jobs, and a latency that includes unshared work unless the scenario asks about it."""
+    reading = row.before
+    has_other_jobs = reading.metric.startswith("done_") and reading.flow in work.classes_with_other_jobs
+    is_mixed = reading.topic == "latency" and (has_other_jobs or reading.flow in work.classes_with_other_endpoints)
+    return row._replace(is_other_work=(is_mixed and row.question is None) or reading.metric == JOB_COUNT)
 
 
 def _is_one_sided(row: Row) -> bool:

@@ -17,6 +17,7 @@ from sim.core.statistics import Averages, Latencies, Samples, Shares
 from sim.engine.measures import MEASURES
 from sim.engine.measures.availability import SuccessShare
 from sim.engine.measures.latency import LatencyQuantile, MeanLatency
+from sim.engine.measures.measure import MARGIN
 from sim.engine.observed._flow_periods import RESOLUTION
 from sim.engine.observed._subjects import Flow
 from sim.engine.observed.run import Scope, combine_scopes
@@ -61,6 +62,29 @@ class SharedWork:
         """
         old, new = ({flow.origin for flow in self._unpaired(side) if flow.kind == "endpoint"} for side in (0, 1))
         return old ^ new
+
+    @cached_property
+    def classes_with_other_jobs(self) -> set[str]:
+        """The traffic classes that cause further kinds of jobs in one variant.
+
+        If a shared flow of the class is faster in that variant, its work may have moved into those jobs. The time until
+        all work is done is then the only fair comparison, so such a class is not among these.
+        """
+        old, new = (self._causes_of_unshared_jobs(side) for side in (0, 1))
+        return {source for source in old ^ new if not self._has_faster_flow(source, 1 if source in new else 0)}
+
+    def _causes_of_unshared_jobs(self, side: int) -> set[str]:
+        causes = {source for flow in self._unpaired(side) for source in flow.by_source or ()}
+        for pair in self.pairs:
+            causes |= _unshared_sources(pair).intersection(pair[side].by_source or ())
+        return causes
+
+    def _has_faster_flow(self, source: str, side: int) -> bool:
+        return any(
+            pair[side].mean.value < (1.0 - MARGIN) * pair[1 - side].mean.value
+            for pair in self.pairs
+            if source == pair[side].origin or source in (pair[side].by_source or ())
+        )
 
     def unshared(self) -> Iterator[UnsharedWork]:
         """Yield the work that the variant adds, and then the work that it removes."""

@@ -129,7 +129,9 @@ class OverallVerdict:
             return f"{seen}; {self.clause(uncertain)}"
         if seen:
             return seen
-        return "no relevant difference" if self.word == "equal" else "no significant difference so far"
+        if self.word != "equal":
+            return "no significant difference so far"
+        return "no relevant difference in the shared work" if self.unshared else "no relevant difference"
 
     def clause(self, cell: Cell) -> str:
         """Return one cell in words. It names its flow if the scorecard has several."""
