@@ -56,4 +56,4 @@ def test_shared_jobs_that_get_slower_still_count() -> None:
 
 def test_work_that_moves_into_a_job_is_compared_until_it_is_done() -> None:
     verdict = run(AUDITS.replace("100ms", "10ms")).compare().overall["other"]
-    assert verdict.word == "trade-off" and "until all work is done rises" in verdict.text
+    assert verdict.word == "trade-off" and "until all work is done for “users” rises" in verdict.text
