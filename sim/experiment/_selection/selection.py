@@ -131,9 +131,9 @@ class Selection(NotebookDisplay):
     ) -> Comparison:
         """Compare the variants on this selection, as `Results.compare` does on everything.
 
-        Without a subject, all requests and jobs of the selected time and users count.
+        Without a subject, all requests and jobs of the selected time and users count. Regions are judged together.
         """
-        if self._chosen.has_components or len(self._chosen.users.regions) > 1:
+        if self._chosen.has_components:
             found = comparison.compare_samples(
                 self._samples(),
                 baseline or self._results.variants[0],

@@ -19,7 +19,7 @@ from tests.ui.cli.command import Command
 SYSTEM = """
 run: {duration: 30s, warmup: 2s, replications: 4}
 network: {regions: {eu: [a], us: [b]}, across_regions: {latency: 40ms}}
-nodes: {app: {count: 1, cores: 8, zones: [a]}}
+nodes: {app: {count: 1, cores: 8, zones: [a]}, idle: {count: 1, cores: 1, zones: [b]}}
 stores: {mq: {rabbitmq: {nodes: app, queues: {jobs: {}}}}}
 services:
   web:
@@ -146,7 +146,7 @@ def test_a_mistake_is_explained(results, keywords: dict, measure: str | None, me
         results.select(**keywords).table(measure)
 
 
-def test_a_percentile_among_the_failures_is_drawn_as_no_reply(results) -> None:
+def test_a_percentile_among_the_failures_is_drawn_as_no_reply(results, no_simulation) -> None:
     for figure in (results.select().plot("p99"), results.plot.over_time("p99")):
         axes = figure.axes[0]
         times_s, heights = axes.lines[2].get_data()
@@ -177,8 +177,11 @@ def test_measured_lists_its_measures_and_refuses_another_span(results) -> None:
         results.measured("crashes", span=(20, 24))
 
 
-def test_a_folder_answers_in_python_and_in_the_terminal(results, tmp_path: Path, no_simulation) -> None:
+def test_a_folder_answers_in_python_and_in_the_terminal(
+    results, tmp_path: Path, request: pytest.FixtureRequest
+) -> None:
     results.save(folder := tmp_path / "saved")
+    request.getfixturevalue("no_simulation")
     fresh, loaded = (one.select(flow="*", region="us", after=5) for one in (results, sim.load_results(folder)))
     assert_frame_equal(loaded.table(every=5), fresh.table(every=5))
     document = json.loads(dsim(str(folder), "--during", "20s..24s", "--json").stdout)
