@@ -76,7 +76,7 @@ def _default_step_s(selection: Selection, names: Sequence[str]) -> float:
         items = np.median([row.estimate.value * len(row.reader.runs) for row in selection._rows("requests", None)])
         points = float(np.clip(items * (1.0 - max(levels)) / TAIL_OBSERVATIONS_MIN, FEWEST_POINTS, MOST_POINTS))
     window_s = max(model.run.window_s for model in selection._results.models.values())
-    steps_s = (window_s * digit * 10**power for power in range(5) for digit in (1, 2, 5))
+    steps_s = (window_s * digit * 10.0**power for power in range(5) for digit in (1, 2, 5))
     return next(step_s for step_s in steps_s if length_s / step_s <= points * 1.25)
 
 
