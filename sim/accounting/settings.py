@@ -7,11 +7,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from sim.accounting.resource import Changes
-from sim.core.names import Endpoint, _ShardName, unique_name
+from sim.core.names import Endpoint, unique_name
 from sim.core.units import ascii_duration, parse_duration
 from sim.model import CallPolicy
 from sim.model.steps import STEP_FORMS
 from sim.model.steps.transaction import TRANSACTION_ENDPOINT
+from sim.scenario._variants.shards import group_of
 
 _SIMPLE_TIME = re.compile(r"((?:exponential|constant)\()?([\d.]+(?:ns|us|µs|ms|s|min|h))(\)?)")
 _CALLS = ("call", "scatter", "broadcast")
@@ -98,7 +99,6 @@ class CallSettings:
 
     def __init__(self, tree: Mapping[str, Any]) -> None:
         self.tree = tree
-        self._callees = {*tree.get("services", ()), *tree.get("stores", ())}
 
     def _layers(self, edge: Edge) -> list[tuple[str, Mapping[str, Any]]]:
         """Return the policy blocks that apply only to this callee, the narrowest first. The last may not exist yet."""
@@ -108,8 +108,8 @@ class CallSettings:
         if edge.to.name == TRANSACTION_ENDPOINT and edge.to.service not in self.tree.get("services", ()):
             edge = edge._replace(to=edge.to._replace(name="write"))  # a transaction has the pool and limit of writes
         names = [str(edge.to), edge.to.service]
-        if (shard := _ShardName.parse(edge.to.service)) and shard.group in self._callees:
-            names += [f"{shard.group}.{edge.to.name}", shard.group]
+        if (group := group_of(self.tree, edge.to.service)) != edge.to.service:
+            names += [f"{group}.{edge.to.name}", group]
         inline = [(one.key, one.step) for one in written_steps(client, key) if one.kind in _CALLS and one.body in names]
         return inline + [(f"{key}.calls.{name}", client.get("calls", {}).get(name, {})) for name in names]
 

@@ -58,6 +58,11 @@ def station_label(kind: str, name: str) -> str:
     return f"{resource_kind(kind).noun} {resource_kind(kind).preposition} {name}"
 
 
+def _lock_label(key: str, owner: str, *, is_row: bool = False) -> str:
+    """Return the name of a lock in the static analysis."""
+    return f"the hottest row of {key} at {owner}" if is_row else f"{key} at {owner}"
+
+
 class ComputedLimit(NamedTuple):
     """A station whose demand follows from the scenario's settings, for use where a run does not measure it."""
 

@@ -59,9 +59,8 @@ def busiest_stations(results: Results, variant: str, loads: Sequence[StationLoad
 def _matching_loads(
     station: MeasuredStation, outline: Outline, by_place: dict[tuple[str, str], StationLoad]
 ) -> list[StationLoad]:
-    if station.kind == "lock":  # a run names the row and the instance, the analysis the table and the service
-        key = station.members[0].split(" at ")[0].split()[-1]
-        return [load for (kind, name), load in by_place.items() if kind == "lock" and f" {key} at " in f" {name}"]
+    if station.kind == "lock":
+        return [by_place["lock", name] for name in station._analysed_as if ("lock", name) in by_place]
     if station.kind != "cpu":
         named = [load for place, load in by_place.items() if station_label(*place) == station.what]
         return named or [by_place[station.kind, name] for name in station.members if (station.kind, name) in by_place]

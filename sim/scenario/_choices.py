@@ -8,7 +8,6 @@ from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase
 from typing import Any
 
-from sim.core.names import _ShardName
 from sim.model import Model
 from sim.model.forms import MistakeError, unknown
 from sim.model.forms.scalar import to_inline_yaml
@@ -17,6 +16,7 @@ from sim.scenario._sections.machines import PoolForm
 from sim.scenario._sections.services import ServiceForm
 from sim.scenario._sections.traffic import TrafficForm
 from sim.scenario._variants.ranges import KeyRange, amount_in_unit, read_range
+from sim.scenario._variants.shards import group_of
 from sim.scenario._variants.unknowns import key_path
 from sim.scenario._yaml.reader import Problem
 from sim.scenario._yaml.tree import YamlMapping, locate_mark
@@ -115,9 +115,9 @@ def changed_facts(before: ScenarioForm, after: ScenarioForm, model: Model) -> li
     """Return the dotted keys that differ between two versions of a variant, although a fix may not change them."""
     old, new = dict(_leaves(before.given)), dict(_leaves(after.given))
     for section, name in {path[:2] for path in new if path[0] in ("services", "stores")}:
-        shard, entries = _ShardName.parse(name), dict(before.given.get(section, {}))
-        if shard and name not in entries and shard.group in entries:  # an override has copied the shard's entry
-            old |= dict(_leaves(entries[shard.group], (section, name)))
+        group, entries = group_of(after.given, name), dict(before.given.get(section, {}))
+        if name not in entries and group in entries:  # an override has copied the shard's entry
+            old |= dict(_leaves(entries[group], (section, name)))
     known = {path[:2] for path in old}
     changed = [path for path in old | new if old.get(path) != new.get(path)]
     was, now = (Counter((_work_key(at), str(side[at])) for at in changed if at in side) for side in (old, new))

@@ -27,11 +27,12 @@ from sim.accounting.resource import (
     pressure,
 )
 from sim.accounting.settings import Edge, change_parameters, scaled_time, unused_name, with_parameters
-from sim.core.names import Endpoint, _ShardName
+from sim.core.names import Endpoint
 from sim.core.units import ascii_duration, format_size, plain_number
 from sim.engine.observed.recovery import OUT_OF_MEMORY
 from sim.model import EventLoop, Threads
 from sim.model.steps.cpu import Cpu
+from sim.scenario._variants.shards import group_of
 from sim.systems._sharding.router import maps_by_shard
 
 DEMAND_KEYS = ("read_cpu", "write_cpu", "cpu", "command", "batch_cpu")
@@ -66,7 +67,7 @@ def faster_store(account: Account, name: str, keys: Sequence[str], noun: str) ->
 
 def _cheaper_calls(account: Account, store: str) -> dict[str, Any]:
     """Return the changes that cut the `server_cpu` of all calls to a store, or to its shards, to a quarter."""
-    callees = {store, shard.group} if (shard := _ShardName.parse(store)) else {store}
+    callees = {store, group_of(account.tree, store)}
     return {
         f"{step.key}.server_cpu": scaled_time(step.step["server_cpu"], 0.25)
         for _, step in account.steps("call", "scatter")

@@ -13,7 +13,6 @@ from sim.accounting.phrases import duration, names, percent
 from sim.accounting.registry import Candidate
 from sim.accounting.window_counts import TracedRequests
 from sim.answer.cause_text import _culprit_name
-from sim.core.names import _ShardName
 from sim.core.numbers import ROUNDING
 from sim.engine.observed.outline import Outline
 from sim.model._reasons import Reasons, identities, merged, reasons_phrase
@@ -171,7 +170,3 @@ def on_chain(account: Account, candidates: Sequence[Candidate]) -> list[Candidat
     groups = group_requests(account)
     groups = [one for one in groups if one.weight >= MIN_FAILED] or groups
     return [one for one in candidates if any(group.is_explained_by(account, one) for group in groups)]
-
-
-def _without_shard(name: str) -> str:
-    return shard.group if (shard := _ShardName.parse(name)) else name

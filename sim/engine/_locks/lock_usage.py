@@ -153,5 +153,5 @@ class LockUsage:
                 (endpoint, held_s, waited_s, totals.holds.get(endpoint, 0) + totals.unheld.get(endpoint, 0))
                 for endpoint, (held_s, waited_s) in totals.by_endpoint.items()
             ]
-            found = found._replace(by_endpoint=by_endpoint)
+            found = found._replace(by_endpoint=by_endpoint, key=getattr(name, "key", str(name)))
             self._record(self._owner, LOCK_CONTENTION, self._place, found.to_json())

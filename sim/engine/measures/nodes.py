@@ -10,6 +10,9 @@ from sim.engine.measures.measure import Measure, MeasureInput, register
 from sim.engine.observed import journal
 from sim.engine.observed.run import Run
 
+_STALLED_IN_OLD_RESULTS = "for ever unless more are started"
+"""Results of 0.6.0 and earlier have no event `stalled`. Only this end of their reason shows it."""
+
 
 @register
 class DrainTime(Measure):
@@ -75,13 +78,19 @@ def _events_before_end(run: Run, event: str) -> list[journal.JournalEntry]:
 def blocked_drain_reason(run: Run) -> str:
     """Return why a drain had not ended when the run did, or an empty string."""
     blocked: dict[str, journal.JournalEntry] = {}
+    is_stalled: dict[str, bool] = {}
     for line in (line for line in run.journal if line.component == journal.DRAIN and line.time_s <= run.end_s):
         if line.event == journal.BLOCKED:
             blocked[line.subject] = line
+            is_stalled[line.subject] = line.detail.endswith(_STALLED_IN_OLD_RESULTS) and not run.logged(
+                journal._STALLED
+            )
+        elif line.event == journal._STALLED:
+            is_stalled[line.subject] = True
         elif line.event == journal.UNBLOCKED:
             del blocked[line.subject]
-    worst = max(blocked.values(), key=lambda line: line.detail.endswith(journal.FOR_EVER), default=None)
-    if worst is not None and worst.detail.endswith(journal.FOR_EVER):
+    worst = max(blocked.values(), key=lambda line: is_stalled[line.subject], default=None)
+    if worst is not None and is_stalled[worst.subject]:
         return f"The drain cannot evict {worst.subject}: {worst.detail}"
     if len(_events_before_end(run, journal.DRAIN_ENDED)) == len(_events_before_end(run, journal.DRAIN_BEGUN)):
         return ""

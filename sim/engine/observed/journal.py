@@ -28,6 +28,8 @@ EVICTION, BLOCKED, UNBLOCKED, FORCED = "eviction", "blocked", "unblocked", "forc
 """Names of the events that a node drain logs for one instance. The detail of `blocked` is the reason."""
 FOR_EVER = ", which blocks the drain for ever unless more are started"
 """The suffix that is added to the reason for a blocked node drain when waiting cannot help."""
+_STALLED = "stalled"
+"""The event that follows such a `blocked`."""
 SCHEDULER, PENDING, SCHEDULED = "scheduler", "pending", "scheduled"
 """Names in the event log for the pod scheduler and its events. The detail of `scheduled` is the instance, or empty if
 the pod is no longer needed."""

@@ -38,6 +38,8 @@ class LockContention(NamedTuple):
     """The `held_share` and the mean number of waiting requests in equal parts of the interval; empty without faults."""
     by_endpoint: Sequence[tuple[str, float, float, int]] = ()
     """Each endpoint with the seconds for which it held the lock exclusively and waited for it, and its requests."""
+    key: str = ""
+    """The name of the mutex or the table."""
 
     def to_json(self) -> str:
         return json.dumps(self._asdict(), ensure_ascii=False)

@@ -14,7 +14,7 @@ from typing import Any
 import numpy as np
 
 from sim.core.equality import equal_nan
-from sim.core.names import BacklogName, Endpoint
+from sim.core.names import BacklogName, Endpoint, _ShardName
 from sim.engine.observed.amplifiers import (
     CacheOutline,
     ClientCalls,
@@ -218,6 +218,8 @@ class Outline:
     """The share of the call steps that are inside a transaction, by (calling endpoint, database endpoint)."""
     _internal_calls: frozenset[tuple[str, str]] = field(default=frozenset(), compare=False, kw_only=True)
     """The (caller, service) pairs with optional calls that add nothing to an answer, such as writes of keys."""
+    _copying_shards: frozenset[str] = field(default=frozenset(), compare=False, kw_only=True)
+    """The shards that send their data to others during a resharding."""
 
     def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
         """Restore a pickle. Up to 0.5.0 this class had slots, so its pickles list the values of the fields."""
@@ -309,6 +311,7 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
         billing,
         statements=_statements(model, {name for name, call in calls if call["policy"].get("in_transaction")}),
         _internal_calls=frozenset((caller, call["service"]) for caller, call in calls if call.get("_is_internal")),
+        _copying_shards=_resharded_services(model),
         sites={node["name"]: node.get("site", "") for node in model["nodes"]},
     )
 
@@ -321,6 +324,15 @@ def _statements(model: Mapping[str, Any], clients: set[str]) -> dict[tuple[str, 
                 ends = f"{service['name']}.{handler['name']}", f"{call['service']}.{call['endpoint']}"
                 inside.setdefault(ends, []).append(bool(call["policy"].get("in_transaction")))
     return {ends: sum(flags) / len(flags) for ends, flags in inside.items() if any(flags)}
+
+
+def _resharded_services(model: Mapping[str, Any]) -> frozenset[str]:
+    maps = [component["resharding"]["shard_map"] for component in model["components"] if "resharding" in component]
+    return frozenset(
+        str(_ShardName(one["name"], number + 1))
+        for one in maps
+        for number in range(sum(max(stage[key] for stage in one["stages"]) for key in ("count", "dedicated")))
+    )
 
 
 def _billing(fields: Mapping[str, Any]) -> Billing:

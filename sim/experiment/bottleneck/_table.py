@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from sim.core.names import _FlowName, _ShardName
+from sim.core.names import _FlowName
 from sim.core.station_kinds import resource_kind
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._storage.tables import make_data_frame
@@ -118,7 +118,8 @@ class ResourceUse:
     def _is_health_check(self, service: str) -> bool:
         """Return whether the probes of a service come from outside it, unlike the copies between its shards."""
         probes = (one.name.caller for one in self._activities[0].calls_to(service) if one.name.caller.probe)
-        return not any(caller.client == service or _ShardName.parse(caller.client) for caller in probes)
+        shards = self._activities[0].outline._copying_shards
+        return not any(caller.client == service or caller.client in shards for caller in probes)
 
     def awaited(self, endpoint: str) -> str:
         """Return the service that an endpoint waited for during most of the time in which it held the resource."""

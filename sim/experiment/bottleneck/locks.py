@@ -8,7 +8,7 @@ from dataclasses import replace
 from statistics import fmean
 
 from sim.core.names import Endpoint
-from sim.core.station_kinds import station_label
+from sim.core.station_kinds import _lock_label, station_label
 from sim.engine.observed.amplifiers import downstream_services
 from sim.engine.observed.control_plane import read_journal
 from sim.engine.observed.locks import LOCK_CONTENTION, LockContention
@@ -27,23 +27,31 @@ WAITING_REQUESTS = 0.1
 def contention_by_lock(runs: Sequence[Run]) -> dict[str, list[LockContention]]:
     """Return what the runs logged about each lock, by its label: `row 3 of seats at db-1`."""
     found: dict[str, list[LockContention]] = {}
+    for label, _, use in _logged_locks(runs):
+        found.setdefault(label, []).append(use)
+    return found
+
+
+def _logged_locks(runs: Sequence[Run]) -> Iterator[tuple[str, str, LockContention]]:
+    """Yield the label, the service or database, and the use of each lock in each run."""
     for line in (line for run in runs for line in run.logged(LOCK_CONTENTION)):
         use = LockContention.from_json(line.detail)
-        found.setdefault(f"{use.lock} at {line.subject}", []).append(use)
-    return found
+        yield f"{use.lock} at {line.subject}", line.component, use
 
 
 def exclusive_lock_stations(runs: Sequence[Run], finished_per_s: float) -> Iterator[MeasuredStation]:
     """Yield each database lock and mutex with the share of the time in which it was held exclusively."""
-    owners = {line.subject: line.component for run in runs for line in run.logged(LOCK_CONTENTION)}
+    owners = {label: owner for label, owner, _ in _logged_locks(runs)}
     for label, uses in contention_by_lock(runs).items():
         busy, has_conflicts = fmean(use.held_share for use in uses), any(use.conflicts for use in uses)
         if has_conflicts or busy > 0.0:
             nonlinear = _CONFLICTS if has_conflicts else ""
             station = MeasuredStation(station_label("lock", label), busy, finished_per_s, kind="lock", members=(label,))
             users = (Endpoint.parse(name).service for use in uses for name in use.holders)
+            key, owner = uses[0].key or uses[0].lock, owners[label]
+            analysed_as = _lock_label(key, owner), _lock_label(key, owner, is_row=True)
             yield replace(
-                station, services=tuple(dict.fromkeys((owners[label.split(" at ")[-1]], *users))), nonlinear=nonlinear
+                station, services=tuple(dict.fromkeys((owner, *users))), nonlinear=nonlinear, _analysed_as=analysed_as
             )
 
 
@@ -74,7 +82,9 @@ def _optimistic_stations(inputs: StationInputs) -> Iterator[MeasuredStation]:
             busy = min(inputs.load.arrived_per_s(limit.endpoints) / full_at, 1.0)
             station = MeasuredStation(station_label("lock", limit.name), busy, busy * full_at, kind="lock")
             services = (limit.name.split(" at ")[-1], Endpoint.parse(limit.endpoints[0]).service)
-            yield replace(station, members=(limit.name,), services=services, nonlinear=_CONFLICTS)
+            yield replace(
+                station, members=(limit.name,), services=services, nonlinear=_CONFLICTS, _analysed_as=(limit.name,)
+            )
 
 
 def _lock_name(logged: str) -> str:
@@ -100,7 +110,7 @@ def distributed_lock_stations(inputs: StationInputs) -> Iterator[MeasuredStation
                 free.setdefault(lock, []).append(sum(gap.takes_s for gap in gaps[:-1]) / span_s)
     limits = {limit.name: limit for limit in inputs.computed_limits(only_if_shown=True)}
     for (store, key), shares in free.items():
-        limit = limits.get(f"{key} at {store}")
+        limit = limits.get(_lock_label(key, store))
         endpoints = limit.endpoints if limit else ()
         rate, services = (
             inputs.load.completed_per_s(endpoints),
@@ -115,6 +125,7 @@ def distributed_lock_stations(inputs: StationInputs) -> Iterator[MeasuredStation
                 rate,
                 kind="lock",
                 members=(key,),
+                _analysed_as=(_lock_label(key, store),),
                 services=tuple(dict.fromkeys(services)),
             )
 

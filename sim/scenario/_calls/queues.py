@@ -6,7 +6,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from sim.core.names import _ShardName
 from sim.core.parameters import Parameter
 from sim.core.words import listed
 from sim.model import BalancerChoice, CallPolicy, Endpoint, Service
@@ -21,6 +20,7 @@ from sim.model.steps.step import calls_in
 from sim.scenario._calls.endpoints import EndpointDirectory
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.services import ServiceForm
+from sim.scenario._variants.shards import group_of
 from sim.scenario.findings import Findings
 from sim.systems.base import System
 from sim.systems.stores import BrokerStore
@@ -142,7 +142,7 @@ def _check_shards_consume_alone(
         groups.setdefault(group, {}).setdefault(written, []).append(service.name)
     for members in groups.values():
         for name, parts in ((name, parts) for name, parts in members.items() if parts != [name]):
-            shards = [one for one in form.services if (shard := _ShardName.parse(one)) and shard.group == name]
+            shards = [one for one in form.services if group_of(form.given, one) == name]
             if len(members) > 1:
                 text = f"{listed(members)} compete for these messages, but each must go to its shard of {name}"
                 findings.add(form, ("services", name, "consume"), f"{text}; give {name} its own queue or group")

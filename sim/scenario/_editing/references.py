@@ -32,6 +32,13 @@ _REFERRING_KEYS = {
 """For each section, the keys whose values or own keys name its entries."""
 
 
+def _has_shards(entry: object) -> bool:
+    """Return whether a service, or the settings of a store, have the key `shards`."""
+    return isinstance(entry, dict) and any(
+        isinstance(one, dict) and "shards" in one for one in (entry, *entry.values())
+    )
+
+
 def with_renamed_part(document: dict[str, Any], section: str, old: str, new: str) -> dict[str, Any]:
     """Return a copy of a document in which the entry `old` of a section is called `new`."""
     referring, name = _REFERRING_KEYS.get(section, (section,)), re.escape(old)
@@ -39,10 +46,18 @@ def with_renamed_part(document: dict[str, Any], section: str, old: str, new: str
     in_claim = {"traffic": rf"(^|\s){name}(?=\.)", "variants": rf"(\s){name}(?=$|\s)"}.get(section)
     is_node_group = old in (document.get("nodes") or ())
 
+    # A variant may add the shards, so a name like a shard's is another part only if it has an entry of its own.
+    entries = {**(document.get("services") or {}), **(document.get("stores") or {})}
+    others = (
+        [] if _has_shards(entries.get(old)) else [other for other in entries if re.fullmatch(rf"{name}-s\d+", other)]
+    )
+
     def rename(text: str, parent: str) -> str:
         if parent in referring:
             names_instance = parent == "instance" or (parent in _TARGETS and not is_node_group)
             suffix = r"(-host)?-\d+$" if names_instance else r"\."
+            if any(re.match(rf"{re.escape(other)}($|{suffix})", text) for other in others):
+                return text
             return re.sub(rf"^{name}(?=(-s\d+)?($|{suffix}))", lambda _: new, text)
         pattern = in_claim if in_claim and parent in ("that", "expect", "judge_by") else in_dotted_key
         return re.sub(pattern, lambda match: match[1] + new, text)

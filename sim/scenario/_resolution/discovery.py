@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from sim.core.names import _ShardName
 from sim.model import HealthCheck
 from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._variants.shards import group_of
 from sim.systems.base import System
 from sim.systems.registries.dns import Dns
 
@@ -64,7 +64,7 @@ def regional_entry_services(form: ScenarioForm) -> set[str]:
     """Return the services that clients in regions call."""
     sources = [source for source in form.traffic.values() if source.from_ is not None and source.from_.region]
     called = {reference.partition(".")[0] for source in sources for reference in source.to}
-    called |= {name for name in form.services if (shard := _ShardName.parse(name)) and shard.group in called}
+    called |= {name for name in form.services if group_of(form.given, name) in called}
     return called & form.services.keys()
 
 

@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
-from sim.core.names import _ShardName
 from sim.kernel.state._effect_tables import MAX_EFFECTS
 from sim.model import Endpoint, Service, Source
 from sim.model._effect_rules import EffectRules
@@ -22,6 +21,7 @@ from sim.model.steps.cpu import Cpu
 from sim.model.steps.step import EndpointName, Step, walk_steps
 from sim.model.steps.transaction import Transaction
 from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._variants.shards import group_of
 from sim.scenario.findings import Findings
 from sim.systems._sharding.steps import RelayPerShard
 
@@ -40,7 +40,7 @@ def resolve_effects(
     if len(names) > MAX_EFFECTS:
         findings.add(form, ("services",), f"got {len(names)} different effects; must be at most {MAX_EFFECTS}")
     for (service, endpoint), body in handlers.items():
-        for text in _step_errors(body, handlers, names):
+        for text in _step_errors(form, body, handlers, names):
             findings.add(form, ("services", service, "endpoints", endpoint), text)
     reachable, expected = {}, {}
     for source in sources:
@@ -120,7 +120,13 @@ def _called_relay(endpoint: EndpointName) -> str:
 
 
 def _step_errors(
-    steps: Sequence[Step], handlers: Handlers, names: Sequence[str], store: str | None = None, *, is_top: bool = True
+    form: ScenarioForm,
+    steps: Sequence[Step],
+    handlers: Handlers,
+    names: Sequence[str],
+    store: str | None = None,
+    *,
+    is_top: bool = True,
 ) -> Iterator[str]:
     """Yield the errors of steps that run in a transaction of `store`, or in none."""
     for step in steps:
@@ -133,23 +139,22 @@ def _step_errors(
             for unused in (call.service for call in step.decisions if call.service not in used):
                 yield f"two_phase_commit: its steps make no transaction in {unused}; add one, or remove the store"
         if isinstance(step, Outbox):
-            yield from _outbox_errors(step, _relayed_stores(step.relay.callee, handlers), store)
+            yield from _outbox_errors(form, step, _relayed_stores(step.relay.callee, handlers), store)
         else:
             yield from (
                 _called_relay(call.callee) for call in step.calls_made() if _relayed_stores(call.callee, handlers)
             )
         for nested in step.nested_steps():
             inner = transaction_store(step) or store
-            yield from _step_errors(nested, handlers, names, inner, is_top=isinstance(step, RelayPerShard))
+            yield from _step_errors(form, nested, handlers, names, inner, is_top=isinstance(step, RelayPerShard))
 
 
-def _outbox_errors(step: Outbox, relayed: Sequence[str], store: str | None) -> Iterator[str]:
+def _outbox_errors(form: ScenarioForm, step: Outbox, relayed: Sequence[str], store: str | None) -> Iterator[str]:
     name = ".".join(step.relay.callee)
     if not relayed:
         yield f"outbox: got {name}; must be an endpoint whose step is e.g. {{relay: {{store: db, steps: [...]}}}}"
     elif store not in relayed:
-        shard = _ShardName.parse(relayed[0]) if len(set(relayed)) > 1 else None
-        wanted = shard.group if shard else relayed[0]
+        wanted = group_of(form.given, relayed[0]) if len(set(relayed)) > 1 else relayed[0]
         example = f"{{transaction: {{store: {wanted}, steps: [{{outbox: {name}}}]}}}}"
         yield f"outbox: must be in a transaction of {wanted}, which {name} reads; write {example}"
 

@@ -16,6 +16,7 @@ from sim.scenario._resolution.custom_code import any_custom
 from sim.scenario._resolution.registries import RegistryAdditions
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.topologies import VertexLocation
+from sim.scenario._variants.shards import group_of
 from sim.scenario.findings import Findings
 from sim.systems.failures import FaultForm
 from sim.systems.failures.chaos import NO_TARGET, ChaosForm, GeneratedFault
@@ -55,6 +56,7 @@ def fault_targets(
     return FaultTargetIndex(
         *(*world, services, sources, network, calls, clients_in, dialled, added.clusters),
         registry_kinds=frozenset(REGISTRIES),
+        group_of={service.name: group_of(form.given, service.name) for service in services},
         wall_clocks=added.wall_clocks,
         clock_readers=[kind.kind for kind in (*REGISTRIES.values(), *STORES.values()) if kind.reads_wall_clocks],
     )

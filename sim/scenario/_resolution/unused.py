@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
-from sim.core.names import _ShardName
 from sim.core.traffic import Cron, Every, Ramp, Spike, Steps, Trace
 from sim.core.traffic._once import OneJob
 from sim.core.traffic.varying import PiecewiseLinearRate
@@ -29,6 +28,7 @@ from sim.scenario._infrastructure.placement import Placement
 from sim.scenario._resolution.custom_code import any_custom
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.services import CONNECTION_KEYS, EVERY_CALLEE
+from sim.scenario._variants.shards import group_of
 from sim.scenario.findings import Findings
 from sim.systems.failures import Restart
 from sim.systems.failures.system import FaultTargetIndex
@@ -210,7 +210,7 @@ def _check_caches(
     text = "every request has a unique key; write e.g. key: zipf(10000) in traffic, or remove it"
     for name, service in form.services.items():
         callees = {callee for (caller, _), callees in reached.items() if caller == name for callee in callees}
-        names = _keys_for(callees)
+        names = _keys_for(form, callees)
         for reference, policy in service.calls.items():
             if policy.cache:
                 findings.record_setting_effect(
@@ -264,7 +264,7 @@ def _retry_condition_paths(given: Any, word: str) -> Iterator[tuple[str | int, .
 def _check_calls(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], findings: Findings) -> None:
     for name, service in form.services.items():
         callees = called[name]
-        names = _keys_for(callees)
+        names = _keys_for(form, callees)
         callee_names = listed(sorted({s for s, _ in callees})) or "no service"
         for reference in service.calls:
             problem = f"never calls {reference}; it calls {callee_names}" if callees else "calls no service"
@@ -275,9 +275,9 @@ def _check_calls(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, s
             findings.record_setting_effect(form, ("services", name, "calls", reference), reference in names, text)
 
 
-def _keys_for(callees: Collection[tuple[str, str]]) -> set[str]:
+def _keys_for(form: ScenarioForm, callees: Collection[tuple[str, str]]) -> set[str]:
     """Return the keys of `calls` that apply to any of these endpoints."""
-    groups = [(shard.group, endpoint) for name, endpoint in callees if (shard := _ShardName.parse(name))]
+    groups = [(group_of(form.given, name), endpoint) for name, endpoint in callees]
     return {
         key for service, endpoint in (*callees, *groups) for key in (EVERY_CALLEE, service, f"{service}.{endpoint}")
     }

@@ -26,6 +26,9 @@ class SectionWithShards(YamlMapping):
     def __contains__(self, key: object) -> bool:
         return key in self.marks
 
+    def group_of(self, name: str) -> str:
+        return self._entry_of.get(name, name)
+
     def get(self, key: str, default: Any = None) -> Any:
         return self[key] if key in self.marks else default
 
@@ -35,6 +38,15 @@ def with_shard_names(document: YamlMapping, entry_of: Mapping[str, str]) -> Yaml
     tree = without_keys(document)
     tree.update({section: SectionWithShards(tree[section], entry_of) for section in SECTIONS if section in tree})
     return tree if entry_of else document
+
+
+def group_of(document: Mapping[str, object], name: str) -> str:
+    """Return the sharded service or store that a shard belongs to, given the document of a resolved form. Any other
+    name stands for itself, even if it looks like a shard's."""
+    for section in map(document.get, SECTIONS):
+        if isinstance(section, SectionWithShards) and name in section:
+            return section.group_of(name)
+    return name
 
 
 def add_shard_entry(section: YamlMapping, name: str) -> None:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 import numpy as np
 
+from sim.core.station_kinds import _lock_label
 from sim.core.traffic import Trace
 from sim.model.steps.lock import Lock
 from sim.model.steps.mutex import Mutex
@@ -20,7 +21,7 @@ def mutex_demands(flows: ModelFlows) -> Iterator[StationDemand]:
         if step.is_exclusive:
             held_s = flows.times.mean_steps_duration_s(endpoint[0], step.steps)
             demand = executions * flows.at_busiest_instance(endpoint) * held_s
-            yield StationDemand("lock", f"{step.key} at {endpoint[0]}", 1.0, demand)
+            yield StationDemand("lock", _lock_label(step.key, endpoint[0]), 1.0, demand)
 
 
 def _hottest_row_share(flows: ModelFlows, endpoint: EndpointName, step: Step, rows: int | None) -> np.ndarray:
@@ -38,10 +39,10 @@ def database_lock_demands(flows: ModelFlows) -> Iterator[StationDemand]:
     with_rows = {(step.store, step.table) for _, step, _ in uses if step.mode != "exclusive"}
     for endpoint, step, executions in uses:
         share = _hottest_row_share(flows, endpoint, step, 1 if step.mode == "exclusive" else step.rows)
-        name = f"the hottest row of {step.table}" if (step.store, step.table) in with_rows else step.table
+        name = _lock_label(step.table, step.store, is_row=(step.store, step.table) in with_rows)
         held_s = flows.times.mean_steps_duration_s(endpoint[0], step.steps)
         unmeasured = (endpoint,) if step.mode == "optimistic" else ()
-        yield StationDemand("lock", f"{name} at {step.store}", 1.0, executions * share * held_s, unmeasured)
+        yield StationDemand("lock", name, 1.0, executions * share * held_s, unmeasured)
 
 
 def distributed_lock_demands(flows: ModelFlows) -> Iterator[StationDemand]:
@@ -53,5 +54,5 @@ def distributed_lock_demands(flows: ModelFlows) -> Iterator[StationDemand]:
             held_s += float(flows.times.round_trips_s(service, step.store).mean()) + flows.times.commit_s(step.store)
         share = _hottest_row_share(flows, (service, endpoint), step, step._rows if step._is_per_key else 1)
         yield StationDemand(
-            "lock", f"{step.key} at {step.store}", 1.0, executions * share * held_s, ((service, endpoint),)
+            "lock", _lock_label(step.key, step.store), 1.0, executions * share * held_s, ((service, endpoint),)
         )

@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import Executor
 
 from sim.core.errors import DsimError
-from sim.core.names import _ShardName
 from sim.core.words import listed
 from sim.engine.measures._workloads import guarantees
 from sim.engine.observed._workloads import LIVE
@@ -28,6 +27,7 @@ from sim.search.budget import RunBudget
 from sim.search.decisions import fault_search
 from sim.search.decisions.breaking_points import BreakingPoints
 from sim.search.system import LintedSystem
+from sim.systems._sharding.router import maps_by_shard
 
 DEFAULT_RUNS, DEFAULT_COST = 5000, 1_500_000
 """The default budget ends with whichever comes first: the runs, or their work in turns of processes."""
@@ -131,10 +131,11 @@ def _read_kinds(faults: str | Sequence[str] | None) -> list[str]:
 def _read_exempt(exempt: str | Sequence[str], model: Model) -> set[str]:
     """Return the instances that some names stand for."""
     parts: dict[str, list[str]] = {}
+    maps = maps_by_shard(model)
     for service in model.services:
-        shard = _ShardName.parse(service.name)
+        group = maps.get(service.name, service).name
         for instance in service.all_instances:
-            for name in instance.name, service.name, shard.group if shard else service.name:
+            for name in instance.name, service.name, group:
                 parts.setdefault(name, []).append(instance.name)
     for name in (name for name in _words(exempt) if name not in parts):
         raise DsimError(f"exempt: {unknown('service, store or instance', str(name), parts)}")

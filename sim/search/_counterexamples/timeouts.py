@@ -9,13 +9,13 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from sim.core._tuning import INTERVAL, LEASE
-from sim.core.names import _ShardName
 from sim.core.parameters import Settings
 from sim.model import Model
 from sim.model._jobs import JobRetry
 from sim.model.steps._process import PROCESSES
 from sim.search._counterexamples.plans import processes_of
 from sim.search.system import LintedSystem
+from sim.systems._sharding.router import maps_by_shard
 from sim.systems.base import System
 
 LONGEST_TIMER_S = 600.0
@@ -66,11 +66,10 @@ def outage_limits_s(system: LintedSystem) -> dict[str, float]:
     Its failover loses confirmed writes, whatever the application does. That finding would hide all others.
     """
     limits_s, timeouts = {}, store_timeouts(system.model)
+    maps = maps_by_shard(system.model)
     for store in stores_of(system.model):
-        shard = _ShardName.parse(store.name)
-        entries = (
-            system.value_in_file(f"stores.{name}") for name in (store.name, shard.group if shard else store.name)
-        )
+        group = maps.get(store.name, store).name
+        entries = (system.value_in_file(f"stores.{name}") for name in (store.name, group))
         written = {
             key for entry in entries if isinstance(entry, Mapping) for keys in entry.values() for key in keys or ()
         }

@@ -15,10 +15,11 @@ from sim.accounting.registry import Candidate, Mechanism
 from sim.accounting.resource import HELD, Changes, Relaxation, Resource
 from sim.answer._why.chains import Chains
 from sim.answer._why.event_kinds import KINDS
-from sim.answer._why.groups import PHRASES, _without_shard
+from sim.answer._why.groups import PHRASES
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario._choices import is_fact
 from sim.scenario._resolution.discovery import declared_registries
+from sim.scenario._variants.shards import group_of
 from sim.scenario._variants.unknowns import key_path
 from sim.search.causes._catalogue import OWN_CHOICE, Remedy, catalogue, remedy_for, settings_in
 from sim.search.causes._holders import AT_HOLDER, Holder, holders_of
@@ -51,6 +52,8 @@ class Part(NamedTuple):
     basis: Basis
     is_separable: bool
     """Whether each of its settings must earn its place."""
+    services: tuple[str, ...]
+    """The services and stores that it concerns. A shard stands for its group."""
 
     @property
     def changes(self) -> Changes:
@@ -60,9 +63,8 @@ class Part(NamedTuple):
         """Return the part with other values, and a text that names them."""
         if changes == self.changes:
             return self
-        services = names(map(_without_shard, self.step.candidate.resource.services))
         old = {} if self.is_separable else dict(changed_values(self.changes))
-        text = f"{self.remedy.name} for {services} ({_values_text(changes, old)})"
+        text = f"{self.remedy.name} for {names(self.services)} ({_values_text(changes, old)})"
         return self._replace(step=Step(self.step.candidate, Relaxation(text, changes)))
 
 
@@ -152,6 +154,9 @@ class FixOptions:
         capacities = (one for one in self.chains.candidates if one.mechanism.stations)
         return [one for one in capacities if (one.resource.utilization or 0.0) >= HELD]
 
+    def _group_of(self, name: str) -> str:
+        return group_of(self.actual.form.given, name)
+
     def _admitted(self, step: Step, basis: Basis, remedy: Remedy | None = None) -> Iterator[Part]:
         """Yield a change as a part, if the catalogue has it and it answers a symptom."""
         changes, design = step.relaxation.changes, self.actual.form.design
@@ -159,7 +164,9 @@ class FixOptions:
             remedy = OWN_CHOICE
         remedy = remedy or remedy_for(step, self.settings)
         if changes and remedy and any(group.how not in remedy.unless for group in self.chains.groups):
-            yield Part(remedy, step, basis, remedy.is_separable)
+            yield Part(
+                remedy, step, basis, remedy.is_separable, tuple(map(self._group_of, step.candidate.resource.services))
+            )
 
     def _of_candidate(self, candidate: Candidate, basis: Basis, remedy: Remedy | None = None) -> Iterator[Part]:
         for change in (*candidate.resource.remedies, *candidate.resource.relaxations):
@@ -204,7 +211,7 @@ class FixOptions:
     def _confirmed_services(self, remedy: Remedy) -> set[str]:
         """Return the services at which a rerun has confirmed one of a remedy's mechanisms."""
         own = (one for one in self._confirmed if one.mechanism.name in remedy.mechanisms)
-        return {_without_shard(name) for one in own for name in one.resource.services or ("",)}
+        return {self._group_of(name) for one in own for name in one.resource.services or ("",)}
 
     def _by_kind(self, others: Sequence[Part]) -> list[Part]:
         """Return the remedies for each block of settings on the chain, unless a mechanism has proposed its own."""
@@ -212,7 +219,7 @@ class FixOptions:
         for remedy in (remedy for remedy in catalogue().values() if remedy.kinds):
             own = [part for part in others if part.remedy is remedy]
             proposed = {key for part in own for key, _ in changed_values(part.changes)}
-            covered = {_without_shard(name) for part in own for name in part.step.candidate.resource.services}
+            covered = {name for part in own for name in part.services}
             blocks = defaultdict[Block, list[Setting]](list)
             for setting in self.settings.values():
                 if setting.tuning.kind in remedy.kinds:
@@ -254,7 +261,7 @@ class FixOptions:
             concerned = [name for name in callees if section == "traffic" or inner[1] in (name, "default")]
         else:
             concerned = [owner] if section in ("services", "stores") else list(self._on_chain)
-        return [name for name in dict.fromkeys(map(_without_shard, concerned)) if name in self._on_chain]
+        return [name for name in dict.fromkeys(map(self._group_of, concerned)) if name in self._on_chain]
 
     @cached_property
     def _on_chain(self) -> dict[str, None]:
@@ -264,7 +271,7 @@ class FixOptions:
             found += [name for path in group.paths for name in path]
             found += [name for place in group.places for name in sorted(self.chains.account.downstream(place))]
         used = {*self.actual.form.services, *self.actual.form.stores}
-        return dict.fromkeys(_without_shard(name) for name in found if name in used or _without_shard(name) in used)
+        return dict.fromkeys(self._group_of(name) for name in found if name in used or self._group_of(name) in used)
 
     @cached_property
     def _longest_fault_s(self) -> float:

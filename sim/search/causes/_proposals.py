@@ -14,16 +14,17 @@ from sim.accounting.mechanisms.machines import more_instances
 from sim.accounting.phrases import calls, names
 from sim.accounting.resource import HELD, Relaxation
 from sim.accounting.settings import Edge, called_services, change_parameters, unused_name
-from sim.answer._why.groups import UNREACHABLE, Group, _without_shard
+from sim.answer._why.groups import UNREACHABLE, Group
 from sim.core.units import parse_duration
+from sim.scenario._variants.shards import group_of
 
 READS = ("get", "read", "read_stale", "get_stale", "get_consistent")
 BROKEN = (*UNREACHABLE, "fails")
 
 
 def _calls_to(account: Account, group: Group) -> list[Edge]:
-    pairs = {(path[-2], _without_shard(path[-1])) for path in group.paths}
-    return [edge for edge in account.edges if (edge.client, _without_shard(edge.to.service)) in pairs]
+    pairs = {(path[-2], group_of(account.tree, path[-1])) for path in group.paths}
+    return [edge for edge in account.edges if (edge.client, group_of(account.tree, edge.to.service)) in pairs]
 
 
 def _writes(account: Account, edges: list[Edge]) -> bool:
@@ -62,7 +63,7 @@ def hedge(account: Account, group: Group) -> Iterator[Relaxation]:
     is_idle = place in account.form.services and account.instances(place)[1:] and account.mean_saturation(place) < 0.6
     if edges and is_idle and group.how in ("work", "queue") and not _writes(account, edges):
         policy = {"after": _hedge_delay(account, edges), "attempts": 2}
-        text = f"a hedged request to {_without_shard(place)} after {policy['after']}"
+        text = f"a hedged request to {group_of(account.tree, place)} after {policy['after']}"
         yield Relaxation(text, account.calls.change(edges, "hedge", policy))
 
 
@@ -114,7 +115,7 @@ def shield(account: Account, group: Group) -> Iterator[Relaxation]:
 
 
 def read_replicas(account: Account, group: Group) -> Iterator[Relaxation]:
-    name = _without_shard(group.places[0])
+    name = group_of(account.tree, group.places[0])
     if getattr(account.form.stores.get(group.places[0]), "replicas", 0) and account.cpu.get(group.places[0], 0) >= HELD:
         blocks = tuple(f"{step.key}." for _, step in account.steps("lock", "transaction", "idempotent"))
         reads = (

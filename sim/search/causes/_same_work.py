@@ -12,12 +12,12 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from sim.accounting.settings import written_steps
-from sim.answer._why.groups import _without_shard
 from sim.core.names import Endpoint
 from sim.engine.observed._flow_scopes import flows_of_run
 from sim.engine.observed.run import CALLS, Counts, Run
 from sim.model.steps.transaction import TRANSACTION_ENDPOINT
 from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._variants.shards import group_of
 from sim.search.causes._proposals import READS
 
 TOLERATED_SHARE, TOLERATED_DEVIATIONS = 0.05, 2.0
@@ -72,7 +72,7 @@ class _Tally:
 
     def _destination(self, client: str, to: Endpoint) -> str:
         """Return what a call hands to a store, or "" if its number is no measure of the work done."""
-        name = _without_shard(to.service)
+        name = group_of(self.form.given, to.service)
         store = self.form.stores.get(to.service) or self.form.stores.get(name)
         if store is None or client not in self.form.services:
             return ""

@@ -9,7 +9,6 @@ from dataclasses import dataclass, replace
 from sim.accounting._timers import round_duration
 from sim.accounting.resource import Changes
 from sim.accounting.settings import with_parameters
-from sim.answer._why.groups import _without_shard
 from sim.core._tuning import Tuning
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameter, Settings
@@ -20,6 +19,7 @@ from sim.model.filters import FILTERS, Filter
 from sim.model.forms import Form
 from sim.model.limits import LIMITS, Limit
 from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._variants.shards import group_of
 from sim.scenario._variants.unknowns import key_path
 
 COUNTED_KINDS = ("failure threshold", "batch size", "concurrency cap")
@@ -81,7 +81,7 @@ def declared_settings(form: ScenarioForm, model: Model) -> dict[str, Setting]:
     found = [one for name in SECTIONS for one in finder.inside(getattr(form, name), form.given.get(name), name)]
     entries = set(form.given.get("services", ()))
     for service in model.services:
-        name = service.name if service.name in entries else _without_shard(service.name)
+        name = service.name if service.name in entries else group_of(form.given, service.name)
         for one in service.consumes if name in entries else ():
             key = f"services.{name}.consume.{one.broker}.{one.queue}"
             found += finder.of_settings(one.how, Block(key), None)
@@ -108,7 +108,7 @@ class _Finder:
         elif isinstance(parsed, Mapping) and isinstance(written, Mapping):
             entries = set(written)  # a shard has the entry of its group, unless the file has one for it
             for name, value in parsed.items():
-                own = name if name in entries else _without_shard(str(name))
+                own = name if name in entries else group_of(self.form.given, str(name))
                 yield from self.inside(value, written.get(own), f"{path}.{own}")
         elif isinstance(parsed, list | tuple) and isinstance(written, list):
             for index, (item, text) in enumerate(zip(parsed, written, strict=False)):

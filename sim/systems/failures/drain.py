@@ -12,7 +12,17 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, ClassVar
 
 from sim.core.words import listed
-from sim.engine.observed.journal import BLOCKED, DRAIN, DRAIN_BEGUN, DRAIN_ENDED, EVICTION, FOR_EVER, FORCED, UNBLOCKED
+from sim.engine.observed.journal import (
+    _STALLED,
+    BLOCKED,
+    DRAIN,
+    DRAIN_BEGUN,
+    DRAIN_ENDED,
+    EVICTION,
+    FOR_EVER,
+    FORCED,
+    UNBLOCKED,
+)
 from sim.model import Fault, Instance, Once, Service, Undo
 from sim.model.forms import MistakeError, inside
 from sim.model.forms.base import unknown
@@ -106,6 +116,8 @@ class DrainOperation:
                 break
             if reason != last_reason:
                 self._cluster.record(DRAIN, BLOCKED, instance.name, last_reason := reason)
+                if self._is_stalled(service):
+                    self._cluster.record(DRAIN, _STALLED, instance.name)
             yield self._env.timeout(min(RETRY_S, force_s - self._env.now))
         if last_reason:
             self._cluster.record(DRAIN, UNBLOCKED, instance.name)
@@ -125,7 +137,13 @@ class DrainOperation:
         if ready > needed or (ready == needed > 0 and not is_ready(instance.name)):
             return ""
         text = f"the budget of {service.name} needs {needed} of {pods} instances ready"
-        return f"{text}{FOR_EVER}" if needed >= pods and self._drain.force_after_s is None else text
+        return f"{text}{FOR_EVER}" if self._is_stalled(service) else text
+
+    def _is_stalled(self, service: Service) -> bool:
+        """Return whether waiting cannot help, because the budget needs all pods and no eviction is forced."""
+        assert service.budget is not None
+        pods = len(self._pods.running[service.name]) + self._pods.pending_pod_count(service.name)
+        return service.budget.min_ready_instances(pods) >= pods and self._drain.force_after_s is None
 
 
 class DrainForm(FaultForm):

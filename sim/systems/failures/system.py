@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Literal, NamedTuple
 
-from sim.core.names import _ShardName
 from sim.core.words import listed
 from sim.model import Instance, Network, Node, Service, Source, TargetKind
 from sim.model.forms import MistakeError, inside
@@ -72,6 +71,7 @@ class FaultTargetIndex:
         registry_kinds: Iterable[str] = (),
         wall_clocks: Iterable[str] = (),
         clock_readers: Iterable[str] = (),
+        group_of: Mapping[str, str] | None = None,
     ) -> None:
         """Index the system.
 
@@ -79,8 +79,9 @@ class FaultTargetIndex:
         placed client group. `dialled` are the services that are called over tcp or looked up in DNS. `clusters` gives
         the members that can lead each registry or store, the registry first. `registry_kinds` are all known kinds of
         registries. `wall_clocks` are the registry services that read a wall clock, and `clock_readers` all kinds whose
-        servers do.
+        servers do. `group_of` gives the service or store of each shard.
         """
+        self._group_of = dict(group_of or {})
         self.nodes, self.pools, self.instances = nodes, pools, instances
         self.services = {service.name: service for service in services}
         self.sources = {source.name: source for source in sources}
@@ -129,7 +130,7 @@ class FaultTargetIndex:
 
     def _shards_or_self(self, name: str) -> list[str]:
         """Return the shards of a sharded service or store. Any other name stands for itself."""
-        shards = [one for one in self.services if (shard := _ShardName.parse(one)) and shard.group == name]
+        shards = [one for one in self.services if self._group_of.get(one) == name]
         return shards if shards and name not in self.services else [name]
 
     def cluster(self, leader: LeaderName) -> tuple[str, tuple[str, ...]]:

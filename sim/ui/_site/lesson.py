@@ -12,7 +12,6 @@ from typing import Any
 from markdown_it.tree import SyntaxTreeNode
 
 from sim.core.errors import DsimError
-from sim.core.names import _ShardName
 from sim.core.units import UnitError, parse_duration
 from sim.model import Model
 from sim.model.claims import Claim
@@ -24,6 +23,7 @@ from sim.scenario._yaml.reader import read_tree
 from sim.scenario.gallery import gallery_scenarios
 from sim.search.challenges._course_folder import COURSE_FOLDER
 from sim.search.objectives import read_metric
+from sim.systems._sharding.router import shard_maps
 from sim.ui._site.markdown import MarkdownError, parse_blocks, parse_inline, plain_text
 
 LESSON_SUFFIXES = (".md", ".markdown")
@@ -250,7 +250,7 @@ def _read_slider(settings: Mapping[str, Any], view: View, scenario: Scenario) ->
 
 def _part_names(model: Model) -> list[str]:
     names = [service.name for service in model.services]
-    groups = [shard.group for shard in map(_ShardName.parse, names) if shard]
+    groups = [shard_map.name for shard_map in shard_maps(model)]
     return [*names, *groups, *(source.name for source in model.sources)]
 
 

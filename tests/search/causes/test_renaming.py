@@ -130,3 +130,18 @@ def test_renaming_all_parts_changes_nothing_but_the_names(step: str, fault: str)
     assert {name: why_in_general(template, names) for name, names in RENAMINGS.items()} == dict.fromkeys(
         RENAMINGS, expected
     )
+
+
+READS = """
+run: {duration: 20s, warmup: 5s, replications: 2}
+stores: {NAME: {postgres: {replicas: 2}}}
+services:
+  web: {steps: [{call: NAME.read, timeout: 500ms, server_cpu: 30ms}]}
+traffic: {users: {to: web, arrivals: poisson(50/s)}}
+"""
+
+
+@pytest.mark.parametrize("name", ["pg", "pg-s3"])
+def test_a_store_that_is_named_like_a_shard_gets_the_same_fix(name: str) -> None:
+    results = sim.run(sim.load_text(READS.replace("NAME", name), "reads.yaml"), workers=1)
+    assert "reads from the replicas" in " ".join(str(sim.why(results, workers=1)).split())

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sim
+from sim.scenario._editing.references import with_renamed_part
 from tests.systems.sharding.sharded import calls, failed_share, measures_of, run_of, scenario_of, users
 
 DB, KEYED = {"shards": 3, "io": "1ms"}, {"key": "zipf(100)"}
@@ -134,3 +135,36 @@ def test_an_error_in_a_step_does_not_make_the_steps_inside_it_look_missing():
     with pytest.raises(sim.DsimError, match="typo") as caught:
         scenario_of(saga, {"read_model": {"update": "index"}}, {"read_model": {"read": "index"}})
     assert "must be outdated" not in str(caught.value)
+
+
+LOOKALIKE = """
+services: {api: {steps: [{call: NAME}]}, NAME: {io: 1ms}}
+traffic: {users: {to: api, arrivals: poisson(1/s)}}
+"""
+
+
+@pytest.mark.parametrize("name", ["other", "db-s1"])
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {"failures.f": "{at: 1s, slow: db, factor: 0.5}"},
+        {"failures.f": "{at: 1s, rolling_restart: db}"},
+        {"services.db": "{io: 1ms}", "services.api.calls.db": "{timeout: 1s}"},
+    ],
+    ids=["slow", "rolling restart", "call policy"],
+)
+def test_a_name_like_a_shards_does_not_make_a_group(name, changes):
+    with pytest.raises(sim.DsimError, match=r"\bdb\b"):
+        sim.load_text(LOOKALIKE.replace("NAME", name), "lookalike.yaml", changes)
+
+
+def test_renaming_a_service_spares_one_that_is_named_like_its_shard():
+    def document(name):
+        return {"services": {"api": {"steps": [{"call": name}, {"call": "db-s1.main"}]}, name: {}, "db-s1": {}}}
+
+    assert with_renamed_part(document("db"), "services", "db", "orders") == document("orders")
+
+
+def test_results_know_which_shards_copy_data():
+    results = sim.run(scenario_of({"call": "db"}, db=DB, users=KEYED, rollouts=MOVE), replications=1, workers=1)
+    assert results.models["baseline"]._copying_shards == {"db-s1", "db-s2", "db-s3", "db-s4"}
