@@ -72,6 +72,14 @@ def queue(broker, consume, steps=HOLD):
 
 RABBITMQ, SQS = "{rabbitmq: {queues: {jobs: {}}}}", "{sqs: {queues: {jobs: {visibility_timeout: 5s}}}}"
 KAFKA = "{kafka: {topics: {jobs: {partitions: 1}}}}"
+SESSION_POOL = {
+    "postgres": {
+        "replicas": 0,
+        "read_cpu": "100ms",
+        "accept_cpu": "0s",
+        "pgbouncer": {"pool_mode": "session", "default_pool_size": 1},
+    }
+}
 BULKHEAD = "limit: {polly: {concurrent: 2, queue: 10}}"
 POOL = "transport: {tcp: {max_connections: 2}}"
 CHANNEL = f"{{channels: {{c: {{buffer: 9}}}}, workers: {{w: {{count: 2, range: c, {HOLD}}}}}, steps: [{{send: c}}]}}"
@@ -90,8 +98,18 @@ SLOTS = [
     ("workers", "workers of back", 2, {"services.back.concurrency": "{threads: {workers: 2}}"}),
     ("workers", "workers of back-1", 2, {"services.back.limit": "{fixed: {concurrent: 2, queue: 9}}"}),
     ("workers", "w of back", 2, {"services.back": CHANNEL}),
-    ("disk", "disk of box-1", 1, {"services.back": "{nodes: box, steps: [{disk: fsync}]}"} | ON_NODE),
-    ("link", "link a → b", 1, LINK | call("request: 100kB") | {"services.api.nodes": "a", "services.back.nodes": "b"}),
+    (
+        "disk",
+        "disk of box-1",
+        1,
+        {"services.back": "{nodes: box, steps: [{disk: sync}]}"} | ON_NODE,
+    ),
+    (
+        "link",
+        "link a → b",
+        1,
+        LINK | {"services.back.request": "100kB", "services.api.nodes": "a", "services.back.nodes": "b"},
+    ),
     ("queue", "prefetch of q.jobs", 2, queue(RABBITMQ, "{prefetch: 2}")),
     ("queue", "prefetch of q.jobs", 2, queue(SQS, "{prefetch: 2}")),
     ("queue", "consumers of q.jobs/back", 1, queue(KAFKA, "{}")),
@@ -109,19 +127,25 @@ SLOTS = [
         "concurrency limit",
         "concurrency limit of back",
         4,
-        {"services.back.limit": "{aimd: {initial: 4, min: 4, max: 4}}"},
+        {"services.back.limit": "{aimd: {limit: 4, min: 4, max: 4}}"},
     ),
     ("lock", "lock on m at api", 1, api(f"{{mutex: {{key: m, {HOLD}}}}}")),
     ("lock", "lock on rows of seats at db", 1, lock(POSTGRES)),
     ("lock", "lock on seats at db-1", 1, lock(POSTGRES, "mode: exclusive,")),
     ("lock", "lock on seats at db", 1, lock("etcd")),
+    (
+        "connections",
+        "sessions of db",
+        1,
+        {"stores.db": SESSION_POOL} | api("{call: db.read, transport: {tcp: {max_idle: 0}}}"),
+    ),
     ("resource", "licences of back", 2, {"services.back": {"process": Licensed}}),
 ]
 OVERHEAD = 0.05
 """Commits and acknowledgements may add up to 5 ms to each hold of 100 ms."""
 
 
-@pytest.mark.parametrize(("kind", "name", "units", "changes"), SLOTS, ids=[case[1] for case in SLOTS])
+@pytest.mark.parametrize("kind, name, units, changes", SLOTS, ids=[case[1] for case in SLOTS])
 def test_a_resource_follows_littles_law(kind, name, units, changes):
     results = simulate(changes)
     found = values(results, "resource", name)
@@ -136,24 +160,28 @@ def test_a_resource_follows_littles_law(kind, name, units, changes):
 RATES = [
     ("rate limit", "rate limit of back", {"services.back.limit": "{token_bucket: {rate: 10/s, burst: 10}}"}, 0.4),
     ("rate limit", "rate limit of back-1", {"services.back.limit": "{token_bucket: {rate: 10/s, burst: 2}}"}, 0.2),
-    ("rate limit", "rate limit of api → back", call("limit: {rate_limiter: {calls: 1, period: 100ms}}"), 0.4),
+    ("rate limit", "rate limit of api → back", call("limit: {resilience4j_rate: {calls: 1, period: 100ms}}"), 0.4),
     ("ports", "local port range of api → back", call("transport: {tcp: {max_idle: 0, local_ports: 600}}"), 0.4),
     (
         "batch",
-        "batch processing of back.main",
-        {"services.back": f"{{steps: [{{batch: {{size: 4, wait: 1s, {HOLD}}}}}]}}"},
+        "batch processing of back",
+        {"services.back": "{batch: {size: 4, wait: 1s, takes: 100ms}}"},
         0.1,
     ),
     (
         "partition",
-        "partition limit of db",
-        {"stores.db": "dynamodb", "traffic.users.key": "uniform(1)"} | api("{call: db.write}"),
-        0.004,
+        "partition limit of db.write",
+        {
+            "stores.db": "{cassandra: {partition_capacity: {reads: 10/s, writes: 10/s}}}",
+            "traffic.users.key": "uniform(1)",
+        }
+        | api("{call: db.write}"),
+        0.4,
     ),
 ]
 
 
-@pytest.mark.parametrize(("kind", "name", "changes", "utilization"), RATES, ids=[case[1] for case in RATES])
+@pytest.mark.parametrize("kind, name, changes, utilization", RATES, ids=[case[1] for case in RATES])
 def test_a_limit_on_a_rate_has_the_share_that_is_used(kind, name, changes, utilization):
     one_burst = 1 / 19  # the burst at the very end of the run may count
     assert values(simulate(changes), "resource", name)["utilization"] == pytest.approx(utilization, rel=one_burst)
@@ -177,11 +205,21 @@ def test_three_requests_wait_while_one_fills_a_cache():
     assert (found["held"], found["waiting"]) == pytest.approx((0.1, 0.3), rel=OVERHEAD)
 
 
+def test_a_relay_is_busy_while_it_handles_rows():
+    endpoints = {
+        "services.api": "{endpoints: {main: [{transaction: {store: db, steps: [{outbox: api.relay}]}}]}}",
+        "services.api.endpoints.relay": f"[{{relay: {{store: db, mode: tail, {HOLD}}}}}]",
+    }
+    results = simulate(endpoints | {"stores.db": POSTGRES, "traffic.users.to": "api.main"})
+    found = values(results, "resource", "concurrency limit of the relay api.relay")
+    assert found["held"] == pytest.approx(0.4, rel=OVERHEAD)
+
+
 def test_a_sampled_run_weights_its_pools():
-    steady = {"traffic.users.arrivals": "constant(10/s)", "run.duration": "4h", "run.sampling": "always"}
+    steady = {"traffic.users.arrivals": "poisson(10/s)", "run.duration": "24h", "run.sampling": "always"}
     results = simulate(call(BULKHEAD) | steady)
     assert results.runs[0].sampled
-    assert values(results, "resource", "pool of api → back")["held"] == pytest.approx(1.0, rel=0.01)
+    assert values(results, "resource", "pool of api → back")["held"] == pytest.approx(1.0, rel=0.02)
 
 
 @pytest.fixture(scope="module")
@@ -234,7 +272,7 @@ def test_stored_runs_have_everything_and_older_runs_the_rest(crash):
 
 
 def test_a_brief_run_records_no_more(crash):
-    assert Simulation(crash.scenario.model(crash.variants[0])).run(is_brief=True)._more_windows is None
+    assert Simulation(crash.scenario.models["baseline"]).run(is_brief=True)._more_windows is None
 
 
 def test_a_name_means_the_same_machines_in_each_variant():
@@ -251,7 +289,7 @@ RETRY = "{prefetch: 99, retry: {attempts: 9, backoff: {initial: 5s, max: 5s, jit
 REPEATING = [(SQS, "{prefetch: 99}"), (SQS, RETRY), (RABBITMQ, RETRY)]
 
 
-@pytest.mark.parametrize(("broker", "consume"), REPEATING, ids=["sqs timeout", "sqs retry", "rabbitmq retry"])
+@pytest.mark.parametrize("broker, consume", REPEATING, ids=["sqs timeout", "sqs retry", "rabbitmq retry"])
 def test_failed_messages_are_backlog_but_wait_for_no_consumer(broker, consume):
     results = simulate(queue(broker, consume, "steps: [{fail: 100%}]") | {"run.drain": "0s"})
     found = values(results, "queue", "q.jobs", 20.0, 21.0)
@@ -267,7 +305,7 @@ def test_the_oldest_message_is_found_although_they_return_in_any_order(broker):
     changes = queue(broker, RETRY.replace("none", "full"), "steps: [{io: exponential(2s)}, {fail: 70%}]")
     changes |= {"traffic.users.arrivals": "poisson(20/s)", "failures.dies": "{at: 12s, crash: back-1, for: 2s}"}
     scenario = sim.load_text(BASE, "components.yaml", changes)
-    simulation = Simulation(scenario.model(scenario.variants[0]))
+    simulation = Simulation(scenario.models["baseline"])
     state = simulation.tables.state
     for time_s in np.arange(5.0, 22.0, 0.1):
         simulation.env.run(until=time_s)
@@ -277,10 +315,10 @@ def test_the_oldest_message_is_found_although_they_return_in_any_order(broker):
         assert entered_s[state["queue"][0]["oldest_repeat"]] == entered_s[rows].min()
 
 
-@pytest.mark.parametrize(("broker", "reported"), [(SQS, 12), (RABBITMQ, 0)], ids=["sqs", "rabbitmq"])
+@pytest.mark.parametrize("broker, reported", [(SQS, 12), (RABBITMQ, 0)], ids=["sqs", "rabbitmq"])
 def test_autoscalers_see_only_what_the_broker_reports(broker, reported):
     scenario = sim.load_text(BASE, "components.yaml", queue(broker, RETRY, "steps: [{fail: 100%}]"))
-    simulation = Simulation(scenario.model(scenario.variants[0]))
+    simulation = Simulation(scenario.models["baseline"])
     simulation.env.run(until=3.5)
     assert Backlog(simulation.cluster, "back").concurrency() == reported
 

@@ -37,9 +37,13 @@ def outlook_if_shown(scenario: Scenario, variant: str, *, always: bool = False) 
 
 
 def _has_unmeasured_limits(model: Model) -> bool:
+    return any(service.accepting.max_connections for service in model.services) or has_computed_limits(model)
+
+
+def has_computed_limits(model: Model) -> bool:
+    """Return whether a model may have limits, other than those on connections, that only the static analysis knows."""
     return any(
-        service.accepting.max_connections
-        or any(limit.name == "limit_req" or LIMITS[limit.name].max_concurrent(limit.params) for limit in service.limits)
+        any(limit.name == "limit_req" or LIMITS[limit.name].max_concurrent(limit.params) for limit in service.limits)
         or any(getattr(call.policy.transport, "closes_spare_connections", False) for call in calls_in(service.steps))
         or any(capacity(service) for capacity in INSTANCE_CAPACITIES.values())
         or any(step.has_unmeasured_limit for step in walk_steps(service.steps))

@@ -4,5 +4,5 @@
 - `criteria`: its arguments. `subjects` and `names` find what they mean, and `periods` their times.
 - `readers`: the measures of one subject in any periods, from `flows` or from `components`.
 - `flow_measures`: the measures of flows that claims do not have, such as counts.
-- `windowed`, `resources`, `resource_use`, `lifetimes`: the time windows behind `components`.
+- `windowed`, `resources`, `resource_use`, `limit_use`, `lifetimes`: the time windows behind `components`.
 """

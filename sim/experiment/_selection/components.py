@@ -19,7 +19,7 @@ from sim.experiment._selection.resources import computed_resources, limited_reso
 from sim.experiment._selection.windowed import Measures, Windowed, time_average
 from sim.experiment.bottleneck._activity import Activity, window_lengths_s
 
-__all__ = ["Windowed", "components_of", "windowed"]
+__all__ = ["Windowed", "components_of", "windowed", "windowed_by_subject"]
 
 Reader = Callable[[Activity], Measures]
 Entries = Iterator[tuple[Component, Reader]]
@@ -32,11 +32,21 @@ def components_of(results: Replications, variant: str, keyword: str) -> list[Com
 
 def windowed(results: Replications, variant: str, subject: Component) -> list[Measures]:
     """Return the measures of a component in each run. A run has none if it lacks the component or time series."""
-    read, outline = _readers(results, variant, subject.keyword).get(subject), results.models[variant]
-    return [
-        read(Activity(run, outline, window_lengths_s(run) / run.end_s)) if read and len(run.windows) else {}
-        for run in results.of(variant)
-    ]
+    return windowed_by_subject(results, variant, [subject])[subject]
+
+
+def windowed_by_subject(
+    results: Replications, variant: str, subjects: Sequence[Component]
+) -> dict[Component, list[Measures]]:
+    """Return `windowed` for many components, which share the work of finding them."""
+    readers: dict[Component, Reader] = {}
+    for keyword in {subject.keyword for subject in subjects}:
+        readers |= _readers(results, variant, keyword)
+    runs = [Activity(run, results.models[variant], window_lengths_s(run) / run.end_s) for run in results.of(variant)]
+    return {
+        subject: [readers[subject](one) if subject in readers and len(one.run.windows) else {} for one in runs]
+        for subject in subjects
+    }
 
 
 def _readers(results: Replications, variant: str, keyword: str) -> dict[Component, Reader]:

@@ -13,12 +13,12 @@ from sim.engine.observed._subjects import Resource
 from sim.engine.observed.backlog_growth import _outbox_backlogs
 from sim.engine.observed.outline import Outline, ServiceOutline
 from sim.engine.observed.run import Run
+from sim.experiment._metrics.outlooks import has_computed_limits
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._selection import limit_use
 from sim.experiment._selection import resource_use as use
 from sim.experiment._selection.windowed import Measures
 from sim.experiment.bottleneck._activity import Activity
-from sim.experiment.bottleneck.inputs import StationInputs
 
 Entries = Iterator[tuple[Resource, Callable[[Activity], Measures]]]
 
@@ -40,10 +40,15 @@ def limited_resources(runs: Sequence[Run], outline: Outline) -> Entries:
 
 def computed_resources(results: Replications, variant: str) -> Entries:
     """Yield the limits whose demand per request follows from the scenario, such as that of a partition."""
-    runs = results.of(variant)
-    inputs = StationInputs(runs, results.models[variant], runs, partial(results.outlook, variant))
-    for limit in inputs.computed_limits(only_if_shown=True):
-        if limit.endpoints and limit.rate_per_s > 0.0:
+    if (
+        variant not in results.outlooks
+        and results.scenario
+        and not has_computed_limits(results.scenario.resolve(variant))
+    ):
+        return  # the static analysis can take half as long as a run
+    outlook = results.outlook(variant)
+    for limit in outlook.limits if outlook else ():
+        if limit.kind != "connections" and limit.endpoints and limit.rate_per_s > 0.0:
             kind = resource_kind(limit.kind)
             yield Resource(kind.noun, limit.name, kind.preposition), partial(limit_use.computed_use, limit)
 
@@ -67,18 +72,21 @@ def _of_service(service: ServiceOutline) -> Entries:
 
 
 def _of_server_limits(runs: Sequence[Run], outline: Outline) -> Entries:
-    metered = {kind: set(series.recorded_names(runs, kind)) for kind in (series.CONNECTION_LIMIT, series.SESSIONS)}
     adaptive = {line.subject for run in runs for line in run.logged("limit", "limits")}
     for service in outline.services:
         is_adaptive = not adaptive.isdisjoint(service.all_instances)
+        connection_limits = [  # they apply only to clients whose connections are simulated
+            kind
+            for kind in (series.CONNECTION_LIMIT, series.SESSIONS)
+            if any(series.recorded_total(run, kind, service.all_instances, "held").any() for run in runs)
+        ]
         for owner, instances in _groups(service):
             if service.rate_limit_per_s and runs[0]._more_windows:
                 yield Resource("rate limit", owner), partial(limit_use.rate_limit_use, service, instances)
             if is_adaptive:
                 yield Resource("concurrency limit", owner), partial(limit_use.adaptive_limit_use, service, instances)
-            for kind, names in metered.items():
-                if not names.isdisjoint(instances):
-                    yield Resource(kind, owner), partial(limit_use.connection_use, kind, service, instances)
+            for kind in connection_limits:
+                yield Resource(kind, owner), partial(limit_use.connection_use, kind, service, instances)
 
 
 def _of_clients(runs: Sequence[Run], outline: Outline) -> Entries:

@@ -8,7 +8,7 @@ from dataclasses import replace
 from sim.core.errors import DsimError
 from sim.engine.observed._subjects import Flow, TrafficClass
 from sim.experiment._metrics.replications import Replications
-from sim.experiment._selection.components import components_of, windowed
+from sim.experiment._selection.components import components_of, windowed_by_subject
 from sim.experiment._selection.criteria import Criteria
 from sim.experiment._selection.flows import Users, flows_of
 from sim.experiment._selection.names import find_named
@@ -98,5 +98,6 @@ class ChosenSubjects:
             known = {variant: components_of(self.results, variant, keyword) for variant in self.results.variants}
             chosen = find_named(keyword, self._names[keyword], (one for own in known.values() for one in own))
             for variant, own in known.items():
-                for subject in filter(set(own).__contains__, chosen):
-                    yield ComponentReader(self.results, variant, subject, windowed(self.results, variant, subject))
+                subjects = list(filter(set(own).__contains__, chosen))
+                for subject, measures in windowed_by_subject(self.results, variant, subjects).items():
+                    yield ComponentReader(self.results, variant, subject, measures)

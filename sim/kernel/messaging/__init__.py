@@ -5,6 +5,7 @@
 - `completion`: A request is done when all work that it has caused is done.
 - `_request_starts`: When completed requests began, for the jobs that they still cause.
 - `_deliveries`, `_work_items`: Count each message, and each item of a channel, for its flow.
+- `_repeats`: The messages that wait for another delivery, by age.
 - `_jobs`: The instructions with which the handlers of background work begin.
 - `_batches`: Collect items, run a handler once for all, and end them together.
 """

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import re
+from pathlib import Path
 
 import pytest
 
 import sim
 from sim.answer import answer
 from sim.answer._why.event_log import CausalLog
+from sim.ui.cli import app
+from tests.ui.cli.command import CachingRunner
 
 FAILOVER = """
 run: {duration: 80s, warmup: 5s, replications: 1}
@@ -142,6 +145,8 @@ traffic: {users: {to: web, arrivals: poisson(50/s)}}
 
 
 @pytest.mark.parametrize("name", ["pg", "pg-s3"])
-def test_a_store_that_is_named_like_a_shard_gets_the_same_fix(name: str) -> None:
-    results = sim.run(sim.load_text(READS.replace("NAME", name), "reads.yaml"), workers=1)
-    assert "reads from the replicas" in " ".join(str(sim.why(results, workers=1)).split())
+def test_a_store_that_is_named_like_a_shard_gets_the_same_fix(name: str, tmp_path: Path) -> None:
+    path = tmp_path / "reads.yaml"
+    path.write_text(READS.replace("NAME", name), "utf-8")
+    output = CachingRunner().invoke(app, ["run", str(path), "--workers", "1", "--full"]).output
+    assert "reads from the replicas" in " ".join(output.split())

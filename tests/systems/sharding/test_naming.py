@@ -149,13 +149,20 @@ traffic: {users: {to: api, arrivals: poisson(1/s)}}
     [
         {"failures.f": "{at: 1s, slow: db, factor: 0.5}"},
         {"failures.f": "{at: 1s, rolling_restart: db}"},
-        {"services.db": "{io: 1ms}", "services.api.calls.db": "{timeout: 1s}"},
     ],
-    ids=["slow", "rolling restart", "call policy"],
+    ids=["slow", "rolling restart"],
 )
 def test_a_name_like_a_shards_does_not_make_a_group(name, changes):
     with pytest.raises(sim.DsimError, match=r"\bdb\b"):
         sim.load_text(LOOKALIKE.replace("NAME", name), "lookalike.yaml", changes)
+
+
+@pytest.mark.parametrize("name", ["other", "db-s1"])
+def test_a_call_policy_does_not_apply_to_a_name_like_a_shards(name):
+    changes = {"services.db": "{io: 1ms}", "services.api.calls.db": "{timeout: 1s}"}
+    assert "services.api.calls.db" in str(
+        sim.load_text(LOOKALIKE.replace("NAME", name), "lookalike.yaml", changes).notes
+    )
 
 
 def test_renaming_a_service_spares_one_that_is_named_like_its_shard():
