@@ -109,7 +109,7 @@ class Comparison(NotebookDisplay):
         `flow` is empty for a measure of the whole system. `before` and `after` are the values of the baseline and the
         variant, in seconds, shares from 0 to 1, or counts per run. `state` is `better`, `worse`, `same`, `open` or
         `not counted`, and `more_runs` estimates the further runs that would decide an open cell. `difference` is
-        `after` − `before`, with its interval in `difference_low` and `difference_high`. A cell is the same if that
+        that of the paired runs, with its interval in `difference_low` and `difference_high`. A cell is the same if that
         interval lies within ±`margin`, or if its paired runs are identical.
         """
         return make_data_frame(self._scorecard_rows()).reindex(columns=["variant", *_CELL_COLUMNS, *_TEST_COLUMNS])

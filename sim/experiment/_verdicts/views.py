@@ -70,9 +70,10 @@ class ClassMetrics:
             base, other = self.base[metric], self.other[metric]
             if cell := cells.get((self.source, metric)):
                 entry = difference_of_cell(self.variant, cell)
-                entry = replace(entry, base=_around(entry.base, base), other=_around(entry.other, other))
+                if not self.obstacle(metric):  # the summary's estimates have better intervals, and the caveats
+                    entry = replace(entry, base=base, other=other)
             else:
-                entry = untested_difference(self.variant, self.source, metric, (base, other), self.obstacle(metric))
+                entry = _untested_difference(self.variant, self.source, metric, (base, other), self.obstacle(metric))
             called = self.judged.label if self.judged and self.judged.measure.name == metric else ""
             yield replace(entry, primary=self._is_primary(metric), called=called)
 
@@ -83,19 +84,7 @@ class ClassMetrics:
         return MEASURES[metric].primary
 
 
-def _around(figure: Estimate, summary: Estimate) -> Estimate:
-    """Return a cell's figure with the interval and the caveats of the summary.
-
-    The two values can differ slightly: a cell weights each run by its requests, and the summary weights runs equally.
-    """
-    if math.isnan(summary.value):
-        return figure
-    if math.isclose(figure.value, summary.value):
-        return summary
-    return Estimate(figure.value, min(summary.low, figure.value), max(summary.high, figure.value), summary.reason)
-
-
-def untested_difference(
+def _untested_difference(
     variant: str, source: str, metric: str, values: tuple[Estimate, Estimate], obstacle: str
 ) -> Difference:
     """Return the entry of a metric that has no cell."""

@@ -72,7 +72,7 @@ def _interval_text(cell: Cell) -> str:
 
 def _unshared_row(work: UnsharedWork) -> list[str]:
     count = format_number(work.per_run, 3)
-    values = [MISSING, count] if work.change == "added" else [count, MISSING]
+    values = ["0", count] if work.change == "added" else [count, "0"]
     return [work.flow, f"{work.label} per run", *values, work.change]
 
 

@@ -106,4 +106,5 @@ def _against(seed: int, other_seed: int, effort: Effort) -> Comparison:
 def _slower(seed: int, replications: int) -> Difference:
     models = [mm1.model(variant, 2500.0, seed) for variant in ("plain", "slower")]
     runs = [run for model in models for run in mm1.replicate(model, range(replications))]
-    return compare(mm1.results(models, runs)).of("slower", "users", "latency_p99_s")
+    # A difference is decided only if it exceeds the margin, and the default margin is the true difference here.
+    return compare(mm1.results(models, runs), margin=0.01).of("slower", "users", "latency_p99_s")

@@ -54,7 +54,7 @@ def check_views(results: sim.Results, comparison: Comparison) -> None:
             assert entry.verdict == "undecided" and math.isnan(interval.value) and interval.reason
             continue
         assert entry.meaning in MEANINGS[cell.state] and interval == cell.evidence.difference
-        assert (entry.base.value, entry.other.value) == pytest.approx((cell.before, cell.after))
+        assert interval.value * (cell.after - cell.before) >= 0.0
         if entry.verdict == "differs":
             assert not interval.low < 0.0 < interval.high
         if entry.verdict == "equal" and entry.p_value < 1.0:  # the runs are not identical

@@ -109,7 +109,7 @@ def _tested(row: Row, p_value: float, adjusted_p: float, margin: float, confiden
     verdict: Verdict = "undecided"
     if _is_proof(row) or (is_significant and _size(row) > width):
         verdict, interval = "differs", _on_one_side(interval)
-    elif _is_identical(row) or (-width <= interval.low and interval.high <= width):
+    elif _is_identical(row) or all(abs(end) <= width for end in (interval.low, interval.high, _size(row))):
         verdict = "equal"
     elif not is_significant:
         interval = _including_zero(interval)
@@ -119,8 +119,8 @@ def _tested(row: Row, p_value: float, adjusted_p: float, margin: float, confiden
     return Evidence(
         verdict,
         width if math.isfinite(contrast.value) else math.nan,
-        estimate_of(row.before),
-        estimate_of(row.after),
+        _estimate(row.before),
+        _estimate(row.after),
         interval.clipped(-limit, limit),
         contrast.unpaired_interval(confidence).clipped(-limit, limit),
         contrast.correlation,
@@ -132,22 +132,26 @@ def _tested(row: Row, p_value: float, adjusted_p: float, margin: float, confiden
 # The interval of a difference
 
 
-def estimate_of(reading: Reading) -> Estimate:
-    """Return a figure with the half-width of the 95 % interval of the runs' own figures."""
+def _estimate(reading: Reading) -> Estimate:
+    """Return the mean over the runs, or a pooled percentile, with a 95 % interval from the runs' own figures."""
     if reading.items and reading.value in (0.0, 1.0):
         return Estimate(reading.value, *exact_binomial_interval(round(reading.value) * reading.items, reading.items))
     mean = mean_estimate(reading.by_run)
-    found = Estimate(reading.value, reading.value - mean.half_width, reading.value + mean.half_width, mean.reason)
+    value = reading.value if reading.is_percentile or math.isnan(mean.value) else mean.value
+    found = Estimate(value, value - mean.half_width, value + mean.half_width, mean.reason)
     return found.clipped(0.0, 1.0 if reading.unit == "share" else math.inf)
 
 
 def _contrast(row: Row) -> Contrast:
-    """Return the difference of the two figures, with the standard error of the paired runs."""
+    """Return the mean difference of the paired runs, or that of two pooled percentiles, with its standard error."""
     old, new = row.before, row.after
     pairs = np.array([old.by_run, new.by_run])
     before, after = pairs[:, ~np.isnan(pairs).any(axis=0)].tolist()
     resolution = old.resolution * old.value + new.resolution * new.value if before != after else 0.0
-    contrast = replace(mean_contrast(before, after), value=float(new.value - old.value), resolution=resolution)
+    contrast, pooled = mean_contrast(before, after), float(new.value - old.value)
+    # The pooled figures give a cell its direction. Runs of very unequal sizes can make their plain mean contradict it.
+    if old.is_percentile or not contrast.value * pooled >= 0.0:
+        contrast = replace(contrast, value=pooled, resolution=resolution)
     if old.items and new.items:
         misses = round((1.0 - old.value) * old.items), round((1.0 - new.value) * new.items)
         if (counts := FailureCounts(misses, (old.items, new.items))).are_failures_rare:

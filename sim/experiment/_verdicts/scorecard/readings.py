@@ -79,6 +79,10 @@ class Reading:
     is_neutral: bool = False
     """Whether neither direction is better, as for utilization."""
 
+    @property
+    def is_percentile(self) -> bool:
+        return self.resolution > 0.0
+
 
 class FlowReadings(NamedTuple):
     """The figures of one flow. `items` counts those of all runs."""
