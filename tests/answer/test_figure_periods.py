@@ -103,7 +103,8 @@ def test_a_claimed_percentile_is_shown_and_a_missing_one_explained() -> None:
 
 def test_a_fault_that_relieves_a_neighbour_is_no_trade_off() -> None:
     comparison = run_text(NEIGHBOURS).compare()
-    assert comparison.of("down", "readers", "latency_p50_s").meaning == "better"
+    median = comparison.of("down", "readers", "latency_p50_s")
+    assert (median.meaning, median.state) == ("differs", "not counted") and median.difference.value < 0.0
     assert comparison.overall["down"].word == "worse"
 
 

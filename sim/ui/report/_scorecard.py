@@ -57,15 +57,15 @@ def interval_grids(comparison: Comparison) -> Iterator[TextTable]:
     for variant, verdict in ranked_verdicts(comparison):
         cells = [cell for cell in verdict.cells if cell.state != "same"]
         if rows := [[cell.flow or WHOLE_SYSTEM, cell.label, _interval_text(cell), cell.state] for cell in cells]:
-            title = f"How {variant} differs from {comparison.baseline}, with confidence intervals"
-            yield TextTable(title, ["flow", "measure", "difference", ""], rows, names=2)
+            title = f"{variant} − {comparison.baseline}"
+            yield TextTable(title, ["flow", "measure", "interval of the difference", ""], rows, names=2)
 
 
 def _interval_text(cell: Cell) -> str:
     interval = cell.evidence.difference
     if not interval.has_interval:
         return MISSING
-    ends = dict.fromkeys(format_quantity(end, cell.unit, 2) for end in (interval.low, interval.high))
+    ends = dict.fromkeys(format_quantity(end, cell.unit) for end in (interval.low, interval.high))
     text = " to ".join(ends)
     return f"{text.replace(' %', '')} points" if cell.unit == "share" else text
 
