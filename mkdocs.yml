@@ -112,6 +112,7 @@ nav:
           - reference/semantics.md
       - Methods:
           - reference/statistics.md
+          - reference/saved-results.md
           - reference/flows.md
           - reference/resources.md
           - reference/scorecard.md

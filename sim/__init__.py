@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from sim.experiment.state_runs import weigh
     from sim.experiment.states import failure_states
     from sim.experiment.states import failure_states as states
+    from sim.experiment.sweep import load_sweep
     from sim.experiment.sweep import run_sweep as sweep
     from sim.importers._verification.verify import verify
     from sim.importers.calibration.files import calibrate_file as calibrate
@@ -103,6 +104,7 @@ __all__ = [
     "lint",
     "load",
     "load_results",
+    "load_sweep",
     "load_text",
     "maelstrom",
     "mcp",
@@ -161,6 +163,7 @@ _HOMES = {
     "list": ("sim.ui._functions", "list_entries"),
     "load": ("sim.scenario", "load"),
     "load_results": ("sim.experiment", "load_results"),
+    "load_sweep": ("sim.experiment.sweep", "load_sweep"),
     "load_text": ("sim.scenario", "load_text"),
     "maelstrom": ("sim.systems._maelstrom.launch", "maelstrom"),
     "mcp": ("sim.ui._mcp", "serve"),

@@ -102,7 +102,7 @@ class Diagnosis:
     @cached_property
     def scenario(self) -> Scenario | None:
         """The scenario of exactly the system that was run, or None. Saved results hold its text."""
-        scenario, origin = self.results.scenario, self.results.origin
+        scenario, origin = self.results._fresh_scenario, self.results.origin
         if scenario is None and len(origin.files) == 1:
             ((name, text),) = origin.files.items()
             with suppress(DsimError):

@@ -8,4 +8,4 @@ from sim.scenario.diagnostics import ineffective_policies
 
 def without_effect(results: Results, variant: str) -> tuple[str, ...]:
     """Return a sentence for each policy that can never act; none if the results were read from a folder."""
-    return () if results.scenario is None else ineffective_policies(results.scenario.resolve(variant))
+    return () if results._fresh_scenario is None else ineffective_policies(results._fresh_scenario.resolve(variant))

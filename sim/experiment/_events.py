@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from math import isfinite
 from typing import TYPE_CHECKING, Any
 
@@ -88,13 +88,13 @@ def window_log(model: Model, run: Run, from_s: float | None, until_s: float | No
     if not 0.0 <= from_s <= min(until_s, run.stopped_at_s):
         allowed = f"must be a window that begins between 0 and {run.stopped_at_s:g} s"
         raise DsimError(f"events: got from_s={from_s:g} and until_s={until_s:g}; {allowed}")
-    events = record_events(_model_of(model, run), run.replication, [(from_s, until_s)], detailed=detailed)
+    events = record_events(model, run.replication, [(from_s, until_s)], detailed=detailed)
     return EventLog(events, f"Events from {from_s:g} s to {until_s:g} s", _fault_labels=dict(_fault_labels(model)))
 
 
 def violation_log(model: Model, run: Run, violation: CheckOutcome, detailed: bool = False) -> EventLog:
     title = f"{violation.guarantee} fails: {violation.text}"
-    return replay_violation(_model_of(model, run), run.replication, violation, title, detailed=detailed)
+    return replay_violation(model, run.replication, violation, title, detailed=detailed)
 
 
 def replay_violation(
@@ -160,10 +160,3 @@ def _fault_labels(model: Model) -> Iterator[tuple[str, str]]:
             sides = [(names(direction.senders), names(direction.receivers)) for direction in fault.ways]
             route = " → ".join(sides[0]) if len(sides) == 1 else " ↔ ".join(senders for senders, _ in sides)
             yield f"{fault.subject}: {fault.condition}", f"traffic {route}: {fault.condition}"
-
-
-def _model_of(model: Model, run: Run) -> Model:
-    if run.sampled:
-        raise DsimError("events: this run has skipped steady periods; run it with run.sampling: none")
-    plan = replace(model.run, seed=run.seed, warmup_s=run.warmup_s, duration_s=run.duration_s, warmup_auto=False)
-    return replace(model, run=plan)

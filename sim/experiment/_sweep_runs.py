@@ -25,7 +25,7 @@ class SweepRuns:
 
     def add(self, key: PointKey, results: Results) -> None:
         runs = [(pack_run(run), _known_fault_free_windows(run)) for run in results.runs]
-        rest = replace(results, runs=(), scenario=None, directory=None)
+        rest = replace(results, runs=(), scenario=None, directory=None, _saved=None)
         self._numbers[key] = self._spool.append(pickle.dumps((rest, runs)))
 
     def results_of(self, key: PointKey) -> Results | None:

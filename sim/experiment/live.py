@@ -17,7 +17,9 @@ from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.engine.observed.traces import Traced, Tracing
 from sim.engine.simulation import Simulation
+from sim.experiment._replay import check_same_run, replay_model
 from sim.experiment._running.pool import JobCancelled
+from sim.experiment.results import Results
 from sim.model import Model
 
 if TYPE_CHECKING:
@@ -86,7 +88,7 @@ def follow(
 
 
 def trace_requests(
-    scenario: ScenarioLike,
+    scenario: ScenarioLike | Results,
     variant: str | None = None,
     replication: int = 0,
     *,
@@ -99,16 +101,23 @@ def trace_requests(
     The results are identical to those of `sim.run`. The returned `.spans` and `.requests` are tables.
 
     Args:
+        scenario: a scenario; or fresh or loaded results, to replay one of their runs with its seed and warm-up.
         variant: the variant to run; by default the baseline.
         from_s, to_s: trace the requests that start in this interval, in seconds; it is capped at the end of the run.
         one_in: the sampling ratio; 10 traces every tenth request.
 
-    Raises: DsimError if the scenario cannot be run or traced.
+    Raises: DsimError if the scenario cannot be run or traced, or if a replay differs from the original run.
     """
     from sim.scenario import scenario_of
 
-    scenario = scenario_of(scenario)
-    model = scenario.resolve(variant or scenario.baseline)
+    if scenario is None:
+        raise DsimError("trace: got no scenario; if results.scenario is None, sim.trace(results) says why")
+    if isinstance(scenario, Results):
+        original = scenario.run_of(variant or scenario.variants[0], replication)
+        model = replay_model(scenario, original, "trace")
+    else:
+        scenario = scenario_of(scenario)
+        model = scenario.resolve(variant or scenario.baseline)
     from_s, to_s = (at.total_seconds() if isinstance(at, timedelta) else at for at in (from_s, to_s))
     end_s = model.run.duration_s
     if not 0.0 <= from_s < min(to_s, end_s):
@@ -117,6 +126,8 @@ def trace_requests(
         if number < least:
             raise DsimError(f"trace: got {name}={number}; must be at least {least}")
     model = replace(model, run=replace(model.run, record="none"))
-    traced = simulate(model, replication, tracing=Tracing(from_s, min(to_s, end_s), one_in)).traced
-    assert traced is not None
-    return traced
+    run = simulate(model, replication, tracing=Tracing(from_s, min(to_s, end_s), one_in))
+    if isinstance(scenario, Results):
+        check_same_run(scenario, original, run, "trace")
+    assert run.traced is not None
+    return run.traced

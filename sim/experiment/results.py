@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
@@ -21,6 +22,7 @@ from sim.experiment._metrics.blast_radius import aggregate_blast_radii, blast_ra
 from sim.experiment._metrics.downtime import DOWN_BELOW
 from sim.experiment._metrics.flows import flows_table
 from sim.experiment._metrics.replications import Replications
+from sim.experiment._replay import confirm_saved_run, replay_model
 from sim.experiment._running.execution import (
     Experiment,
     _check_number,
@@ -35,6 +37,7 @@ from sim.experiment._selection.criteria import Criteria, Keywords
 from sim.experiment._selection.selection import Selection
 from sim.experiment._storage import tables
 from sim.experiment._storage.origin import ResultProvenance, software_versions
+from sim.experiment._storage.saved_scenario import plugin_digests
 from sim.experiment._verdicts.comparison import Comparison, compare
 from sim.experiment.bottleneck._table import resources_table
 from sim.experiment.display import NotebookDisplay
@@ -51,8 +54,20 @@ if TYPE_CHECKING:
 class Results(Replications, NotebookDisplay):
     """The result of `sim.run`: all runs of an experiment, with methods that return them as pandas DataFrames."""
 
-    _code: object = None
-    """The user's code with which the runs were simulated."""
+    @property
+    def scenario(self) -> Scenario | None:
+        """Return the scenario that was run. Loaded results build it on first use, with their seed and warm-up.
+
+        It is None if that is impossible, for example without its plugin; `sim.trace(results)` then says why.
+        """
+        if self._fresh_scenario is None and self._saved is not None and not self._part:
+            with suppress(DsimError):
+                return self._saved.scenario()
+        return self._fresh_scenario
+
+    @scenario.setter
+    def scenario(self, scenario: Scenario | None) -> None:
+        vars(self)["scenario"] = scenario
 
     def __repr__(self) -> str:
         name = next(iter(self.models.values())).scenario
@@ -117,19 +132,16 @@ class Results(Replications, NotebookDisplay):
         Replications count from 0. `detailed` adds requests, the messages of compiled protocols, and every instance's
         state.
 
-        Raises: DsimError if the results were loaded from a folder, or their code has changed.
+        Raises: DsimError if the replay would differ from the run, for example because its code has changed.
         """
         runs = [run for run in (self.of(variant) if variant else self.runs) if replication in (None, run.replication)]
         if not runs:
             raise DsimError(f"events: got replication {replication}; must be from 0 to {self.runs[-1].replication}")
-        if self.scenario is None:
-            raise DsimError("events: got results from a folder; run the scenario again")
-        models = {name: self.scenario.resolve(name) for name in self.variants}
-        if self._code not in (None, code_version(models.values())):
-            raise DsimError("events: the Python code of this scenario has changed since these runs; run it again")
-        if from_s is None and until_s is None and (found := violation_to_show(self, runs)):
-            return violation_log(models[found[0].variant], *found, detailed)
-        return window_log(models[runs[0].variant], runs[0], from_s, until_s, detailed)
+        found = violation_to_show(self, runs) if from_s is None and until_s is None else None
+        run = found[0] if found else runs[0]
+        model = replay_model(self, run, "events")
+        confirm_saved_run(self, run, model, "events")
+        return violation_log(model, *found, detailed) if found else window_log(model, run, from_s, until_s, detailed)
 
     def summary(self) -> pd.DataFrame:
         """Return the main metrics, one row per variant and traffic class (index: `variant`, `source`).
@@ -237,7 +249,8 @@ class Results(Replications, NotebookDisplay):
         """Return notes about scenario settings that have no effect in these variants; empty for loaded results."""
         from sim.scenario.diagnostics import scenario_notes
 
-        return () if self.scenario is None else (*self._warnings(), *scenario_notes(self.scenario, self.variants))
+        scenario = self._fresh_scenario
+        return () if scenario is None else (*self._warnings(), *scenario_notes(scenario, self.variants))
 
     def _warnings(self) -> list[Note]:
         """Return the warnings that the runs have logged about processes."""
@@ -335,7 +348,7 @@ class Results(Replications, NotebookDisplay):
                 `Comparison.robustness`; or a function `(scenario, replications)` that runs them with the same seed.
         """
         comparison = compare(self, baseline, margin=margin, confidence=confidence)
-        if not corners or not comparison.outlooks:
+        if not corners or not comparison.outlooks or self._fresh_scenario is None:
             return comparison
         from sim.experiment._verdicts.robustness import check_verdict_robustness
 
@@ -351,7 +364,7 @@ class Results(Replications, NotebookDisplay):
 
 def add_replications(results: Results, replications: int) -> Results:
     """Implement `Results.more`. An automatic warm-up keeps its detected length."""
-    scenario, before = results.scenario, len(results.of(results.variants[0]))
+    scenario, before = results._fresh_scenario, len(results.of(results.variants[0]))
     if scenario is None or any(run.requests for run in results.runs):
         what = "from a folder, not from a run" if scenario is None else "with recorded requests"
         raise DsimError(
@@ -386,6 +399,7 @@ def build_results(scenario: Scenario, experiment: Experiment, wall_s: float) -> 
     outlines = {variant: build_outline(model) for variant, model in models.items()}
     results = Results(outlines, experiment.runs, wall_s, origin=origin, warmup=experiment.warmup, scenario=scenario)
     results._code = code_version(experiment.models)
+    results._plugin_digests = plugin_digests(scenario)
     return results
 
 

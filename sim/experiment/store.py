@@ -6,6 +6,8 @@ histograms.parquet   variant, replication, kind, name, bin, count: latencies of 
 timeseries.parquet   variant, replication, window_start_s, kind, name, …
 control.parquet      variant, replication, time_s, component, event, subject, detail: the control plane's journal
 fault_free.parquet   as timeseries, for the same runs without their faults, where the answer may need them
+periods.zip          the measurements by period that selections read
+inputs/              copies of the scenario's files, if it has includes or data files
 requests/            a file a replication, where requests were recorded
 """
 
@@ -14,12 +16,13 @@ from __future__ import annotations
 import json
 import math
 import shutil
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import asdict, fields, replace
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from sim.core.errors import DsimError
+from sim.core.plugins import load_plugin
 from sim.engine.observed._failure_origins import FailureOrigin
 from sim.engine.observed.outline import build_outline
 from sim.engine.observed.run import Blame, Run, SampledPeriod, _HandlerTime
@@ -29,13 +32,20 @@ from sim.experiment._storage import tidy
 from sim.experiment._storage.folder import atomic_output_folder
 from sim.experiment._storage.migrations import OLDEST, upgrade_manifest
 from sim.experiment._storage.origin import ResultProvenance
+from sim.experiment._storage.periods import read_periods, write_periods
+from sim.experiment._storage.saved_scenario import SavedScenario
 from sim.experiment._storage.tables import read_table
 from sim.experiment.results import Results
 from sim.model.claims import Claim, Expectation
+from sim.scenario import ScenarioLike, scenario_of
 
-FORMAT = 5
+if TYPE_CHECKING:
+    from sim.experiment._storage.recipe import Inputs, Recipe
+
+FORMAT = 6
 """Version of the folder format. Increase it for any change that an older reader would misread, and add a migration."""
 MANIFEST, FAULT_FREE = "manifest.json", "fault_free.parquet"
+SWEEP_MANIFEST = "sweep.json"
 TABLES = {
     "metrics": tidy.METRICS,
     "histograms": tidy.HISTOGRAMS,
@@ -51,14 +61,30 @@ def save_results(results: Results, folder: Path) -> None:
     """Write the results to `folder`, except for the recorded requests, which the runs have already written to
     `folder`/requests."""
     from sim.experiment._storage.arrow import series_table, write_table
+    from sim.experiment._storage.recipe import write_inputs
 
     for name, table in tidy._arrow_tables(results.runs).items():
         write_table(table, folder / f"{name}.parquet")
     judges_recovery = any(measure.name == "recovery_s" for measure in results.extra_measures())
-    wanted = (run.without_faults() for run in results.runs if judges_recovery or run.replication == 0)
+    wanted = (
+        run.without_faults()
+        for run in results.runs
+        if judges_recovery or run.replication == 0 or isinstance(run.fault_free, Run)
+    )
     if twins := list(filter(None, wanted)):
         write_table(series_table(twins), folder / FAULT_FREE)
+    write_periods(results.runs, folder)
+    write_inputs(_recipe_and_inputs(results)[1], folder)
     write_manifest(results, folder)
+
+
+def _recipe_and_inputs(results: Results) -> tuple[Recipe | None, Inputs]:
+    from sim.experiment._storage.recipe import describe_scenario, stored_inputs
+
+    saved = results._saved
+    if scenario := results._fresh_scenario or (saved.original if saved else None):
+        return describe_scenario(scenario)
+    return (saved.recipe, stored_inputs(saved.folder)) if saved else (None, {})
 
 
 def _save_copy(results: Results, target: Path) -> None:
@@ -113,16 +139,26 @@ def build_manifest(results: Results) -> dict[str, Any]:
         "warmup": None if results.warmup is None else asdict(results.warmup),
         "runs": [_run_manifest_entry(run) for run in results.runs],
         **vars(results.origin),
+        "has_periods": True,
+        "recipe": _recipe_and_inputs(results)[0],
+        "plugins": results._plugin_digests or {},
         "outlooks": {variant: found.to_json() for variant in results.variants if (found := results.outlook(variant))},
         "expectations": [asdict(expectation) for expectation in results.origin.expectations],
         **({"causes": results.causes} if results.causes else {}),
     }
 
 
-def load_results(directory: str | Path) -> Results:
+def load_results(
+    directory: str | Path, *, plugins: Iterable[str | Path] = (), scenario: ScenarioLike | None = None
+) -> Results:
     """Load the results that a run saved to a folder, including those of older versions.
 
-    They offer the same tables and numbers as fresh results.
+    They offer the same tables and numbers as fresh results, and `results.events()` and `sim.trace(results)` replay
+    their runs. Loading simulates nothing.
+
+    Args:
+        plugins: the Python files that a replay needs. Code is never loaded because the folder names it.
+        scenario: the scenario to replay, if the folder lacks one of its files. It must describe the same system.
 
     Raises: DsimError if the folder is not a results folder, is incomplete or damaged, or is from a newer version.
     """
@@ -130,6 +166,8 @@ def load_results(directory: str | Path) -> Results:
 
     folder = Path(directory)
     facts = _read_manifest(folder)
+    _load_plugins(plugins)
+    original = None if scenario is None else scenario_of(scenario)
     tables = {name: read_table(folder / f"{name}.parquet", columns) for name, columns in TABLES.items()}
     try:
         facts = upgrade_manifest(facts, FORMAT)
@@ -143,6 +181,8 @@ def load_results(directory: str | Path) -> Results:
             for key, rows in read_table(folder / FAULT_FREE, columns).groupby(columns):
                 run = runs[keys.index((key[0], key[1]))]
                 run.fault_free = replace(run, windows=series_from_frame(rows.drop(columns=columns)))
+        if facts["has_periods"]:
+            read_periods(runs, folder, REPAIR)
         models = {variant: build_outline(facts["models"][variant]) for variant in facts["variants"]}
         given: dict[str, Any] = {field.name: facts[field.name] for field in fields(ResultProvenance)}
         given["overrides"] = tuple(given["overrides"])
@@ -153,6 +193,8 @@ def load_results(directory: str | Path) -> Results:
         origin = ResultProvenance(**given)
         warmup = None if facts["warmup"] is None else Warmup(**facts["warmup"])
         outlooks = {variant: Outlook.from_json(data) for variant, data in facts.get("outlooks", {}).items()}
+        plans = {variant: outline.run for variant, outline in models.items()}
+        digests = dict(facts["plugins"])
         return Results(
             models,
             runs,
@@ -162,9 +204,16 @@ def load_results(directory: str | Path) -> Results:
             warmup=warmup,
             outlooks=outlooks,
             causes=dict(facts.get("causes", {})),
+            _saved=SavedScenario(folder.resolve(), facts["recipe"], digests, origin.models, plans, original),
+            _plugin_digests=digests,
         )
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         raise DsimError(f"{folder}: its manifest and its tables do not fit together ({error!r}); {REPAIR}") from error
+
+
+def _load_plugins(plugins: Iterable[str | Path]) -> None:
+    for plugin in [plugins] if isinstance(plugins, str | Path) else plugins:
+        load_plugin(plugin)
 
 
 def is_results_folder(path: Path) -> bool:
@@ -194,7 +243,7 @@ def _rebuild_run(
     return Run(
         scenario=facts["scenario"],
         seed=facts["seed"],
-        requests=None if run_facts["requests"] is None else folder / "requests" / run_facts["requests"],
+        requests=None if run_facts["requests"] is None else _requests_path(folder, run_facts["requests"]),
         faults=[(f["name"], f["start_s"], math.inf if f["end_s"] is None else f["end_s"]) for f in run_facts["faults"]],
         blame=[Blame(**given) for given in run_facts.get("blame", ())],
         failure_origins=tuple(FailureOrigin(**given) for given in run_facts.get("failure_origins", ())),
@@ -205,11 +254,22 @@ def _rebuild_run(
     )
 
 
+def _requests_path(folder: Path, name: str) -> Path:
+    if Path(name).name != name:
+        raise ValueError(f"the recorded requests {name} are outside the folder")
+    return folder / "requests" / name
+
+
 def _read_manifest(folder: Path) -> dict[str, Any]:
     _check_folder(folder)
-    path = folder / MANIFEST
+    return _read_versioned(folder / MANIFEST)
+
+
+def _read_versioned(path: Path) -> dict[str, Any]:
+    """Read the manifest of results or of a sweep. Raises: DsimError unless this version reads its format."""
+    folder = path.parent
     try:
-        facts = json.loads(path.read_text(encoding="utf-8"), object_hook=_restore_number)
+        facts = json.loads(path.read_bytes(), object_hook=_restore_number)
         written, by = int(facts["format"]), facts["versions"]["dsim"]
     except OSError as error:
         raise DsimError(f"{path}: cannot be read: {error.strerror}; check its permissions") from error
@@ -235,6 +295,8 @@ def _check_folder(folder: Path) -> None:
     if not folder.is_dir():
         raise DsimError(f"{folder}: is a file; {advice}")
     if not is_results_folder(folder):
+        if (folder / SWEEP_MANIFEST).is_file():
+            raise DsimError(f"{folder}: holds a sweep, not the results of one run; open it with sim.load_sweep")
         inside = sorted(entry for entry in folder.iterdir() if is_results_folder(entry))
         hint = f", such as {inside[-1]}" if inside else ""
         raise DsimError(f"{folder}: holds no {MANIFEST}, so it is not a results folder; {advice}{hint}")

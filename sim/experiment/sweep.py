@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, field, replace
 from itertools import product
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, Unpack
 
 from sim.core.errors import DsimError, ScenarioErrors
@@ -30,13 +31,16 @@ from sim.experiment._running.execution import (
 )
 from sim.experiment._selection.criteria import Criteria, Keywords
 from sim.experiment._selection.sweeps import SweepSelection
+from sim.experiment._storage.folder import atomic_output_folder
 from sim.experiment._storage.tables import estimate_columns, make_data_frame
+from sim.experiment._sweep_folder import SweepManifest, point_folder, read_sweep_manifest, write_sweep_manifest
 from sim.experiment._sweep_runs import SweepRuns
 from sim.experiment._swept_values import with_numeric_keys
 from sim.experiment._verdicts.scorecard.harm import harm_clauses
 from sim.experiment._verdicts.scorecard.readings import VariantReadings, read_variant
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.results import Results, build_results
+from sim.experiment.store import REPAIR, _load_plugins, load_results, save_results
 from sim.model import Model
 from sim.model.forms import unknown
 from sim.scenario import Scenario, scenario_of
@@ -146,6 +150,28 @@ class Sweep(NotebookDisplay):
             return heat_map(self, measure, ax=ax)
         return plot_sweep(self, measure.name, _measure=measure, ax=ax)
 
+    def save(self, folder: str | Path) -> None:
+        """Save the sweep with all its runs in a new or empty folder, which `sim.load_sweep` can open.
+
+        Raises: DsimError if the folder has files in it, or cannot be written.
+        """
+        try:
+            with atomic_output_folder(Path(folder)) as partial:
+                self._write(partial)
+        except OSError as error:
+            raise DsimError(f"{folder}: the sweep was not saved: {error}") from error
+
+    def _write(self, folder: Path) -> None:
+        for index, point in enumerate(self.points):
+            if results := self._results_of(point):
+                point_folder(folder, index).mkdir(parents=True)
+                save_results(results, point_folder(folder, index))
+            elif not point.invalid:
+                raise DsimError("save: this sweep has not kept its runs; run it again")
+        points = [(point.variant, point.values, point.invalid) for point in self.points]
+        manifest = SweepManifest(self.title, self.ranges, self.variants, points, self.runs, self.stored)
+        write_sweep_manifest(manifest, folder)
+
     def _results_of(self, point: SweepPoint) -> Results | None:
         """Return a point's results without simulating, or None if it is invalid. Each call decompresses them anew."""
         return None if self._runs is None else self._runs.results_of((point.variant, point.values))
@@ -214,18 +240,68 @@ def run_sweep(
     for name in names:
         scenario.resolve(name)
     points, groups = _resolve_points(scenario, ranges, names, replications, seed)
-    indices, extras = list(groups), measures_of("extra")
-    objectives: dict[str, Objective] = {}
-    relevant: set[str] = set()
-    kept = SweepRuns()
+    indices, builder = list(groups), _SweepBuilder(points)
 
     def finish(number: int, experiment: Experiment) -> None:
-        point = points[indices[number]]
         results = build_results(scenario, experiment, 0.0)
+        changes = _point_overrides(ranges, points[indices[number]])
+        results.origin = replace(results.origin, overrides=(*scenario.overrides, *changes))
+        builder.add(indices[number], results)
+
+    stored = run_experiments(list(groups.values()), finish, runners, progress)
+    runs = sum(model.run.replications for models in groups.values() for model in models)
+    return builder.sweep(scenario.title or scenario.name, ranges, names, runs, stored)
+
+
+def load_sweep(directory: str | Path, *, plugins: Iterable[str | Path] = ()) -> Sweep:
+    """Load the sweep that `Sweep.save` or `dsim sweep --out` wrote to a folder, without simulating.
+
+    Args:
+        plugins: Python files to load first, such as those that define measures.
+
+    Raises: DsimError if the folder holds no sweep, is incomplete or damaged, or is from a newer version.
+    """
+    manifest = read_sweep_manifest(Path(directory))
+    _load_plugins(plugins)
+    points = [SweepPoint(variant, values, {}, invalid) for variant, values, invalid in manifest.points]
+    builder = _SweepBuilder(points)
+    for index, point in enumerate(points):
+        if point.invalid:
+            continue
+        folder = point_folder(Path(directory), index)
+        if not folder.is_dir():
+            raise DsimError(f"{folder}: is missing; {REPAIR}")
+        results = load_results(folder)
+        changes = _point_overrides(manifest.ranges, point)
+        if results.variants != [point.variant] or results.origin.overrides[-len(changes) :] != changes:
+            raise DsimError(f"{folder}: holds the results of another point; {REPAIR}")
+        builder.add(index, results)
+    return builder.sweep(manifest.title, manifest.ranges, manifest.variants, manifest.runs, manifest.stored)
+
+
+def _point_overrides(ranges: Sequence[KeyRange], point: SweepPoint) -> tuple[str, ...]:
+    return tuple(f"{span.key}={value}" for span, value in zip(ranges, point.values, strict=True))
+
+
+class _SweepBuilder:
+    """Computes the figures of each point from its results, whether those were just simulated or loaded."""
+
+    def __init__(self, points: Sequence[SweepPoint]) -> None:
+        self._points = list(points)
+        self._objectives: dict[str, Objective] = {}
+        self._relevant: set[str] = set()
+        self._runs = SweepRuns()
+
+    def add(self, index: int, results: Results) -> None:
+        point = self._points[index]
         sources = results.models[point.variant].sources
-        objectives.update({source.name: found for source in sources if (found := _class_objective(source)) is not None})
-        relevant.update(measure.name for measure in results.extra_measures())
-        wanted = [measure for measure in extras if measure.name in relevant or not measure.only_if_claimed]
+        self._objectives.update(
+            {source.name: found for source in sources if (found := _class_objective(source)) is not None}
+        )
+        self._relevant.update(measure.name for measure in results.extra_measures())
+        wanted = [
+            measure for measure in measures_of("extra") if measure.name in self._relevant or not measure.only_if_claimed
+        ]
         estimates = {
             name: results.with_extras(point.variant, name, wanted) for name in results._row_names(point.variant)
         }
@@ -237,15 +313,16 @@ def run_sweep(
         suffering = outlier_groups(results, point.variant)
         readings = replace(read_variant(results, point.variant), design={})  # the model is too large to keep
         point = replace(point, estimates=estimates, stopped=stopped, endpoints=endpoints, minorities=suffering)
-        points[indices[number]] = replace(point, harm=_harm(results, point.variant), _readings=readings)
-        kept.add((point.variant, point.values), results)
+        self._points[index] = replace(point, harm=_harm(results, point.variant), _readings=readings)
+        self._runs.add((point.variant, point.values), results)
 
-    stored = run_experiments(list(groups.values()), finish, runners, progress)
-    runs = sum(model.run.replications for models in groups.values() for model in models)
-    idle = {measure.name for measure in extras} - relevant
-    trimmed = tuple(_without_metrics(point, idle) for point in points)
-    shown = tuple(measure.name for measure in extras if measure.name in relevant)
-    return Sweep(scenario.title or scenario.name, ranges, names, objectives, trimmed, runs, stored, shown, _runs=kept)
+    def sweep(
+        self, title: str, ranges: tuple[KeyRange, ...], variants: tuple[str, ...], runs: int, stored: int
+    ) -> Sweep:
+        extras = [measure.name for measure in measures_of("extra")]
+        points = tuple(_without_metrics(point, set(extras) - self._relevant) for point in self._points)
+        shown = tuple(name for name in extras if name in self._relevant)
+        return Sweep(title, ranges, variants, self._objectives, points, runs, stored, shown, _runs=self._runs)
 
 
 def _harm(results: Results, variant: str) -> tuple[str, ...]:

@@ -74,6 +74,8 @@ class ScenarioSource:
     """Whether the text comes from an untrusted source, so that neither it nor an override may name a file."""
     _describe: Callable[[SourceMark, str], str] | None = None
     """Words an error, if the text was generated from Python values."""
+    _readable: frozenset[str] = frozenset()
+    """The files that an untrusted text may name nevertheless: the copies in its results folder."""
 
     def _message(self, finding: Finding) -> str:
         if self._describe is None or finding.mark.file:
@@ -185,7 +187,7 @@ class Scenario:
         """Return the scenario with further overrides, optionally limited to some variants. Raises: ScenarioErrors."""
         assert self.file is not None
         read = {} if self.named_files or is_recording_spellings() else self.forms  # a file may have changed since
-        with restrict_files(frozenset()) if self.file.is_foreign else nullcontext():
+        with restrict_files(self.file._readable) if self.file.is_foreign else nullcontext():
             return _build_scenario(self.file, (*self.overrides, *override_texts(overrides)), variants, read=read)
 
     def resolve(self, variant: str, overrides: Overrides = ()) -> Model:
@@ -264,7 +266,7 @@ class Scenario:
 
     def _validate_tree(self, tree: YamlMapping, values: Assignment, variant: str) -> ValidationResult:
         assert self.file is not None
-        with restrict_files(frozenset()) if self.file.is_foreign else nullcontext():
+        with restrict_files(self.file._readable) if self.file.is_foreign else nullcontext():
             return resolve_with_unknown_values(tree, values, variant, self.file.folder, self.forms[variant])
 
 

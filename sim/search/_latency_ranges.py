@@ -44,7 +44,7 @@ def latency_ranges(results: Results, variant: str) -> dict[float, ForecastRange]
     The result is empty unless the variant was fitted to a recording and has unknowns.
     """
     scenario, outlook, runs = (
-        results.scenario,
+        results._fresh_scenario,
         results.outlook(variant),
         results.of(variant),
     )

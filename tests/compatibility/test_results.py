@@ -1,6 +1,7 @@
 """Folders of results that older versions wrote open, and offer all that those of today do.
 
 `format4` and `format5` hold the same small system with the same random numbers: what is read of them is equal.
+`format6` is `format5`, loaded and saved again.
 The folders in `RELEASES` are that system as those releases wrote it; `summaries` has the numbers that they gave.
 """
 
@@ -86,6 +87,11 @@ def test_an_old_run_store_gives_the_numbers_of_its_results(release: str, tmp_pat
     assert found.cohort.outcomes == expected.cohort.outcomes
     for share in (0.5, 0.9, 0.99):
         assert found.latency.quantile_s(share) == expected.latency.quantile_s(share) > 0
+
+
+@pytest.mark.parametrize("name", ["format4", "format5", *RELEASES])
+def test_old_results_have_no_measurements_by_period(name: str) -> None:
+    assert {(run._flow_periods, run._more_windows) for run in loaded(FOLDER / name).runs} == {(None, None)}
 
 
 def test_the_outlines_of_pickled_results_load() -> None:

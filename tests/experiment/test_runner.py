@@ -64,7 +64,8 @@ def test_results_on_disk(tmp_path: Path) -> None:
     results = run(fakes.FakeScenario(RECORDING), directory=target)
     assert entries(tmp_path) == ["deep"]
     assert entries(target) == [
-        "control.parquet", "histograms.parquet", "manifest.json", "metrics.parquet", "requests", "timeseries.parquet",
+        "control.parquet", "histograms.parquet", "manifest.json", "metrics.parquet", "periods.zip", "requests",
+        "timeseries.parquet",
     ]  # fmt: skip
     manifest = json.loads((target / "manifest.json").read_text("utf-8"))
     assert manifest["files"] == {"fake.yaml": "scenario: fake\n"}

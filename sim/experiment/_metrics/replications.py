@@ -25,6 +25,7 @@ from sim.experiment._running.warmup import Warmup
 from sim.experiment._storage.origin import ResultProvenance
 
 if TYPE_CHECKING:
+    from sim.experiment._storage.saved_scenario import SavedScenario
     from sim.scenario import Scenario
     from sim.scenario.analysis.outlook import Outlook
 
@@ -56,7 +57,7 @@ class Replications:
     stored: int = 0
     """Number of runs that were read from the run store instead of being simulated."""
     scenario: Scenario | None = None
-    """The scenario that was run, or None if the results were loaded from a folder."""
+    """The scenario that was run, or None if it is unknown."""
     outlooks: dict[str, Outlook] = field(default_factory=dict, compare=False)
     """The static analysis (saturation range and uncertain parameters) of each variant that was loaded or computed so
     far; see `outlook`."""
@@ -65,6 +66,17 @@ class Replications:
     """The outcome of the reruns that tested each variant's cause, as plain data; see `sim.why`."""
     _part: str = field(default="", kw_only=True)
     """What was selected, if the runs have only some flows or periods; see `Selection.compare`."""
+    _saved: SavedScenario | None = field(default=None, kw_only=True, compare=False)
+    """The source of the scenario, if the results were loaded from a folder."""
+    _plugin_digests: Mapping[str, str] | None = field(default=None, kw_only=True, compare=False)
+    _code: object = field(default=None, init=False, compare=False)
+    """The user's code with which the runs were simulated."""
+
+    @property
+    def _fresh_scenario(self) -> Scenario | None:
+        """The scenario, unless it comes from a folder. Reports use it, so that they show loaded results as saved."""
+        scenario: Scenario | None = vars(self)["scenario"]
+        return None if self._saved and scenario is self._saved.built else scenario
 
     def outlook(self, variant: str, *, only_if_shown: bool = False) -> Outlook | None:
         """Return a variant's range of saturation loads and its uncertain parameters; None for results of an older
@@ -72,9 +84,9 @@ class Replications:
 
         With `only_if_shown`, it is not computed where it cannot change any printed line.
         """
-        if variant in self.outlooks or self.scenario is None:
+        if variant in self.outlooks or self._fresh_scenario is None:
             return self.outlooks.get(variant)
-        if found := outlook_if_shown(self.scenario, variant, always=not only_if_shown):
+        if found := outlook_if_shown(self._fresh_scenario, variant, always=not only_if_shown):
             self.outlooks[variant] = found
         return found
 
@@ -116,7 +128,8 @@ class Replications:
         """Return a copy restricted to these variants, in the given order."""
         variants = [variants] if isinstance(variants, str) else variants
         runs = [run for variant in variants for run in self.of(variant)]
-        return replace(self, models={variant: self.models[variant] for variant in variants}, runs=runs)
+        models = {variant: self.models[variant] for variant in variants}
+        return replace(self, models=models, runs=runs, scenario=self._fresh_scenario)
 
     @property
     def caveat(self) -> str:

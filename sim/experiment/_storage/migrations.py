@@ -46,7 +46,16 @@ def _add_call_policy_defaults(part: Any) -> Any:
     return [_add_call_policy_defaults(item) for item in part] if isinstance(part, list) else part
 
 
-STEPS: dict[int, Callable[[Facts], Facts]] = {4: upgrade_from_format_4}
+def upgrade_from_format_5(facts: Facts) -> Facts:
+    """Upgrade to format 6, which adds the measurements by period, and the recipe and plugins of the scenario."""
+    recipe = None
+    if len(facts["files"]) == 1:
+        ((name, text),) = facts["files"].items()
+        recipe = {"name": name, "text": text, "overrides": facts["overrides"], "variants": None}
+    return facts | {"has_periods": False, "recipe": recipe, "plugins": {}}
+
+
+STEPS: dict[int, Callable[[Facts], Facts]] = {4: upgrade_from_format_4, 5: upgrade_from_format_5}
 """The upgrade steps by the format that they read; each produces the next format."""
 OLDEST = min(STEPS)
 

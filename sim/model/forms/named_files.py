@@ -32,6 +32,9 @@ def resolve_allowed_file(text: str, folder: Path | None) -> Path:
         raise MistakeError(
             f"got {show(text)}; must be a file that the scenario file itself already names; write it there"
         )
+    if allowed is not None and os.path.isfile(absolute):
+        # In `link/../file`, a symbolic link could lead to another file than the allowed one.
+        return path if os.path.realpath(path) == os.path.realpath(absolute) else Path(absolute)
     return path
 
 

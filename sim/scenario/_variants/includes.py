@@ -55,6 +55,7 @@ class _IncludeResolver:
     folder: Path
     scenario: str
     is_foreign: bool = False
+    readable: frozenset[str] = frozenset()
     problems: PatchProblems = field(default_factory=PatchProblems)
     messages: list[str] = field(default_factory=list)
     files: dict[str, str] = field(default_factory=dict)
@@ -75,7 +76,9 @@ class _IncludeResolver:
         if KEY not in own:
             return own
         seen: set[str] = set()
-        parts = [self._read_included_file(name, mark, chain, seen) for name, mark in self._included_file_names(own)]
+        parts = [
+            self._read_included_file(name, mark, chain, seen) for name, mark in self._included_file_names(own, here)
+        ]
         first, *others = [part for part in parts if part is not None] or [YamlMapping(own.mark)]
         for part in (*others, copy_tree(without_keys(own, KEY))):
             merge_document(first, part, self.problems)
@@ -85,7 +88,7 @@ class _IncludeResolver:
     def _folder_of(self, file: _IncludedFile) -> Path:
         return self.folder / file.relative.parent
 
-    def _included_file_names(self, own: YamlMapping) -> Iterator[tuple[str, SourceMark]]:
+    def _included_file_names(self, own: YamlMapping, here: _IncludedFile) -> Iterator[tuple[str, SourceMark]]:
         given = own[KEY]
         if isinstance(given, YamlList) and given:
             items: list[tuple[Any, SourceMark]] = list(zip(given, given.marks, strict=True))
@@ -95,7 +98,9 @@ class _IncludeResolver:
             if not isinstance(name, str) or not name.strip() or not name.isprintable():
                 text = f"got {show(name)}; must be the path of a scenario file, or a list of them"
                 self._add_error(mark, f"{text}; write e.g. include: parts/network.yaml")
-            elif self.is_foreign:
+            elif self.is_foreign and not (
+                self.readable and os.path.realpath(self._folder_of(here) / name) in self.readable
+            ):
                 self._add_error(mark, f"got {show(name)}; a scenario from an untrusted source must not include files")
             elif os.path.isabs(name):
                 self._add_error(mark, f"got {show(name)}; must be a path relative to this file")
@@ -150,13 +155,18 @@ class _IncludeResolver:
             raise ScenarioErrors([f"{here.shown}: with this file there are more than {limit}; must be fewer"])
 
 
-def read_document(text: str, name: str, folder: Path | None, *, is_foreign: bool = False) -> Document:
-    """Parse a scenario's text with the files that it includes, relative to `folder`. Raises: ScenarioErrors."""
+def read_document(
+    text: str, name: str, folder: Path | None, *, is_foreign: bool = False, readable: frozenset[str] = frozenset()
+) -> Document:
+    """Parse a scenario's text with the files that it includes, relative to `folder`. Raises: ScenarioErrors.
+
+    An untrusted text (`is_foreign`) may include only the files whose real paths are in `readable`.
+    """
     base = folder or Path()
     relative = Path(Path(name).name)
     is_path = "\0" not in name and not is_device_name(relative)
     file = _IncludedFile(name, relative, os.path.realpath(base / relative) if is_path else name)
-    includer = _IncludeResolver(base, name, is_foreign)
+    includer = _IncludeResolver(base, name, is_foreign, readable)
     tree = includer.merged_tree(text, (file,))
     if includer.messages:
         raise ScenarioErrors(includer.messages)

@@ -85,7 +85,7 @@ def _print_sweep(sweep: Sweep, out: Path | None, console: Console) -> None:
 
 
 def _write_sweep_files(sweep: Sweep, out: Path) -> None:
-    """Write a sweep's points.csv, points.parquet and a plot of each reported metric. All files are rendered before the
+    """Save a sweep, with points.csv, points.parquet and a plot of each reported metric. Those are rendered before the
     output folder is created."""
     from sim.core._csv_text import csv_bytes
     from sim.engine.measures import MEASURES
@@ -106,3 +106,4 @@ def _write_sweep_files(sweep: Sweep, out: Path) -> None:
     with atomic_output_folder(out) as folder:
         for name, data in content.items():
             (folder / name).write_bytes(data)
+        sweep._write(folder)

@@ -29,7 +29,7 @@ MOST_FINDINGS = 5
 def comparison_comment(results: Results, comparison: Comparison) -> str:
     """Return the answer of a comparison, the changed settings, the verdicts, the values and the caveats."""
     found = answers(results, most_services=0)
-    changes = key_change_lines(results.scenario) if isinstance(results.scenario, ScenarioPair) else []
+    changes = key_change_lines(results._fresh_scenario) if isinstance(results._fresh_scenario, ScenarioPair) else []
     alerts = [f"{answer.variant}: {alert}" for answer in found for alert in answer.alerts]
     judged = [f"{variant}, {verdict.word}: {verdict.text}" for variant, verdict in ranked_verdicts(comparison)]
     causes = [f"Cause in {answer.variant}: {answer.why}" for answer in found if answer.why]

@@ -61,9 +61,9 @@ def print_comparison(
     The causes of the `pending` variants are left to a later `print_causes`."""
     found, tested = without_tested_causes(results, answers(results, most_services=0), pending)
     many = len(found) > MAX_UNSORTED_VARIANTS
-    if isinstance(results.scenario, ScenarioPair):
+    if isinstance(results._fresh_scenario, ScenarioPair):
         print_paragraph(console, comparison_headline(results, comparison, found), style="bold")
-        _print_key_changes(results.scenario, console, full)
+        _print_key_changes(results._fresh_scenario, console, full)
     print_heading(console, results.title, runs_sentence(results))
     outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
     lines = [*worst_period_lines(found), *comparison_lines(comparison, outlooks), *outlier_lines(found)]
@@ -115,7 +115,7 @@ def print_comparison(
 
 def comparison_headline(results: Results, comparison: Comparison, found: Sequence[Answer]) -> str:
     """Return the answer in one line: failed claims, and for each variant its largest loss and gain."""
-    if isinstance(results.scenario, ScenarioPair) and results.scenario.has_equal_models:
+    if isinstance(results._fresh_scenario, ScenarioPair) and results._fresh_scenario.has_equal_models:
         return "No difference: both files describe the same system."
     failed = sum(claim.status == "fails" for claim in judge_all_claims(results))
     claims = [f"{failed} {'claim fails' if failed == 1 else 'claims fail'}."] if failed else []
@@ -129,7 +129,9 @@ def comparison_headline(results: Results, comparison: Comparison, found: Sequenc
         parts = "; ".join(f"{verdict}: {listed(names)}" for verdict, names in groups.items())
         return " ".join([*claims, f"Compared with {comparison.baseline}, {parts}."])
     named = (
-        [] if isinstance(results.scenario, ScenarioPair) else [f"{others[0].variant} against {comparison.baseline}."]
+        []
+        if isinstance(results._fresh_scenario, ScenarioPair)
+        else [f"{others[0].variant} against {comparison.baseline}."]
     )
     return " ".join([*claims, *named, *_variant_sentences(comparison, others[0], found)])
 

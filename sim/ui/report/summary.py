@@ -223,7 +223,7 @@ def print_causes(
 
 
 def _print_fixes(results: Results, causes: Mapping[str, RootCause], console: Console, *, full: bool) -> None:
-    needs_selection = len(results.variants) > 1 and not (results.scenario and results.scenario.derived)
+    needs_selection = len(results.variants) > 1 and not (results._fresh_scenario and results._fresh_scenario.derived)
     alike: dict[tuple[str, tuple[str, ...]], list[str]] = {}
     for variant, cause in causes.items():
         if cause.fix or cause.no_fix:
@@ -246,8 +246,8 @@ def print_notes(results: Results, console: Console) -> None:
     """Print one line for each scenario setting that has no effect."""
     if results.notes:
         console.print()
-        assert results.scenario is not None and results.scenario.file is not None
-        for line in summarize_notes(results.notes, results.scenario.file.name):
+        assert results._fresh_scenario is not None and results._fresh_scenario.file is not None
+        for line in summarize_notes(results.notes, results._fresh_scenario.file.name):
             print_paragraph(console, line, style="dim")
 
 
@@ -288,7 +288,7 @@ def results_html(results: Results) -> str:
     """Return the summary as HTML for a notebook, with the table of services if there is only one variant."""
     from sim.search.causes.why import find_causes
 
-    if results.scenario is not None and len(results.variants) <= MOST_BLOCKS:
+    if results._fresh_scenario is not None and len(results.variants) <= MOST_BLOCKS:
         find_causes(results)
     found = answers(results, MOST_SERVICES)
     parts = [f"<h4>{escape(results.title)}</h4>"]

@@ -11,6 +11,7 @@ from typing import Any
 import pandas as pd
 import pytest
 
+from sim.experiment.sweep import load_sweep
 from tests.ui.cli.command import Command
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -34,9 +35,10 @@ def test_the_commands_of_the_page_run(folder: Path) -> None:
         assert result.exit_code == 0, result.output
         assert "The objective (p99 at most 100 ms) is " in result.stdout
     assert sorted(path.name for path in (folder / "runs" / "load").iterdir()) == [
-        "availability.png", "p99.png", "points.csv", "points.parquet", "throughput.png",
+        "availability.png", "p99.png", "points", "points.csv", "points.parquet", "sweep.json", "throughput.png",
     ]  # fmt: skip
     assert len(pd.read_csv(folder / "runs" / "load" / "points.csv")) == 6
+    assert len(load_sweep(folder / "runs" / "load").to_frame()) == 6
 
 
 def test_the_python_of_the_page_runs() -> None:

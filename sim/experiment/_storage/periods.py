@@ -1,0 +1,114 @@
+"""`periods.zip`: the measurements by period that selections read. docs/reference/saved-results.md has the layout."""
+
+from __future__ import annotations
+
+import json
+import math
+import zlib
+from collections.abc import Mapping, Sequence
+from dataclasses import fields
+from pathlib import Path
+from typing import Any
+from zipfile import ZIP_DEFLATED, BadZipFile, ZipFile
+
+import numpy as np
+
+from sim.core.errors import DsimError
+from sim.engine.observed._period_table import COUNTS, FlowPeriods, SeriesKey
+from sim.engine.observed.run import Run
+from sim.engine.observed.series import Series, SeriesBlock
+from sim.experiment._running.serialization import _to_smallest_dtype
+
+PERIODS = "periods.zip"
+ARRAY = "$array"
+NUMERIC_KINDS = frozenset("biuf")
+ARCHIVE_ERRORS = (OSError, EOFError, BadZipFile, zlib.error, RuntimeError, MemoryError)
+CONTENT_ERRORS = (LookupError, TypeError, ValueError, AttributeError, OverflowError)
+
+
+def write_periods(runs: Sequence[Run], folder: Path) -> None:
+    with ZipFile(folder / PERIODS, "w", ZIP_DEFLATED, compresslevel=zlib.Z_BEST_SPEED) as archive:
+        for number, run in enumerate(runs):
+            description, arrays = _encode(run)
+            archive.writestr(f"{number}.json", description)
+            archive.writestr(f"{number}.bin", arrays)
+
+
+def read_periods(runs: Sequence[Run], folder: Path, advice: str) -> None:
+    """Give each run its measurements by period. Raises: DsimError, with `advice`, if they are missing or damaged."""
+    path = folder / PERIODS
+    try:
+        with ZipFile(path) as archive:
+            for number, run in enumerate(runs):
+                found = _decode(archive.read(f"{number}.json"), archive.read(f"{number}.bin"))
+                if found["run"] != _identity(run):
+                    raise ValueError("it belongs to other runs")
+                run._flow_periods = None if found["flows"] is None else _flow_periods(found["flows"])
+                run._more_windows = None if found["windows"] is None else _series(found["windows"])
+    except FileNotFoundError as error:
+        raise DsimError(f"{path}: is missing; {advice}") from error
+    except ARCHIVE_ERRORS + CONTENT_ERRORS as error:
+        raise DsimError(f"{path}: is damaged ({error}); {advice}") from error
+
+
+def _identity(run: Run) -> dict[str, object]:
+    return {"variant": run.variant, "replication": run.replication, "seed": run.seed, "events": run.events}
+
+
+def _encode(run: Run) -> tuple[str, bytes]:
+    arrays = bytearray()
+
+    def plain(value: Any) -> object:
+        if isinstance(value, np.generic):
+            return value.item()
+        if not isinstance(value, np.ndarray):
+            return {field.name: getattr(value, field.name) for field in fields(value)}
+        narrow, offset = _to_smallest_dtype(value), len(arrays)
+        arrays.extend(narrow.tobytes())
+        return {ARRAY: value.dtype.str, "stored_as": narrow.dtype.str, "shape": value.shape, "offset": offset}
+
+    content = {"run": _identity(run), "flows": run._flow_periods, "windows": run._more_windows}
+    description = json.dumps(content, default=plain)
+    return description, bytes(arrays)
+
+
+def _decode(description: bytes, arrays: bytes) -> dict[str, Any]:
+    def restore(entry: dict[str, Any]) -> object:
+        if ARRAY not in entry:
+            return entry
+        wide, narrow = np.dtype(entry[ARRAY]), np.dtype(entry["stored_as"])
+        if not {wide.kind, narrow.kind} <= NUMERIC_KINDS:
+            raise ValueError("an array is not numeric")
+        values = np.frombuffer(arrays, narrow, math.prod(map(int, entry["shape"])), entry["offset"])
+        return values.reshape(entry["shape"]).astype(wide)
+
+    return dict(json.loads(description, object_hook=restore))
+
+
+def _flow_periods(given: dict[str, Any]) -> FlowPeriods:
+    keys = {name: [SeriesKey(**key) for key in given[name]] for name in ("keys", "work_keys")}
+    table = FlowPeriods(**given | keys)
+    periods, cells = len(table.edges_s) - 1, len(table.period)
+    if not (
+        table.counts.shape == (cells, len(COUNTS))
+        and table.latency_total_s.shape == (cells,)
+        and table.bins.shape == table.bin_counts.shape
+        and _are_bounds(table.first_cell, len(table.keys), cells)
+        and _are_bounds(table.first_bin, cells, len(table.bins))
+        and np.all((table.period >= 0) & (table.period < periods))
+    ):
+        raise ValueError("the arrays of the flows do not fit together")
+    return table
+
+
+def _are_bounds(bounds: np.ndarray, parts: int, total: int) -> bool:
+    """Return whether `bounds` divides `total` entries into `parts` consecutive ranges."""
+    return bool(bounds.shape == (parts + 1,) and bounds[-1] == total and np.all(np.diff(bounds, prepend=0) >= 0))
+
+
+def _series(given: Mapping[str, Any]) -> Series:
+    series = Series(given["start_s"], [SeriesBlock(**block) for block in given["blocks"]])
+    for block in series.blocks:
+        if any(values.shape != (len(series), len(block.names)) for values in block.columns.values()):
+            raise ValueError(f"the time series of the kind {block.kind} do not fit together")
+    return series

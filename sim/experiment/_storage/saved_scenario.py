@@ -1,0 +1,134 @@
+"""The scenario of loaded results. It is built on first use, and only if it still describes the system that was run."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from hashlib import sha256
+from pathlib import Path
+from typing import Any
+
+from sim.core.errors import DsimError
+from sim.core.plugins import PLUGIN_OPTION, Plugin, _imports, _reload_changed_plugins, loaded_plugins
+from sim.core.words import listed
+from sim.experiment._running.fingerprint import NOT_OF_THE_SYSTEM, _without_paths
+from sim.experiment._running.user_code import plugins_used_by
+from sim.model import RunPlan
+from sim.scenario import Scenario
+
+GIVE_SCENARIO = "give the original with sim.load_results(folder, scenario=…), or run the scenario again"
+
+
+def plugin_digests(scenario: Scenario) -> dict[str, str]:
+    """Return a digest of each plugin that a scenario uses, by file name."""
+    if not loaded_plugins():
+        return {}
+    parts = [scenario, *(other for other, _ in scenario.derived.values())]
+    return _digests(plugin for part in parts for plugin in plugins_used_by(part))
+
+
+def _digests(plugins: Iterable[Plugin]) -> dict[str, str]:
+    """Each digest covers the user's modules that the plugin imports, and ignores the style of line ends."""
+    digests = {}
+    for plugin in plugins:
+        sources = [plugin.source, *(file.source for _, file in sorted(_imports[plugin.path].items()))]
+        digests[plugin.path.name] = sha256(b"\0".join(sources).replace(b"\r\n", b"\n")).hexdigest()
+    return digests
+
+
+@dataclass(eq=False)
+class SavedScenario:
+    """What a folder says about its scenario. `models` and `plans` are those that were simulated, by variant."""
+
+    folder: Path
+    recipe: dict[str, Any] | None
+    plugins: Mapping[str, str]
+    models: Mapping[str, Any]
+    plans: Mapping[str, RunPlan]
+    original: Scenario | None = None
+    """The scenario that the user has given in place of the recipe."""
+    built: Scenario | None = None
+    confirmed: dict[tuple[str, int], object] = field(default_factory=dict)
+    """The version of the user's code with which each variant and replication gave its saved numbers again."""
+
+    def scenario(self) -> Scenario:
+        """Return the scenario with the run settings of the results. Raises: DsimError with the obstacle."""
+        try:
+            self._check_plugins()
+            self.built = self.built or self._with_saved_plans(self._build())
+        except DsimError as error:
+            raise DsimError(f"{self.folder}: cannot be replayed: {error}") from error
+        except (LookupError, TypeError, ValueError, AttributeError, RecursionError) as error:
+            raise DsimError(f"{self.folder}: its scenario is damaged ({error!r}); {GIVE_SCENARIO}") from error
+        return self.built
+
+    def _check_plugins(self) -> None:
+        if self.plugins:
+            _reload_changed_plugins()
+        for name, digest in _digests(loaded_plugins()).items():
+            if self.plugins.get(name, digest) != digest:
+                raise DsimError(
+                    f"the plugin {name}, or a module that it imports, has changed since these runs; "
+                    "load the earlier version, or run the scenario again"
+                )
+
+    def _build(self) -> Scenario:
+        from sim.experiment._storage.recipe import build_from_recipe
+
+        if self.original is not None:
+            return self.original
+        if self.recipe is None:
+            raise DsimError(f"it holds no scenario that describes these runs; {GIVE_SCENARIO}")
+        try:
+            scenario = build_from_recipe(self.recipe, self.folder)
+            overrides = self._run_overrides(scenario)
+            return build_from_recipe(self.recipe, self.folder, overrides) if overrides else scenario
+        except DsimError as error:
+            raise DsimError(f"{self._obstacle(error)}\n{error}") from error
+
+    def _run_overrides(self, scenario: Scenario) -> list[str]:
+        """Return the `seed=` and `replications=` of `sim.run` as overrides, so that `Scenario.changed` keeps them."""
+        overrides = (
+            f"run.{key}={getattr(plan, key)}"
+            for variant, plan in self.plans.items()
+            for key in ("seed", "replications")
+            if getattr(scenario.resolve(variant).run, key) != getattr(plan, key)
+        )
+        return list(dict.fromkeys(overrides))
+
+    def _obstacle(self, error: DsimError) -> str:
+        missing = sorted(self.plugins.keys() - {plugin.path.name for plugin in loaded_plugins()})
+        if missing or PLUGIN_OPTION in str(error):
+            return (
+                f"its scenario needs {listed(missing) if missing else 'Python code'}, and a folder never loads code; "
+                "if you trust that code, give its path with sim.load_results(folder, plugins=[…])"
+            )
+        return f"its scenario cannot be built from the files in the folder; {GIVE_SCENARIO}"
+
+    def _with_saved_plans(self, scenario: Scenario) -> Scenario:
+        from sim.scenario.resolved import model_to_plain_data
+
+        models = dict(scenario.models)
+        for variant, plan in self.plans.items():
+            model = scenario.resolve(variant)
+            saved = {key: part for key, part in self.models[variant].items() if key not in NOT_OF_THE_SYSTEM}
+            if path := next(_differences(_without_paths(saved), model_to_plain_data(model)), None):
+                raise DsimError(
+                    f"the model of {variant} differs from the one that was run, at {'.'.join(path)}; the scenario, "
+                    f"a data file or dsim has changed; {GIVE_SCENARIO}"
+                )
+            models[variant] = replace(model, run=plan)
+        return replace(scenario, models=models)
+
+
+def _differences(saved: object, now: object, path: tuple[str, ...] = ()) -> Iterator[tuple[str, ...]]:
+    """Yield the paths at which two models differ. Fields that a later version has added are ignored."""
+    if isinstance(saved, dict) and isinstance(now, dict):
+        for key, value in saved.items():
+            yield from _differences(value, now.get(key), (*path, key))
+    elif isinstance(saved, list) and isinstance(now, list) and len(saved) == len(now):
+        for index, (old, new) in enumerate(zip(saved, now, strict=True)):
+            name = old.get("name", index) if isinstance(old, dict) else index
+            yield from _differences(old, new, (*path, str(name)))
+    elif saved != now and repr(saved) != repr(now):  # nan differs from itself
+        yield path
