@@ -60,7 +60,7 @@ class Results(Replications, NotebookDisplay):
 
         It is None if that is impossible, for example without its plugin; `sim.trace(results)` then says why.
         """
-        if self._fresh_scenario is None and self._saved is not None and not self._part:
+        if self._fresh_scenario is None and self._saved and self._saved.is_offered and not self._part:
             with suppress(DsimError):
                 return self._saved.scenario()
         return self._fresh_scenario

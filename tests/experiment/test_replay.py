@@ -168,3 +168,10 @@ def test_showing_a_folder_neither_builds_its_scenario_nor_simulates(monkeypatch:
     monkeypatch.setattr(SavedScenario, "scenario", lambda _: pytest.fail("built the scenario"))
     assert len(sim.load_results("out").only(["two"]).summary()) == 1
     assert CachingRunner().invoke(app, ["compare", "out"]).exit_code == 0
+
+
+def test_the_report_of_a_folder_reads_only_its_copies_of_data_files() -> None:
+    sim.run(sim.load("main/shop.yaml", absolute_trace()), workers=1).save("out")
+    assert CachingRunner().invoke(app, ["report", "out", "--out", "page.html"]).exit_code == 0
+    shutil.rmtree("out/inputs")
+    assert "does not hold" in " ".join(CachingRunner().invoke(app, ["report", "out"]).output.split())

@@ -20,13 +20,13 @@ from sim.experiment._storage import spool
 from sim.experiment.sweep import Sweep
 
 TEXT = """
-run: {duration: 8s, warmup: 1s, window: 1s, replications: 2}
+run: {duration: 14s, warmup: 1s, window: 1s, replications: 2}
 stores: {jobs: {rabbitmq: {queues: {mail: {}}}}}
 services:
   web: {instances: 2, steps: [{cpu: exponential(2ms)}, {publish: jobs.mail}]}
-  worker: {cpu: exponential(1ms), consume: {jobs.mail: {}}}
+  worker: {cpu: exponential(6ms), consume: {jobs.mail: {}}}
 traffic: {users: {to: web, arrivals: poisson(100/s), timeout: 50ms, slo: {latency: 20ms}}}
-failures: {web dies: {at: 3s, for: 1s, crash: web-1}}
+failures: {web dies: {at: 3s, for: 1s, crash: web-1}, worker dies: {at: 2s, for: 2s, crash: worker-1}}
 expect: [recovery < 5s]
 """
 NOT_SAVED = {

@@ -47,6 +47,8 @@ class SavedScenario:
     plans: Mapping[str, RunPlan]
     original: Scenario | None = None
     """The scenario that the user has given in place of the recipe."""
+    is_offered: bool = True
+    """Whether `Results.scenario` builds it. Commands turn that off, to show a folder as it was saved."""
     built: Scenario | None = None
     confirmed: dict[tuple[str, int], object] = field(default_factory=dict)
     """The version of the user's code with which each variant and replication gave its saved numbers again."""

@@ -100,7 +100,8 @@ def load_saved_results(folder: Path, given: RunOptions, more: Mapping[str, objec
     from sim.experiment import load_results
 
     results = load_results(folder)
-    results._saved = None  # commands show a folder as it was saved, without building its scenario
+    assert results._saved is not None
+    results._saved.is_offered = False
     reading = {"set": given.changes or None, "plugin": given.plugins or None, "strict": given.strict or None}
     for option, value in {**given.run_arguments, "cluster": given.cluster, **reading, **more}.items():
         if value is not None:

@@ -13,6 +13,8 @@ from typing import Any
 
 import numpy as np
 
+from contextlib import nullcontext, suppress
+from sim.core._confinement import confined
 from sim.answer.diagnosis import needs_reruns
 from sim.core.errors import DsimError
 from sim.engine import simulate
@@ -70,8 +72,12 @@ def rebuild_scenario(results: Results) -> Scenario:
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text, "utf-8", newline="\n")
         try:
-            return load(folder / next(iter(files)), given)
+            with confined(root) if results._saved else nullcontext():  # anybody may have written a results folder
+                return load(folder / next(iter(files)), given)
         except DsimError as error:
+            if results._saved:
+                with suppress(DsimError):  # the folder may have copies of the data files
+                    return results._saved.scenario()
             raise DsimError(
                 "The scenario of these results needs a plugin or a data file, which their folder does not hold. "
                 "Make the report from the scenario file."
