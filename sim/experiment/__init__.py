@@ -4,6 +4,7 @@
 resource. `sweep`, `checking`, `states` and `live` are other kinds of experiment.
 
 - `_storage`: The files and tables of result folders.
+- `_saving`: The parts of a results folder that selections and replays need.
 - `_running`: Execute replications in parallel, and reuse stored ones.
 - `_metrics`: Estimate metrics from runs.
 - `_verdicts`: Compare variants and judge claims.

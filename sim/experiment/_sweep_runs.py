@@ -32,9 +32,8 @@ class SweepRuns:
         """Return a new copy of a point's results, or None if it has none."""
         if key not in self._numbers:
             return None
-        results: Results
-        results, runs = pickle.loads(self._spool.read(self._numbers[key]))
-        results.runs = [_restored_run(*run) for run in runs]
+        rest, runs = pickle.loads(self._spool.read(self._numbers[key]))
+        results: Results = replace(rest, runs=[_restored_run(*run) for run in runs])
         return results
 
 

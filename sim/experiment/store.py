@@ -28,19 +28,19 @@ from sim.engine.observed.outline import build_outline
 from sim.engine.observed.run import Blame, Run, SampledPeriod, _HandlerTime
 from sim.engine.observed.series import series_from_frame
 from sim.experiment._running.warmup import Warmup
+from sim.experiment._saving.periods import read_periods, write_periods
+from sim.experiment._saving.saved_scenario import SavedScenario
 from sim.experiment._storage import tidy
 from sim.experiment._storage.folder import atomic_output_folder
 from sim.experiment._storage.migrations import OLDEST, upgrade_manifest
 from sim.experiment._storage.origin import ResultProvenance
-from sim.experiment._storage.periods import read_periods, write_periods
-from sim.experiment._storage.saved_scenario import SavedScenario
 from sim.experiment._storage.tables import read_table
 from sim.experiment.results import Results
 from sim.model.claims import Claim, Expectation
 from sim.scenario import ScenarioLike, scenario_of
 
 if TYPE_CHECKING:
-    from sim.experiment._storage.recipe import Inputs, Recipe
+    from sim.experiment._saving.recipe import Inputs, Recipe
 
 FORMAT = 6
 """Version of the folder format. Increase it for any change that an older reader would misread, and add a migration."""
@@ -60,8 +60,8 @@ REPAIR = "copy the whole folder again, or run the scenario again"
 def save_results(results: Results, folder: Path) -> None:
     """Write the results to `folder`, except for the recorded requests, which the runs have already written to
     `folder`/requests."""
+    from sim.experiment._saving.recipe import write_inputs
     from sim.experiment._storage.arrow import series_table, write_table
-    from sim.experiment._storage.recipe import write_inputs
 
     for name, table in tidy._arrow_tables(results.runs).items():
         write_table(table, folder / f"{name}.parquet")
@@ -79,7 +79,7 @@ def save_results(results: Results, folder: Path) -> None:
 
 
 def _recipe_and_inputs(results: Results) -> tuple[Recipe | None, Inputs]:
-    from sim.experiment._storage.recipe import describe_scenario, stored_inputs
+    from sim.experiment._saving.recipe import describe_scenario, stored_inputs
 
     saved = results._saved
     if scenario := results._fresh_scenario or (saved.original if saved else None):

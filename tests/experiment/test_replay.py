@@ -15,7 +15,7 @@ from pandas.testing import assert_frame_equal
 import sim
 from sim.core import plugins
 from sim.engine.simulation import Simulation
-from sim.experiment._storage.saved_scenario import SavedScenario
+from sim.experiment._saving.saved_scenario import SavedScenario
 from sim.scenario import Scenario
 from sim.scenario._editing.pairing import pair_scenarios
 from sim.ui.cli import app
@@ -62,7 +62,9 @@ SCENARIOS: dict[str, Callable[[], Scenario]] = {
     "includes and data": lambda: sim.load("main/shop.yaml", {"services.web.cores": 2}),
     "one variant": lambda: sim.load("main/shop.yaml").changed({}, ["two"]),
     "change": lambda: sim.load("main/plain.yaml").beside(absolute_trace(), "baseline", "changed"),
-    "two files": lambda: pair_scenarios(sim.load("main/plain.yaml", {"run.seed": 5}), sim.load("main/shop.yaml"), "two"),
+    "two files": lambda: pair_scenarios(
+        sim.load("main/plain.yaml", {"run.seed": 5}), sim.load("main/shop.yaml"), "two"
+    ),
     "built": built,
 }
 
@@ -130,7 +132,7 @@ def test_code_runs_only_on_request_and_only_if_it_is_unchanged() -> None:
 
 
 @pytest.mark.parametrize(
-    ("recipe", "reason"),
+    "recipe, reason",
     [
         ({"path": "../main/shop.yaml"}, "not among the folder's inputs"),
         ({"name": "s", "text": "include: main/shop.yaml"}, "must not include files"),

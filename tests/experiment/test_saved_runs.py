@@ -75,7 +75,7 @@ def test_every_field_of_a_run_is_saved(results: sim.Results, tmp_path: Path) -> 
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "reason"),
+    "old, new, reason",
     [
         (b'"<f8"', b'"|O"', "not numeric"),
         (b'"replication": 0', b'"replication": 1', "other runs"),

@@ -25,7 +25,7 @@ from sim.experiment._running.warmup import Warmup
 from sim.experiment._storage.origin import ResultProvenance
 
 if TYPE_CHECKING:
-    from sim.experiment._storage.saved_scenario import SavedScenario
+    from sim.experiment._saving.saved_scenario import SavedScenario
     from sim.scenario import Scenario
     from sim.scenario.analysis.outlook import Outlook
 

@@ -78,7 +78,9 @@ class DraftReader:
     def tree(self, text: str) -> YamlMapping:
         source = self.origin and self.origin.file
         if self.origin and source and self._includes(text) == self._includes(self.origin.text):
-            return read_document(text, self.file.name, source.folder, is_foreign=source.is_foreign, readable=source._readable).tree
+            return read_document(
+                text, self.file.name, source.folder, is_foreign=source.is_foreign, readable=source._readable
+            ).tree
         return read_document(text, self.file.name, None, is_foreign=True).tree
 
     def _includes(self, text: str) -> list[Any]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import nullcontext, suppress
 from copy import copy
 from dataclasses import dataclass, replace
 from itertools import product
@@ -13,9 +14,8 @@ from typing import Any
 
 import numpy as np
 
-from contextlib import nullcontext, suppress
-from sim.core._confinement import confined
 from sim.answer.diagnosis import needs_reruns
+from sim.core._confinement import confined
 from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.engine.observed.traces import Traced, Tracing

@@ -75,7 +75,7 @@ class SavedScenario:
                 )
 
     def _build(self) -> Scenario:
-        from sim.experiment._storage.recipe import build_from_recipe
+        from sim.experiment._saving.recipe import build_from_recipe
 
         if self.original is not None:
             return self.original

@@ -86,7 +86,7 @@ def _decode(description: bytes, arrays: bytes) -> dict[str, Any]:
 
 
 def _flow_periods(given: dict[str, Any]) -> FlowPeriods:
-    keys = {name: [SeriesKey(**key) for key in given[name]] for name in ("keys", "work_keys")}
+    keys: dict[str, Any] = {name: [SeriesKey(**key) for key in given[name]] for name in ("keys", "work_keys")}
     table = FlowPeriods(**given | keys)
     periods, cells = len(table.edges_s) - 1, len(table.period)
     if not (
