@@ -27,7 +27,7 @@ services:
   worker: {cpu: exponential(6ms), consume: {jobs.mail: {}}}
 traffic: {users: {to: web, arrivals: poisson(100/s), timeout: 50ms, slo: {latency: 20ms}}}
 failures: {web dies: {at: 3s, for: 1s, crash: web-1}, worker dies: {at: 2s, for: 2s, crash: worker-1}}
-expect: [recovery < 5s]
+judge_by: recovery
 """
 NOT_SAVED = {
     "traced": "a replay gives the traces",

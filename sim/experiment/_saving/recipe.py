@@ -33,7 +33,7 @@ Inputs = dict[Path, str | Path]
 
 def describe_scenario(scenario: Scenario, place: Path = Path(INPUTS)) -> tuple[Recipe | None, Inputs]:
     """Return a scenario's recipe, or None if no text describes it, and the files that the recipe needs."""
-    if scenario.file is None:
+    if not isinstance(scenario, Scenario) or scenario.file is None:  # `sim.run` takes any object with `resolve`
         return None, {}
     if isinstance(scenario, ScenarioPair):
         return _describe_pair(scenario, place)

@@ -21,7 +21,7 @@ GIVE_SCENARIO = "give the original with sim.load_results(folder, scenario=…), 
 
 def plugin_digests(scenario: Scenario) -> dict[str, str]:
     """Return a digest of each plugin that a scenario uses, by file name."""
-    if not loaded_plugins():
+    if not loaded_plugins() or not isinstance(scenario, Scenario):
         return {}
     parts = [scenario, *(other for other, _ in scenario.derived.values())]
     return _digests(plugin for part in parts for plugin in plugins_used_by(part))
