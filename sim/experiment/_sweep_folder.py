@@ -7,6 +7,8 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
+from pydantic import TypeAdapter, ValidationError
+
 from sim.core.errors import DsimError
 from sim.experiment._storage.origin import software_versions
 from sim.experiment.store import (
@@ -56,14 +58,15 @@ def read_sweep_manifest(folder: Path) -> SweepManifest:
 
 
 def _from_facts(facts: dict[str, Any]) -> SweepManifest:
-    ranges = tuple(
-        KeyRange(**span | {"values": tuple(span["values"]), "numbers": tuple(span["numbers"])})
-        for span in facts["ranges"]
-    )
-    points = [(point["variant"], tuple(point["values"]), point["invalid"]) for point in facts["points"]]
-    if not points or any(len(values) != len(ranges) for _, values, _ in points):
+    points = [(point["variant"], point["values"], point["invalid"]) for point in facts["points"]]
+    try:
+        manifest = TypeAdapter(SweepManifest).validate_python(facts | {"points": points})
+    except ValidationError as error:
+        first = error.errors()[0]
+        raise ValueError(f"{'.'.join(map(str, first['loc']))}: {first['msg']}") from error
+    if not points or any(len(values) != len(manifest.ranges) for _, values, _ in points):
         raise ValueError("its points do not match its ranges")
-    return SweepManifest(facts["title"], ranges, tuple(facts["variants"]), points, facts["runs"], facts["stored"])
+    return manifest
 
 
 def _why_no_sweep(folder: Path) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import pickle
 import shutil
 from dataclasses import fields, is_dataclass, replace
@@ -20,13 +21,13 @@ from sim.experiment._storage import spool
 from sim.experiment.sweep import Sweep
 
 TEXT = """
-run: {duration: 14s, warmup: 1s, window: 1s, replications: 2}
+run: {duration: 40s, warmup: 1s, window: 1s, replications: 2}
 stores: {jobs: {rabbitmq: {queues: {mail: {}}}}}
 services:
   web: {instances: 2, steps: [{cpu: exponential(2ms)}, {publish: jobs.mail}]}
   worker: {cpu: exponential(6ms), consume: {jobs.mail: {}}}
 traffic: {users: {to: web, arrivals: poisson(100/s), timeout: 50ms, slo: {latency: 20ms}}}
-failures: {web dies: {at: 3s, for: 1s, crash: web-1}, worker dies: {at: 2s, for: 2s, crash: worker-1}}
+failures: {web dies: {at: 11s, for: 1s, crash: web-1}, worker dies: {at: 10s, for: 2s, crash: worker-1}}
 judge_by: recovery
 """
 NOT_SAVED = {
@@ -150,7 +151,9 @@ def test_wrong_sweep_folders_are_refused(sweep: Sweep, tmp_path: Path) -> None:
     assert "0: is missing" in refusal()
     (tmp_path / "points/2").rename(tmp_path / "points/0")
     assert "another point" in refusal()
-    (tmp_path / "sweep.json").write_text('{"format": 6, "versions": {"dsim": "1"}}', "utf-8")
-    assert "sweep.json: is damaged" in refusal()
+    facts = json.loads((tmp_path / "sweep.json").read_bytes())
+    for damage in {"title": None}, {"runs": "many"}, {"points": []}, {"points": [{}]}:
+        (tmp_path / "sweep.json").write_text(json.dumps(facts | damage), "utf-8")
+        assert "sweep.json: is damaged" in refusal()
     (tmp_path / "sweep.json").rename(tmp_path / "points.parquet")
     assert "read points.parquet with pandas" in refusal()
