@@ -8,7 +8,9 @@ from dataclasses import dataclass
 
 from sim.core.station_kinds import _PROCESS_RESOURCE, station_label
 from sim.engine.observed.outline import Outline
+from sim.engine.observed.run import Run
 from sim.experiment.bottleneck import MeasuredStation, stations
+from sim.experiment.bottleneck.locks import _analysed_names
 from sim.experiment.results import Results
 from sim.scenario.analysis.explanation import StationLoad
 
@@ -43,7 +45,8 @@ def busiest_stations(results: Results, variant: str, loads: Sequence[StationLoad
     """
     by_place: dict[tuple[str, str], StationLoad] = {(load.kind, load.name): load for load in loads}
     matches = [
-        (station, _matching_loads(station, results.models[variant], by_place)) for station in stations(results, variant)
+        (station, _matching_loads(station, results.of(variant), results.models[variant], by_place))
+        for station in stations(results, variant)
     ]
     known = [(station, found) for station, found in matches if found]
     if matches and (first := matches[0][0]).kind == _PROCESS_RESOURCE:
@@ -57,10 +60,10 @@ def busiest_stations(results: Results, variant: str, loads: Sequence[StationLoad
 
 
 def _matching_loads(
-    station: MeasuredStation, outline: Outline, by_place: dict[tuple[str, str], StationLoad]
+    station: MeasuredStation, runs: Sequence[Run], outline: Outline, by_place: dict[tuple[str, str], StationLoad]
 ) -> list[StationLoad]:
     if station.kind == "lock":
-        return [by_place["lock", name] for name in station._analysed_as if ("lock", name) in by_place]
+        return [by_place["lock", name] for name in _analysed_names(runs, station) if ("lock", name) in by_place]
     if station.kind != "cpu":
         named = [load for place, load in by_place.items() if station_label(*place) == station.what]
         return named or [by_place[station.kind, name] for name in station.members if (station.kind, name) in by_place]

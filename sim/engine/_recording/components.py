@@ -45,7 +45,7 @@ class ComponentRecorder:
         self._add_client_limits()
         self._add_servers_and_queues()
         self._record = record = np.zeros(1, COMPONENT_SERIES)[0]
-        self.levels = self._allocate_meters()
+        self._allocate_meters()
         component_of, count = np.full(len(groupings[0].group), NONE, np.int64), 0
         for grouping in self._groupings:
             component_of = np.where(grouping.group >= 0, count + grouping.group, component_of)
@@ -92,17 +92,23 @@ class ComponentRecorder:
         for row, name in enumerate(tables.queue_row):
             self._meters[REDELIVERY, name] = _Meter([(tables.state["queue"]["meter"], row)])
 
-    def _allocate_meters(self) -> np.ndarray:
-        """Put the meters into the arena, and return a view of their levels."""
+    def _allocate_meters(self) -> None:
+        """Put the meters into the arena, and tell their users where."""
         if not self._meters:
-            return np.zeros(0, LEVEL)
+            return
         state, words = self._tables.state, METER_WORDS * len(self._meters)
         self._record["first_meter"] = first = store_in_arena(state, np.zeros(words, np.int64))
         assert first, "the offset 0 stands for no meter"
         for number, meter in enumerate(self._meters.values()):
             for column, row in meter.users:
                 column[row] = first + METER_WORDS * number
-        return np.asarray(state["arena"][first : first + words].view(LEVEL))
+            meter.users.clear()  # a view would keep the kernel's tables in memory after the run
+
+    @property
+    def levels(self) -> np.ndarray:
+        """A view of the levels of all meters."""
+        first, words = int(self._record["first_meter"]), METER_WORDS * len(self._meters)
+        return np.asarray(self._tables.state["arena"][first : first + words].view(LEVEL))
 
     def finish(self, lengths_s: np.ndarray) -> list[SeriesBlock]:
         """Return the series of a run that has ended, given the lengths of its windows."""

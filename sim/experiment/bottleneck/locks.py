@@ -48,11 +48,15 @@ def exclusive_lock_stations(runs: Sequence[Run], finished_per_s: float) -> Itera
             nonlinear = _CONFLICTS if has_conflicts else ""
             station = MeasuredStation(station_label("lock", label), busy, finished_per_s, kind="lock", members=(label,))
             users = (Endpoint.parse(name).service for use in uses for name in use.holders)
-            key, owner = uses[0].key or uses[0].lock, owners[label]
-            analysed_as = _lock_label(key, owner), _lock_label(key, owner, is_row=True)
-            yield replace(
-                station, services=tuple(dict.fromkeys((owner, *users))), nonlinear=nonlinear, _analysed_as=analysed_as
-            )
+            yield replace(station, services=tuple(dict.fromkeys((owners[label], *users))), nonlinear=nonlinear)
+
+
+def _analysed_names(runs: Sequence[Run], lock: MeasuredStation) -> list[str]:
+    """Return the names that a lock can have in the static analysis, which knows neither its row nor its instance."""
+    member, owner = lock.members[0], lock.services[0]
+    uses = contention_by_lock(runs).get(member)
+    key = (uses[0].key or uses[0].lock) if uses else member
+    return [member, _lock_label(key, owner), _lock_label(key, owner, is_row=True)]
 
 
 def contended_lock_stations(inputs: StationInputs) -> Iterator[MeasuredStation]:
@@ -82,9 +86,7 @@ def _optimistic_stations(inputs: StationInputs) -> Iterator[MeasuredStation]:
             busy = min(inputs.load.arrived_per_s(limit.endpoints) / full_at, 1.0)
             station = MeasuredStation(station_label("lock", limit.name), busy, busy * full_at, kind="lock")
             services = (limit.name.split(" at ")[-1], Endpoint.parse(limit.endpoints[0]).service)
-            yield replace(
-                station, members=(limit.name,), services=services, nonlinear=_CONFLICTS, _analysed_as=(limit.name,)
-            )
+            yield replace(station, members=(limit.name,), services=services, nonlinear=_CONFLICTS)
 
 
 def _lock_name(logged: str) -> str:
@@ -125,7 +127,6 @@ def distributed_lock_stations(inputs: StationInputs) -> Iterator[MeasuredStation
                 rate,
                 kind="lock",
                 members=(key,),
-                _analysed_as=(_lock_label(key, store),),
                 services=tuple(dict.fromkeys(services)),
             )
 

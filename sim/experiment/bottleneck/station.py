@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from sim.core.equality import equal_nan
 from sim.core.numbers import format_quantity
@@ -66,8 +66,6 @@ class MeasuredStation:
     """Further remarks for the summary."""
     windows_s: tuple[tuple[int, float, float], ...] = ()
     """The replication, start and end of each interval in which `busy` and `skew` were measured."""
-    _analysed_as: tuple[str, ...] = field(default=(), compare=False, repr=False, kw_only=True)
-    """The names that a lock can have in the static analysis, which knows neither its row nor its instance."""
 
     @property
     def full_at_per_s(self) -> float:
