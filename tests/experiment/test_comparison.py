@@ -160,7 +160,7 @@ def test_a_variant_that_stopped_is_not_compared() -> None:
 
 
 def test_the_estimates_of_a_variant_that_stopped_say_so() -> None:
-    results = made.results({"base": common_luck()}, stopped={"base": [2]})
+    results = made.results({"base": common_luck(requests=1000)}, stopped={"base": [2]})
     for metric, estimate in results.estimates("base", "users").items():
         assert not estimate.has_interval
         withheld = metric.startswith("latency_p999")
