@@ -12,19 +12,17 @@ from sim.core.statistics import (
 )
 from sim.engine.measures import MEASURES, Measure
 from sim.engine.measures.wording import subject
-from sim.experiment._metrics.replications import Replications
 from sim.experiment._verdicts.scorecard.cells import Cell, State
 from sim.experiment._verdicts.scorecard.evidence import LARGE_MARGINS, Evidence
 from sim.experiment._verdicts.scorecard.readings import topic_of
+from sim.experiment._verdicts.scorecard.verdict import Meaning as Meaning
+from sim.experiment._verdicts.scorecard.verdict import Side as Side
 
-Meaning = Literal["better", "worse", "differs", "equal", "undecided"]
 Outcome = Meaning | Literal["trade-off"]
 """The overall result of comparing a variant with the baseline. `trade-off` means better in one respect, and worse in
 another."""
 LOWER_PERCENTILES = {"latency_p99_s": ("latency_p95_s", "latency_p50_s"), "done_p99_s": ("done_p95_s", "done_p50_s")}
 """Lower percentiles that replace a p99 which cannot be compared; the first comparable one gives the verdict."""
-Side = tuple[Replications, str]
-"""One side of a comparison: the results of an experiment, and the name of one of their variants."""
 _STATES: dict[Meaning, State] = {
     "better": "better",
     "worse": "worse",

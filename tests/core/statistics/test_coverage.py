@@ -67,15 +67,15 @@ def test_identical_variants_hardly_ever_differ(effort: Effort) -> None:
 def test_a_difference_of_5_percent_is_found_with_the_replications_that_are_advised(
     experiments: int, at_least: float
 ) -> None:
-    """Five replications of 2500 s leave most experiments undecided at p99. With as many more as the verdict says, at
+    """Two replications of 2500 s leave most experiments undecided at p99. With as many more as the verdict says, at
     least 80 % of those find the difference."""
     undecided = found = 0
     for seed in range(1, experiments + 1):
-        first = _slower(seed, 5)
+        first = _slower(seed, 2)
         if first.verdict != "undecided" or first.more_replications is None:
             continue
         undecided += 1
-        second = _slower(seed, 5 + first.more_replications)
+        second = _slower(seed, 2 + first.more_replications)
         found += second.verdict == "differs" and second.difference.value > 0.0
     print(undecided, found)
     assert undecided >= experiments / 3

@@ -9,13 +9,16 @@ from typing import Literal, NamedTuple
 
 from sim.core.statistics.means import CONFIDENCE
 from sim.engine.measures.measure import MARGIN
-from sim.experiment._verdicts.differences import Meaning, Side
+from sim.experiment._metrics.replications import Replications
 from sim.experiment._verdicts.scorecard.cells import NEUTRAL, Cell, gain_from_faults, judge_rows
 from sim.experiment._verdicts.scorecard.evidence import Direction
 from sim.experiment._verdicts.scorecard.readings import VariantReadings, read_variant
 from sim.experiment._verdicts.scorecard.rows import detail_rows, scorecard_rows
 from sim.experiment._verdicts.scorecard.shared_work import SharedWork, UnsharedWork
 
+Side = tuple[Replications, str]
+"""One side of a comparison: the results of an experiment, and the name of one of their variants."""
+Meaning = Literal["better", "worse", "differs", "equal", "undecided"]
 Word = Literal["better", "worse", "trade-off", "equal", "undecided"]
 
 
