@@ -123,6 +123,12 @@ class _FlowName(NamedTuple):
         """Return whether the subject of a claim names a flow, and not a traffic class or a service."""
         return "." in text or "→" in text
 
+    @staticmethod
+    def split_measure(text: str) -> tuple[str, str]:
+        """Split `worker.mail.p99` into the subject, which may be empty, and the measure."""
+        subject, _, measure = text.rpartition(".")
+        return subject, measure
+
     def is_meant_by(self, reference: str) -> bool:
         """Return whether a claim's subject fits: the whole name, either side, or the name without the service."""
         origin, arrow, handler = (part.strip() for part in reference.partition("→"))

@@ -7,6 +7,7 @@ resource. `sweep`, `checking`, `states` and `live` are other kinds of experiment
 - `_saving`: The parts of a results folder that selections and replays need.
 - `_running`: Execute replications in parallel, and reuse stored ones.
 - `_metrics`: Estimate metrics from runs.
+- `_selection`: Select measurements by variant, run, subject and period.
 - `_verdicts`: Compare variants and judge claims.
 - `_budget`: The budget that every command takes: a number of runs, a wall time, or a multiple of the command's
   default.

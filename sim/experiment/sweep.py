@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, Unpack
 
 from sim.core.errors import DsimError, ScenarioErrors
+from sim.core.names import _FlowName
 from sim.core.statistics import Estimate
 from sim.engine.measures import CLAIMED, MEASURES, Measure, measures_of
 from sim.engine.measures._names import ERRORS, SUCCESSES, ByMeasure, claim_name
@@ -132,7 +133,7 @@ class Sweep(NotebookDisplay):
             metric: its name in tables (`latency_p99_s`) or in claims (`p99`, `worker.mail.p99`).
             kind: `lines` with 95 % intervals, or a `heatmap`, which is the default for two keys.
         """
-        subject, _, name = claim_name(metric).rpartition(".")
+        subject, name = _FlowName.split_measure(claim_name(metric))
         if subject:
             is_consumer = name in CLAIMED and CLAIMED[name]._of_consumers
             selection = self.select(service=subject) if is_consumer else self.select(flow=subject)

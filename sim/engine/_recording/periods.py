@@ -26,7 +26,7 @@ class PeriodRecorder:
     """A period is one time window, or several if the kernel's tables could not hold all series otherwise."""
 
     def __init__(self, tables: KernelTables) -> None:
-        self._tables, self._header, self._annex = tables, tables.state["periods"], annex(tables.state)
+        self._tables = tables
         self._flow_edges = [row for row, edge in enumerate(tables.edges) if edge.is_root or edge.flow]
         self._keys: list[SeriesKey] = []
         self._number_series()
@@ -40,6 +40,17 @@ class PeriodRecorder:
             self._header["series"], self._header["flows"] = len(self._keys), len(self._flow_edges)
             self._header["windows"] = math.ceil(plan.duration_s / plan.window_s / most_periods)
             self._header["weight"] = 1
+
+    # These views are not stored, because they would keep the kernel's memory alive after the run has released it.
+    @property
+    def _header(self) -> np.ndarray:
+        header: np.ndarray = self._tables.state["periods"]
+        return header
+
+    @property
+    def _annex(self) -> np.ndarray:
+        tables: np.ndarray = annex(self._tables.state)
+        return tables
 
     def _number_series(self) -> None:
         """Number the series so that the kernel finds one by adding an offset of its edge and one of its users."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.core.compiled.histogram import BINS_PER_OCTAVE, latency_bin_index
+from sim.core.compiled.histogram import latency_bin_index
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.state._period_tables import BLOCK_BINS, MERGED_BINS, PERIOD_CELL
@@ -35,17 +35,18 @@ def period_at(S, time_s):
 
 @kernel(i8, STATE, i8, i8, inline=True)
 def series_of(S, stat, source):
-    return annex(S).stat_series[np.uint64(stat)] + annex(S).source_series[np.uint64(source + 1)]
+    return annex(S).stat_series[stat] + annex(S).source_series[source + 1]
 
 
 @kernel(void, STATE, PERIOD_CELL, f8, inline=True)
 def add_success(S, cell, latency_s):
     fine_bin, weight = latency_bin_index(latency_s), S.periods.weight
-    octave = fine_bin // BINS_PER_OCTAVE
+    merged_bin = np.uint64(fine_bin) // np.uint64(MERGED_BINS)  # unsigned, so that each division is a shift
+    octave = merged_bin // np.uint64(BLOCK_BINS)
     if cell.block[octave] == 0 and S.periods.used_bins < LAST_BLOCK:
         S.periods.used_bins += BLOCK_BINS
         cell.block[octave] = S.periods.used_bins
-    annex(S).period_bins[np.uint64(cell.block[octave] + fine_bin % BINS_PER_OCTAVE // MERGED_BINS)] += np.uint32(weight)
+    annex(S).period_bins[np.uint64(cell.block[octave]) + merged_bin % np.uint64(BLOCK_BINS)] += np.uint32(weight)
     cell.outcome[OK] += weight
     cell.latency_total += weight * latency_s
 
@@ -74,15 +75,17 @@ def count_in_any_period(S, series, outcome, measured, started_s, slo_s):
 def count_in_period(S, series, outcome, measured, started_s, slo_s):
     """Count an item that ends now. Nearly all succeed in time within their own period, which needs no search."""
     if outcome == OK and measured and started_s >= S.periods.started and S.now - started_s <= slo_s:
-        add_success(S, annex(S).period_cell[np.uint64(S.periods.first_cell + series)], S.now - started_s)
+        add_success(S, annex(S).period_cell[S.periods.first_cell + series], S.now - started_s)
     else:
         count_in_any_period(S, series, outcome, measured, started_s, slo_s)
 
 
-@kernel(void, STATE, i8, i8, f8, i8)
+@kernel(void, STATE, i8, i8, f8, i8, inline=True)
 def add_unfinished(S, stat, source, started_s, count):
     if S.periods.series:
-        first_cell = period_at(S, started_s) * S.periods.series
+        first_cell = S.periods.first_cell
+        if started_s < S.periods.started:
+            first_cell = period_at(S, started_s) * S.periods.series
         annex(S).period_cell[first_cell + series_of(S, stat, source)].unfinished += count
 
 
@@ -93,7 +96,7 @@ def begin_work(S, stat, source, measured, started_s):
     add_unfinished(S, stat, source, started_s, measured)
 
 
-@kernel(void, STATE, i8, i8, i8, f8, i8)
+@kernel(void, STATE, i8, i8, i8, f8, i8, inline=True)
 def end_work(S, stat, source, measured, started_s, outcome):
     """Count the outcome of what `begin_work` has counted."""
     count_outcome(S, stat, outcome, measured, S.now - started_s, np.inf, NONE)
