@@ -172,8 +172,11 @@ def test_showing_a_folder_neither_builds_its_scenario_nor_simulates(monkeypatch:
     assert CachingRunner().invoke(app, ["compare", "out"]).exit_code == 0
 
 
-def test_the_report_of_a_folder_reads_only_its_copies_of_data_files() -> None:
+def test_the_report_of_a_folder_reads_a_data_file_or_its_copy() -> None:
     sim.run(sim.load("main/shop.yaml", absolute_trace()), workers=1).save("out")
+    shutil.copytree("out", "without", ignore=shutil.ignore_patterns("inputs"))
+    assert CachingRunner().invoke(app, ["report", "without", "--out", "page.html"]).exit_code == 0
+    Path("parts/times.csv").unlink()
     assert CachingRunner().invoke(app, ["report", "out", "--out", "page.html"]).exit_code == 0
     shutil.rmtree("out/inputs")
     assert "does not hold" in " ".join(CachingRunner().invoke(app, ["report", "out"]).output.split())

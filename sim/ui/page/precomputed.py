@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import nullcontext, suppress
+from contextlib import suppress
 from copy import copy
 from dataclasses import dataclass, replace
 from itertools import product
@@ -15,7 +15,6 @@ from typing import Any
 import numpy as np
 
 from sim.answer.diagnosis import needs_reruns
-from sim.core._confinement import confined
 from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.engine.observed.traces import Traced, Tracing
@@ -72,8 +71,7 @@ def rebuild_scenario(results: Results) -> Scenario:
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text, "utf-8", newline="\n")
         try:
-            with confined(root) if results._saved else nullcontext():  # anybody may have written a results folder
-                return load(folder / next(iter(files)), given)
+            return load(folder / next(iter(files)), given)
         except DsimError as error:
             if results._saved:
                 with suppress(DsimError):  # the folder may have copies of the data files
