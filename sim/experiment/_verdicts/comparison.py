@@ -257,6 +257,8 @@ def _read_samples(samples: Sequence[tuple[str, Measure, Samples]]) -> VariantRea
     readings = []
     for name, measure, values in samples:
         reading = replace(samples_reading(measure, values, name), is_relevant=True)
+        if measure.name == "mean":  # that of the successes, so it is no gain if more requests fail
+            reading = replace(reading, topic="latency", is_of_survivors=True)
         is_withheld = math.isnan(values.estimate().value)
         readings.append(replace(reading, value=math.nan) if is_withheld else reading)
     return VariantReadings([], readings, [], has_stopped=False, design={})

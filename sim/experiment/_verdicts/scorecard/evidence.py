@@ -54,6 +54,9 @@ FEW_ITEMS = 100
 """With fewer bad items in both variants together, runs can agree by chance, so the counts themselves are tested too."""
 UNTESTED_CHANCE = 0.1
 """Without a significance test, counts differ if chance explains their difference with at most this probability."""
+LINEAR_RISK = 0.1
+"""The part of a share's significance level that is spent on the linear scale. On the logarithmic one, a variant that
+has few failures in some runs and none in others varies so much that it hides even a large and steady gain."""
 UNKNOWN = Estimate(math.nan)
 ENDS_AT_ZERO = "one end was moved to 0, to agree with the test of the direction"
 RARE = "with so few failures or successes, the interval is at least as wide as the exact binomial one"
@@ -86,7 +89,7 @@ def weigh(rows: Sequence[Row], scored: int, margin: float, confidence: float | N
     """
     if confidence is None:
         return [_first_look(row, margin) for row in rows]
-    p_values = [_p_value(row, _log_contrast(row)) for row in rows]
+    p_values = [_p_value(row) for row in rows]
     # A row that repeats the figures of a scored row has its p-value, and so it gets the same result.
     adjusted = adjusted_p_values(p_values) | adjusted_p_values(p_values[:scored])
     return [
@@ -237,15 +240,21 @@ def _log_contrast(row: Row) -> Contrast:
     return mean_contrast(before.tolist(), after.tolist())
 
 
-def _p_value(row: Row, contrast: Contrast) -> float:
+def _p_value(row: Row) -> float:
     """Return the p-value of no difference, or nan if the runs are identical, so that no error is possible."""
     before, after = _pairs(row)
     if np.array_equal(before, after):
         return math.nan
+    p_value = _directed_p_value(row, _log_contrast(row))
+    if row.before.unit == "share":
+        linear = _directed_p_value(row, mean_contrast(before.tolist(), after.tolist()))
+        p_value = min(p_value / (1.0 - LINEAR_RISK), linear / LINEAR_RISK, 1.0)
+    return max(p_value, _chance_of_counts(row))
+
+
+def _directed_p_value(row: Row, contrast: Contrast) -> float:
     agrees_with_figures = (contrast.value < 0.0) == (direction_of(row) == "better")
-    if math.isnan(contrast.p_value()) or not agrees_with_figures:
-        return 1.0
-    return max(contrast.p_value(), _chance_of_counts(row))
+    return contrast.p_value() if agrees_with_figures and not math.isnan(contrast.p_value()) else 1.0
 
 
 def _chance_of_counts(row: Row, factor: int = 1) -> float:

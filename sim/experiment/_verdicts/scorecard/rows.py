@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from sim.core.names import _FlowName
 from sim.core.statistics.quantiles import TAIL_OBSERVATIONS_MIN
+from sim.engine.measures._names import ERRORS
 from sim.engine.observed._subjects import Flow
 from sim.experiment._verdicts.scorecard.readings import JOB_COUNT, FlowReadings, Question, Reading
 from sim.experiment._verdicts.scorecard.shared_work import FlowPair, SharedWork
@@ -165,6 +166,9 @@ def _other_rows(before: Sequence[Reading], after: Sequence[Reading], work: Share
         old.name: new.succeeded.value - old.succeeded.value for old, new in work.pairs if old.kind != "all work"
     }
     others = _by_row(after)
+    for key, reading in _by_row(before).items():
+        if reading.metric == ERRORS and key in others:  # of a selected call, service or instance
+            success_changes.setdefault(reading.flow, reading.value - others[key].value)
     for key, reading in _by_row(before).items():
         if key in others:
             yield Row(*work.restricted(reading, others[key]), success_changes.get(reading.flow, 0.0))
