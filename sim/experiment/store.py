@@ -208,6 +208,8 @@ def load_results(
             _plugin_digests=digests,
         )
     except (KeyError, TypeError, ValueError, AttributeError) as error:
+        if isinstance(error, DsimError) and REPAIR in str(error):  # it already names the damaged file
+            raise
         raise DsimError(f"{folder}: its manifest and its tables do not fit together ({error!r}); {REPAIR}") from error
 
 

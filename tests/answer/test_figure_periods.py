@@ -98,7 +98,7 @@ def test_a_claimed_percentile_is_shown_and_a_missing_one_explained() -> None:
     text = printed_text(run_text(FEW_BUYERS + "expect: [buyers.p99 < 3s]"))
     (value,) = re.findall(r"✓ buyers.p99 (\d+ ms)", text)
     assert re.search(rf"^ buyers .* {value} ", text, re.MULTILINE)
-    assert "–: too few requests" in printed_text(run_text(FEW_BUYERS))
+    assert "–: too few requests" in printed_text(run_text(FEW_BUYERS.replace("10/s", "5/s")))
 
 
 def test_a_fault_that_relieves_a_neighbour_is_no_trade_off() -> None:

@@ -14,8 +14,9 @@ from sim.engine._tables.devices import store_in_arena
 from sim.engine._tables.lowered import CallEdge, KernelTables
 from sim.engine.observed._more_windows import CONNECTION_LIMIT, REDELIVERY, SESSIONS, client_limit_series
 from sim.engine.observed.pools import _limit_name
+from sim.engine.observed.run import CALLS
 from sim.engine.observed.series import SeriesBlock
-from sim.kernel.metrics._components import COMPONENT_SERIES, TOTALS
+from sim.kernel.metrics._components import CALL_TOTALS, COMPONENT_SERIES, TOTALS
 from sim.kernel.metrics._meters import LEVEL, LEVELS
 from sim.kernel.state.codes import ALL, NONE
 from sim.kernel.state.tables import annex
@@ -34,6 +35,15 @@ class _Meter:
     """The edges that share each of a client's pools, by the pool's number and limit."""
 
 
+def _number_objects(groupings: Sequence[ScopeGrouping], stats: int) -> tuple[np.ndarray, int]:
+    """Return the object of each statistics row, numbered across the groupings, and the number of objects."""
+    numbers, count = np.full(stats, NONE, np.int64), 0
+    for grouping in groupings:
+        numbers = np.where(grouping.group >= 0, count + grouping.group, numbers)
+        count += len(grouping.names)
+    return numbers, count
+
+
 class ComponentRecorder:
     """Sets up `sim.kernel.metrics._components` for one run, and reads its series."""
 
@@ -46,15 +56,23 @@ class ComponentRecorder:
         self._add_servers_and_queues()
         self._record = record = np.zeros(1, COMPONENT_SERIES)[0]
         self._allocate_meters()
-        component_of, count = np.full(len(groupings[0].group), NONE, np.int64), 0
-        for grouping in self._groupings:
-            component_of = np.where(grouping.group >= 0, count + grouping.group, component_of)
-            count += len(grouping.names)
+        component_of, count = _number_objects(self._groupings, len(groupings[0].group))
         record["stats"], record["components"], record["levels"] = len(component_of), count, len(self.levels)
         self._totals = np.zeros((windows, count, len(TOTALS)))
         self._integrals = np.zeros((windows, len(self._meters), len(LEVELS)))
-        self._arrays = component_of, self._totals.reshape(-1), self._integrals.reshape(-1)
-        record["component_of"], record["totals"], record["integrals"] = map(address_in_python, self._arrays)
+        self._call_groupings = [one for one in groupings if one.kind in CALLS and one.names]
+        call_of_stat, calls = _number_objects(self._call_groupings, len(component_of))
+        record["edges"], record["calls"] = len(tables.edges), calls
+        self._call_totals = np.zeros((windows, calls, len(CALL_TOTALS)), np.int64)
+        self._arrays = {
+            "component_of": component_of,
+            "totals": self._totals.reshape(-1),
+            "integrals": self._integrals.reshape(-1),
+            "call_of": call_of_stat[len(tables.endpoint_rows) :].copy(),
+            "call_totals": self._call_totals.reshape(-1),
+        }
+        for name, array in self._arrays.items():
+            record[name] = address_in_python(array)
         self.address = address_in_python(record)
 
     def _add_client_limits(self) -> None:
@@ -112,8 +130,17 @@ class ComponentRecorder:
 
     def finish(self, lengths_s: np.ndarray) -> list[SeriesBlock]:
         """Return the series of a run that has ended, given the lengths of its windows."""
-        release_addresses(self._record, *self._arrays)
-        return [*self._request_series(len(lengths_s)), *self._meter_series(lengths_s)]
+        release_addresses(self._record, *self._arrays.values())
+        windows = len(lengths_s)
+        return [*self._request_series(windows), *self._call_series(windows), *self._meter_series(lengths_s)]
+
+    def _call_series(self, windows: int) -> Iterator[SeriesBlock]:
+        first = 0
+        for grouping in self._call_groupings:
+            gained = np.diff(self._call_totals[:windows, first : first + len(grouping.names)], axis=0, prepend=0)
+            first += len(grouping.names)
+            columns = {name: gained[..., number].copy() for number, name in enumerate(CALL_TOTALS)}
+            yield SeriesBlock(grouping.kind, grouping.names, columns)
 
     def _request_series(self, windows: int) -> Iterator[SeriesBlock]:
         first = 0

@@ -13,13 +13,14 @@ from sim.engine._recording.unanswered import open_calls
 from sim.engine._tables.lowered import CallEdge, KernelTables
 from sim.engine.observed._period_table import CLIENT_OUTCOMES, FlowPeriods, SeriesKey
 from sim.kernel.state._flow_tables import FLOW_COUNTERS
-from sim.kernel.state._period_tables import BLOCK_BINS
+from sim.kernel.state._period_tables import BLOCK_BINS, OCTAVES
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.tables import CAPACITY, annex
 
 CELLS_AT_ONCE = 256
 """Histograms are collected in parts of this size, which bounds the temporary arrays."""
 SLACK_S = 1e-9
+BINS_BY_OCTAVE = np.arange(OCTAVES * BLOCK_BINS, dtype=np.uint16).reshape(OCTAVES, BLOCK_BINS)
 
 
 class PeriodRecorder:
@@ -138,10 +139,10 @@ class PeriodRecorder:
             cells, octaves = part.nonzero()
             values = pool[part[cells, octaves] // BLOCK_BINS].ravel()
             occupied = np.flatnonzero(values != 0)
-            blocks = occupied // BLOCK_BINS
-            sizes.append(np.bincount(cells[blocks], minlength=len(part)))
-            bins.append((occupied + (octaves[blocks] - blocks) * BLOCK_BINS).astype(np.uint16))
-            counts.append(values[occupied].astype(np.min_scalar_type(values.max(initial=0))))
+            first_block_of_cell = cells.searchsorted(np.arange(len(part) + 1))
+            sizes.append(np.diff(occupied.searchsorted(first_block_of_cell * BLOCK_BINS)))
+            bins.append(BINS_BY_OCTAVE[octaves].take(occupied))
+            counts.append(values.take(occupied).astype(np.min_scalar_type(values.max(initial=0))))
         return np.concatenate(sizes).cumsum(), np.concatenate(bins), np.concatenate(counts)
 
     def _work(self, period_of: np.ndarray, periods: int) -> dict[str, np.ndarray]:

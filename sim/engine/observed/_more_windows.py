@@ -1,6 +1,7 @@
 """The kinds of series in `Run._more_windows`. Levels, such as `held` and `waiting`, are means over a window.
 
 `instance` and `queue` count requests and messages: `offered`, `ok`, `failed`, `rejected` and `latency_mean_s`.
+`request` and `call` count `attempts`, and the `hits` of measured requests in a cache.
 """
 
 from __future__ import annotations

@@ -91,7 +91,15 @@ def _released(run: Run, kind: str, name: str) -> list[Columns]:
 
 
 def _call_measures(kind: str, name: str, activity: Activity) -> Measures:
-    return _request_measures(_released(activity.run, kind, name), activity.lengths_s, "calls")
+    measures = _request_measures(_released(activity.run, kind, name), activity.lengths_s, "calls")
+    for columns in recorded(activity.run, kind, [name]) if measures else ():
+        attempts, hits = columns["attempts"].astype(float), columns["hits"].astype(float)
+        started, ended = measures["requests"].amount, measures["errors"].base
+        measures["attempts"] = Windowed("attempts", "count", "neither", attempts, activity.lengths_s, "sum")
+        measures["attempts_per_call"] = Windowed("attempts per call", "count", "less", attempts, started, "ratio")
+        if activity.run.scope_of[kind, name].cached:
+            measures["hit_ratio"] = Windowed("cache hit ratio", "share", "more", hits, ended, "ratio")
+    return measures
 
 
 def _service_measures(service: ServiceOutline, activity: Activity) -> Measures:
@@ -111,8 +119,9 @@ def _request_measures(series: Sequence[Columns], lengths_s: np.ndarray, noun: st
     (columns,) = series
     offered, ok, failed = (np.asarray(columns[name], float) for name in ("offered", "ok", "failed"))
     latency_sum_s = ok * np.nan_to_num(columns["latency_mean_s"])
+    # A lower throughput is no loss by itself: a cache or another instance may have taken over the work.
     return {
-        "throughput": Windowed(f"successful {noun}", "rate", "more", ok, lengths_s, "ratio"),
+        "throughput": Windowed(f"successful {noun}", "rate", "neither", ok, lengths_s, "ratio"),
         "mean": Windowed("mean latency of successes", "time", "less", latency_sum_s, ok, "ratio"),
         "errors": Windowed(f"failed {noun}", "share", "less", failed, ok + failed, "share"),
         "offered": Windowed(f"arriving {noun}", "rate", "neither", offered, lengths_s, "ratio"),

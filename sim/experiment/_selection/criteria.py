@@ -13,6 +13,8 @@ from sim.model.forms import unknown
 
 Names = str | Sequence[str]
 Time = str | float
+COMPONENT_KEYWORDS = ("call", "service", "instance", "queue", "resource")
+SUBJECT_KEYWORDS = ("flow", *COMPONENT_KEYWORDS)
 TIME_KEYWORDS = ("time", "fault", "before", "after")
 
 
@@ -41,8 +43,11 @@ class Criteria:
     """A period is selected if it meets all of these."""
 
     def with_keywords(self, keywords: Mapping[str, object]) -> Criteria:
-        """Return these criteria with further ones. New names replace the earlier ones of their keyword."""
-        names, conditions = dict(self.names), list(self.conditions)
+        """Return these criteria with further ones. New subjects replace all earlier ones, and other names those of
+        their keyword."""
+        has_subjects = any(keywords.get(keyword) is not None for keyword in SUBJECT_KEYWORDS)
+        names = {key: given for key, given in self.names.items() if not (has_subjects and key in SUBJECT_KEYWORDS)}
+        conditions = list(self.conditions)
         for keyword, given in keywords.items():
             if keyword not in Keywords.__annotations__:
                 raise DsimError(f"select: {unknown('argument', keyword, list(Keywords.__annotations__))}")

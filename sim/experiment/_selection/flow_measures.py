@@ -7,15 +7,18 @@ import re
 from collections.abc import Callable
 from functools import partial
 
-from sim.core.numbers import Kind
-from sim.core.statistics import Shares
+from sim.core.numbers import Kind, format_quantity
+from sim.core.statistics import Latencies, Shares
+from sim.core.statistics.quantiles import count_below
 from sim.engine.measures import CLAIMED, Measure, MeasureInput
 from sim.engine.measures.latency import LatencyQuantile
 from sim.engine.measures.measure import Better
 from sim.engine.observed._period_table import CLIENT_OUTCOMES
 from sim.engine.observed.run import Run, Scope
 from sim.experiment._metrics.flows import REPEATS
+from sim.experiment._selection.periods import read_seconds
 
+_WITHIN = re.compile(r"within_(?P<limit>.+)")
 _PERCENTILE = re.compile(r"(?P<done>done_)?p(?P<level>\d\d?(?:\.\d+)?)(?P<ok>_ok)?")
 
 
@@ -39,6 +42,20 @@ class StaleShare(PlainMeasure):
     def samples(self, seen: MeasureInput) -> Shares:
         stale, reads = ([round(_work(entry, scope)) for scope in seen.scopes] for entry in ("stale_reads", "reads"))
         return Shares(stale, reads, "checked reads")
+
+
+class ShareWithin(PlainMeasure):
+    """The share of the items that succeed within some time."""
+
+    def __init__(self, name: str, limit_s: float) -> None:
+        super().__init__(name, f"success within {format_quantity(limit_s, 'time')}", "share", "more")
+        self._limit_s = limit_s
+
+    def samples(self, seen: MeasureInput) -> Shares:
+        latencies = CLAIMED["p50"].samples(seen)
+        assert isinstance(latencies, Latencies)
+        in_time = [round(count_below(histogram, self._limit_s)) for histogram in latencies.histograms]
+        return Shares(in_time, [scope.cohort.offered for scope in seen.scopes])
 
 
 class Percentile(LatencyQuantile):
@@ -92,6 +109,12 @@ OF_JOBS = _by_name(
     *(ScopeMeasure(name, name.replace("_", " "), "count", "less", partial(_work, name)) for name in REPEATS),
 )
 """These are not split by traffic class or region."""
+
+
+def from_histogram(name: str) -> Measure | None:
+    """Return the measure for a percentile or for a name such as `within_300ms`, or None. Raises: DsimError."""
+    found = _WITHIN.fullmatch(name)
+    return ShareWithin(name, read_seconds(name, found["limit"])) if found else percentile(name)
 
 
 def percentile(name: str) -> Measure | None:

@@ -15,7 +15,7 @@ from sim.experiment._selection.lifetimes import running_count, running_shares
 from sim.experiment._selection.resource_use import use_measures
 from sim.experiment._selection.windowed import Measures, Windowed, time_average
 from sim.experiment.bottleneck._activity import Activity
-from sim.experiment.bottleneck._occupancy import estimated_pool_use
+from sim.experiment.bottleneck._occupancy import calls_through, estimated_pool_use
 
 
 def _levels(activity: Activity, kind: str, names: Sequence[str], *columns: str) -> list[np.ndarray]:
@@ -90,8 +90,11 @@ def client_limit_use(kind: str, pool: ClientLimit, activity: Activity) -> Measur
         capacity = size * pool.clients
     measures = use_measures(activity, "slots", columns["held"], columns["waiting"], capacity, "calls")
     if pool.bound.is_rate:
-        return _rate_measures(activity, columns["uses"], capacity) | {"waiting": measures["waiting"]}
-    return measures
+        measures = _rate_measures(activity, columns["uses"], capacity) | {"waiting": measures["waiting"]}
+    calls = sum((one.started for one in calls_through(activity, pool)), np.zeros_like(activity.lengths_s))
+    return measures | {
+        "wait": Windowed("mean wait per call", "time", "less", measures["waiting"].amount, calls, "ratio")
+    }
 
 
 def estimated_client_limit_use(pool: ClientLimit, activity: Activity) -> Measures:

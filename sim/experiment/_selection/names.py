@@ -40,10 +40,12 @@ def _matches(name: str, spellings: dict[Named, list[str]]) -> list[Named]:
     """Return the candidates that the strictest fitting rule finds."""
     typed = _normalized(name)
     pattern = re.sub(r"[\[?]", r"[\g<0>]", typed)
+    without_size = re.sub(r"^[\d,]+ ", "", typed)  # other tables say `3 workers of api`
     rules: list[Callable[[Named], bool]] = [
         lambda one: spellings[one][0] in (name, typed),
         lambda one: any(fnmatchcase(spelling, pattern) for spelling in spellings[one]),
-        lambda one: isinstance(one, Resource) and f" {typed} ".lower() in f" {one} ".lower(),
+        lambda one: isinstance(one, Resource) and str(one) == without_size,
+        lambda one: isinstance(one, Resource) and f" {without_size} ".lower() in f" {one} ".lower(),
     ]
     return next((found for rule in rules if (found := list(filter(rule, spellings)))), [])
 

@@ -127,12 +127,12 @@ class FlowReader(SubjectReader):
         return any(flow.series for flow in self._flows)
 
     def has(self, name: str) -> bool:
-        found = flow_measures.percentile(name)
+        found = flow_measures.from_histogram(name)
         return super().has(name) or bool(found and (isinstance(self.subject, TrafficClass) or not found.of_all_work))
 
     def read(self, names: Sequence[str], masks: Masks) -> list[Reading]:
         is_whole = all(self._flows[position].is_whole(mask) for position, mask in masks.items())
-        measures = [self.measures.get(name) or flow_measures.percentile(name) for name in names]
+        measures = [self.measures.get(name) or flow_measures.from_histogram(name) for name in names]
         seen = self._input(masks, needs_all_work=any(measure and measure.of_all_work for measure in measures))
         readings = []
         for name, measure in zip(names, measures, strict=True):
@@ -142,7 +142,7 @@ class FlowReader(SubjectReader):
                 raise self._whole_run_only(name)
             else:
                 samples = measure.samples(measure.looks_at(seen))
-                if isinstance(samples, Latencies) and not is_whole:
+                if flow_measures.from_histogram(name) and not is_whole:
                     check_histograms(self.runs)
                 readings.append(self._reading(measure, samples, masks, 0.0 if is_whole else RESOLUTION))
         return readings

@@ -11,7 +11,7 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate, Samples
-from sim.core.statistics.means import CONFIDENCE
+from sim.core.statistics.means import CONFIDENCE, ONE_REPLICATION
 from sim.core.words import listed
 from sim.engine.measures import Measure
 from sim.engine.measures._names import claim_name
@@ -48,6 +48,7 @@ class Row(NamedTuple):
 
     def columns(self) -> dict[str, object]:
         reader, estimate = self.reader, self.estimate
+        reason = "" if self.replication is not None and estimate.reason == ONE_REPLICATION else estimate.reason
         return {
             "variant": reader.variant,
             **({} if self.replication is None else {"replication": self.replication}),
@@ -60,7 +61,7 @@ class Row(NamedTuple):
             "value": estimate.value,
             "low": estimate.low,
             "high": estimate.high,
-            "note": "; ".join(filter(None, [*self.notes, estimate.reason])),
+            "note": "; ".join(filter(None, [*self.notes, reason])),
         }
 
 
@@ -74,10 +75,11 @@ class Selection(NotebookDisplay):
         self._timing = Timing(criteria.conditions, self._results.runs, results.runs)
         if self._readers and not any(map(self._masks, self._readers)):
             measured = span_text((results.runs[0].warmup_s, max(run.end_s for run in self._results.runs)))
-            raise DsimError(f"select: nothing of that time was measured; these runs cover {measured}")
+            overlap = ", and all selected periods must overlap" if len(criteria.conditions) > 1 else ""
+            raise DsimError(f"select: nothing of that time was measured; these runs cover {measured}{overlap}")
 
     def select(self, **keywords: Unpack[Keywords]) -> Selection:
-        """Narrow this selection, with the arguments of `Results.select`. A name replaces earlier ones of its kind."""
+        """Select again, as in `Results.select`. A period narrows this one; new subjects replace the earlier ones."""
         return Selection(self._all_results, self._criteria.with_keywords(keywords))
 
     @property
@@ -133,6 +135,8 @@ class Selection(NotebookDisplay):
 
         Without a subject, all requests and jobs of the selected time and users count. Regions are judged together.
         """
+        if len(self._results.variants) < 2 <= len(self._all_results.variants):
+            raise DsimError("compare: this selection has one variant; select at least two")
         if self._chosen.has_components:
             found = comparison.compare_samples(
                 self._samples(),

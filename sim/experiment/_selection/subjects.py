@@ -9,12 +9,11 @@ from sim.core.errors import DsimError
 from sim.engine.observed._subjects import Flow, TrafficClass
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._selection.components import components_of, windowed_by_subject
-from sim.experiment._selection.criteria import Criteria
+from sim.experiment._selection.criteria import COMPONENT_KEYWORDS, Criteria
 from sim.experiment._selection.flows import Users, flows_of
 from sim.experiment._selection.names import find_named
 from sim.experiment._selection.readers import ComponentReader, FlowReader, SubjectReader
 
-COMPONENT_KEYWORDS = ("call", "service", "instance", "queue", "resource")
 NO_PERIODS = (
     "these results lack the measurements of flows by period, region and traffic class, which dsim 0.6.0 and earlier "
     "did not keep; select whole runs, or the periods of a call, service, instance, queue or resource, or run the "

@@ -213,9 +213,13 @@ def _pool(activity: Activity, station: MeasuredStation) -> Occupancy | None:
     return Occupancy(*totals, "sampled", lambda: _pool_parts(activity, calls, held, waiting))
 
 
+def calls_through(activity: Activity, pool: ClientLimit) -> list[CallSeries]:
+    return [one for one in activity.calls_to(pool.service) if _takes_slot(activity, pool, one)]
+
+
 def estimated_pool_use(activity: Activity, pool: ClientLimit) -> tuple[np.ndarray, np.ndarray]:
     """Return the demand for a client-side limit and its capacity in each window: calls in flight, or per second."""
-    calls = [one for one in activity.calls_to(pool.service) if _takes_slot(activity, pool, one)]
+    calls = calls_through(activity, pool)
     demands = (one.started / activity.lengths_s if pool.bound.is_rate else one.mean_in_flight for one in calls)
     return sum(demands, np.zeros_like(activity.lengths_s)), _slots(activity, pool)
 

@@ -1,4 +1,4 @@
-"""Record the meters, and the requests of each instance and queue, when a time window ends."""
+"""Record the meters, the requests of each instance and queue, and the attempts of calls, when a time window ends."""
 
 from __future__ import annotations
 
@@ -15,15 +15,22 @@ TOTALS = ("offered", "ok", "failed", "rejected", "latency_s")
 """`rejected` are the failed requests that were never served, and `latency_s` is the sum over the successes."""
 TOTAL_COUNT = len(TOTALS)
 OFFERED, SUCCEEDED, FAILED, REJECTED, LATENCY = range(TOTAL_COUNT)
+CALL_TOTALS = ("attempts", "hits")
+CALL_TOTAL_COUNT = len(CALL_TOTALS)
+ATTEMPTS, HITS = range(CALL_TOTAL_COUNT)
 
 COMPONENT_SERIES = row(
     ("stats", "i8"),  # stat rows
     ("components", "i8"),  # instances and queues
+    ("edges", "i8"),
+    ("calls", "i8"),  # each has one or more edges
     ("first_meter", "i8"),  # arena offset
     ("levels", "i8"),  # of all meters, which are adjacent
     # Addresses of arrays, with their shapes.
     ("component_of", "u8"),  # (stats,); -1: none
     ("totals", "u8"),  # (windows, components, TOTALS), since the start of the run
+    ("call_of", "u8"),  # (edges,); -1: none
+    ("call_totals", "u8"),  # (windows, calls, CALL_TOTALS), since the start of the run
     ("integrals", "u8"),  # (windows, levels), since the start of the run
 )
 component_series_at = make_record_accessor(COMPONENT_SERIES)
@@ -47,6 +54,14 @@ def record_components(S, address, window):
         totals[at + FAILED] += ended - stat.outcome[OK, ALL] - stat.outcome[CANCELLED, ALL]
         totals[at + REJECTED] += stat.outcome[SHED, ALL] + stat.outcome[REFUSED, ALL] + stat.outcome[LOST, ALL]
         totals[at + LATENCY] += stat.flow_total
+    if series.calls:
+        call_of = integers_at(series.call_of, series.edges)
+        call_totals = integers_at(series.call_totals, (window + 1) * series.calls * CALL_TOTAL_COUNT)
+        for edge_row in range(series.edges):
+            if call_of[edge_row] >= 0:
+                at = (window * series.calls + call_of[edge_row]) * CALL_TOTAL_COUNT
+                call_totals[at + ATTEMPTS] += S.edge[edge_row].started
+                call_totals[at + HITS] += S.edge[edge_row].hits
     if series.levels:
         levels = arena_records(S, series.first_meter, series.levels, LEVEL)
         integrals = floats_at(series.integrals, (window + 1) * series.levels)

@@ -51,7 +51,7 @@ def _flush_histograms(address):
     return 0
 
 
-@kernel(void, STATE, i8, f8)
+@kernel(void, STATE, i8, f8, inline=True)
 def count_latency(S, stat_row, latency_s):
     """Add the latency of a successful measured request to the moments and the histogram."""
     stat = S.stat[stat_row]

@@ -10,10 +10,13 @@ import pytest
 from pandas.testing import assert_frame_equal
 
 import sim
+from sim.core.statistics import Shares
 from sim.engine import simulation
 from sim.engine._recording import periods
 from sim.engine.measures import CLAIMED
 from sim.engine.observed._flow_periods import RESOLUTION
+from sim.experiment._selection.flow_measures import PlainMeasure
+from sim.experiment._verdicts.comparison import compare_samples
 from tests.ui.cli.command import Command
 
 SYSTEM = """
@@ -227,3 +230,58 @@ def test_periods_grow_if_the_kernel_cannot_hold_all_windows(monkeypatch: pytest.
     table = results.select().table(["ok", "p50"], every=1).set_index("measure")
     assert table.to_s["ok"].tolist() == [3, 6, 9, 11] and table.value["ok"].sum() == results.flows().ok.item()
     assert table.value["p50"].tolist() == pytest.approx([0.01] * 4, rel=RESOLUTION)
+
+
+def test_a_call_that_drops_its_slow_requests_is_not_faster() -> None:
+    text = """
+    run: {duration: 20s, warmup: 1s, replications: 4}
+    services: {web: {steps: [{call: db}]}, db: {io: exponential(20ms)}}
+    traffic: {users: {to: web, arrivals: poisson(100/s)}}
+    variants: {patient: {}, hasty: {services.web.steps: [{call: db, timeout: 20ms}]}}
+    """
+    assert verdicts(sim.run(sim.load_text(text, "calls.yaml"), workers=1).select(call="web -> db")) == {
+        "hasty": "worse"
+    }
+
+
+def test_new_subjects_replace_earlier_ones_and_periods_narrow(results: sim.Results) -> None:
+    selection = results.select(service="web", time=(5, 20)).select(instance="web-1", after=10)
+    assert selection.subjects == ["web-1"]
+    assert selection.table("ok")[["from_s", "to_s"]].drop_duplicates().to_numpy().tolist() == [[10, 20]]
+    with pytest.raises(sim.DsimError, match="must overlap"):
+        selection.select(after=25)
+
+
+def test_retries_hits_pool_waits_and_thresholds_follow_their_closed_forms() -> None:
+    text = """
+    run: {duration: 100s, warmup: 5s, replications: 4}
+    stores: {redis: {redis: {}}}
+    services:
+      web:
+        calls: {flaky: {timeout: 10ms, retry: {attempts: 2}}, db: {transport: {tcp: {max_connections: 1}}}}
+        endpoints:
+          retry: [{call: flaky}]
+          pool: [{call: db}]
+          cache: [{cached: {in: redis, hits: 80%, steps: [{io: 1s}]}}]
+      flaky: {io: exponential(10ms), concurrency: {threads: {workers: 50}}}
+      db: {io: 10ms}
+    traffic: {users: {to: {web.retry: 25%, web.pool: 50%, web.cache: 25%}, arrivals: poisson(100/s)}}
+    """
+    part = sim.run(sim.load_text(text, "forms.yaml"), workers=1).select(after=20)
+
+    def value(measure: str, **subject: str) -> float:
+        return part.select(**subject).table(measure).value.item()
+
+    # 8,000 items give each share a standard error of about 0.005.
+    assert value("attempts_per_call", call="flaky") == pytest.approx(1 + np.exp(-1), abs=0.025)
+    assert value("hit_ratio", call="redis") == pytest.approx(0.8, abs=0.02)
+    assert value("within_500ms", flow="web.cache") == pytest.approx(value("hit_ratio", call="redis"), abs=0.002)
+    assert value("wait", resource="pool") == pytest.approx(0.005, rel=0.2)  # M/D/1 at half of its capacity
+    assert part.select(resource="50 workers of flaky").subjects == ["workers of flaky"]
+
+
+def test_a_run_without_failures_does_not_hide_a_steady_gain() -> None:
+    failures = {"base": [151, 180, 196, 165], "other": [60, 60, 60, 0]}
+    errors = PlainMeasure("errors", "errors", "share", "less")
+    samples = {name: [("db", errors, Shares(counts, [1000] * 4))] for name, counts in failures.items()}
+    assert compare_samples(samples).overall["other"].word == "better"

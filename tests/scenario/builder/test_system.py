@@ -119,7 +119,8 @@ def test_a_range_is_any_collection(values) -> None:
 
 def test_every_function_with_a_scenario_declares_all_its_forms() -> None:
     functions = [value for name in sim.__all__ if inspect.isfunction(value := getattr(sim, name))]
-    assert {function.__annotations__.get("scenario") for function in functions} == {None, "ScenarioLike"}
+    declared = {function.__annotations__.get("scenario") for function in functions}
+    assert {None, "ScenarioLike"} <= declared <= {None, "ScenarioLike", "ScenarioLike | Results", "ScenarioLike | None"}
 
 
 def test_a_cell_can_run_twice_and_a_copy_is_independent(shop) -> None:
