@@ -60,7 +60,7 @@ class TrafficSummary:
             return f"{_format_percentiles(self.estimates, 'latency_{}_ok_s')} of successful requests"
         if self.estimates["answered_share"].value == 0.0:
             return "no request succeeded"
-        return "too few requests succeeded in some runs to estimate a percentile"
+        return "too few requests succeeded to estimate a percentile"
 
     @property
     def availability_text(self) -> str:

@@ -51,8 +51,9 @@ def read_sweep_manifest(folder: Path) -> SweepManifest:
     path = folder / SWEEP_MANIFEST
     if not path.is_file():
         raise DsimError(f"{folder}: {_why_no_sweep(folder)}")
+    facts = _read_versioned(path)
     try:
-        return _from_facts(_read_versioned(path))
+        return _from_facts(facts)
     except (KeyError, TypeError, ValueError) as error:
         raise DsimError(f"{path}: is damaged ({error!r}); {REPAIR}") from error
 

@@ -30,7 +30,7 @@ traffic: {readers: {to: edge, arrivals: poisson(200/s), key: uniform(20)}}
 FEW_BUYERS = """
 run: {duration: 70s, warmup: 10s, replications: 2}
 services: {api: {io: exponential(100ms)}}
-traffic: {browsers: {to: api, arrivals: poisson(60/s)}, buyers: {to: api, arrivals: poisson(10/s)}}
+traffic: {browsers: {to: api, arrivals: poisson(60/s)}, buyers: {to: api, arrivals: poisson(5/s)}}
 """
 NEIGHBOURS = """
 run: {duration: 40s, warmup: 5s, replications: 4}
@@ -98,7 +98,7 @@ def test_a_claimed_percentile_is_shown_and_a_missing_one_explained() -> None:
     text = printed_text(run_text(FEW_BUYERS + "expect: [buyers.p99 < 3s]"))
     (value,) = re.findall(r"✓ buyers.p99 (\d+ ms)", text)
     assert re.search(rf"^ buyers .* {value} ", text, re.MULTILINE)
-    assert "–: too few requests" in printed_text(run_text(FEW_BUYERS.replace("10/s", "5/s")))
+    assert "–: too few requests" in printed_text(run_text(FEW_BUYERS))
 
 
 def test_a_fault_that_relieves_a_neighbour_is_no_trade_off() -> None:
