@@ -57,7 +57,8 @@ def plugins_used_by(scenario: Scenario) -> list[Plugin]:
     """Return the loaded plugins that define a name in a scenario, and the plugins that those import."""
     text = re.sub(r"(?m)^\s*#.*", "", "\n".join([*scenario.files.values(), *scenario.overrides]))
     defined = [item for table in (_user_code.definitions, *REGISTERED) for item in table.items()]
-    needed = {package_of(code.__module__) for name, code in defined if re.search(rf"\b{re.escape(name)}\b", text)}
+    modules = (code.__module__ for name, code in defined if re.search(rf"\b{re.escape(name)}\b", text))
+    needed = {package_of(module) for module in modules if module}  # a function from `exec` may have no module
     needed.update(re.findall(r"(\w+):\w", text))  # a handler is written as module:function
     for plugin in reversed(loaded_plugins()):
         if plugin.path.stem in needed:

@@ -294,6 +294,8 @@ def _choose_chart(
             if _is_trade_off(*pair, comparison.baseline):
                 return "trade-off", pair
     tails = [indicator for indicator in latencies if indicator.metric in TAIL_METRICS or len(rows) == 1]
+    if any(indicator.verdicts for indicator in indicators):  # an unchanged latency must not push the finding aside
+        tails = [indicator for indicator in tails if indicator.separates_variants]
     if tails and tails[0].finite_values and not has_timeline and len(rows) <= MOST_CURVES:
         return "distribution", tails[:1]
     return "", ()
