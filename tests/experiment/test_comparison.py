@@ -161,9 +161,10 @@ def test_a_variant_that_stopped_is_not_compared() -> None:
 
 def test_the_estimates_of_a_variant_that_stopped_say_so() -> None:
     results = made.results({"base": common_luck(requests=1000)}, stopped={"base": [2]})
-    for estimate in results.estimates("base", "users").values():
+    for metric, estimate in results.estimates("base", "users").items():
         assert not estimate.has_interval
-        assert estimate.reason.startswith("1 of 8 replications stopped at a limit")
+        withheld = metric.startswith("latency_p999")
+        assert estimate.reason.startswith("p99.9 needs" if withheld else "1 of 8 replications stopped at a limit")
 
 
 def test_sources_that_one_variant_lacks_are_explained() -> None:
