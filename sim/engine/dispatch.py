@@ -90,7 +90,11 @@ def dispatch_event(S, kind, slot, generation):
     elif kind == codes.OVERDUE:
         expire_after_pause(S, slot)
     elif kind >= codes.SEVERED:
-        if kind >= codes.LAPSED:
+        if kind >= codes._DEPARTURE:
+            call_compiled_unit(
+                S, S.transport_unit if kind == codes._DEPARTURE else S.links_unit, kind, slot, generation
+            )
+        elif kind >= codes.LAPSED:
             call_compiled_unit(S, S.reports if kind >= codes.LOAD_PROBE else S.queues, kind, slot, generation)
         elif kind >= codes.PEER_MESSAGE:
             call_replica_group_hook(S, kind, slot, generation)

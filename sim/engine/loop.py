@@ -33,7 +33,7 @@ from sim.engine.dispatch import (  # noqa: F401 (re-exported)
 from sim.kernel.metrics.measure import flush_pending_bins
 from sim.kernel.metrics.windows import close_window, next_window_end, time_series_at
 from sim.kernel.resources._calendar_tuning import tune_calendar
-from sim.kernel.resources.io_jobs import disk_time, start_io_job
+from sim.kernel.resources.io_jobs import _start_disk_operation, start_io_job
 from sim.kernel.resources.memory import check_memory_limits
 from sim.kernel.resources.pauses import pause_instance, pause_node, release_deferred_events, update_core_cap
 from sim.kernel.resources.processors import finish_burst, start_burst, update_speed
@@ -42,7 +42,7 @@ from sim.kernel.resources.timeouts import stop_deadline_timer
 from sim.kernel.rpc import _messages, call_completion, channels, functions
 from sim.kernel.rpc.caches import find_entry
 from sim.kernel.rpc.servers import crash_instance
-from sim.kernel.state import _client_tables, codes
+from sim.kernel.state import _client_tables, _link_tables, codes
 from sim.kernel.state._calendar import remove_from_calendar
 from sim.kernel.state._effect_tables import TASK_STARTS_ITEM
 from sim.kernel.state._observations import LOG_CHANGED, observe
@@ -53,6 +53,7 @@ from sim.kernel.state.requests import choose_client_group, request_key, request_
 from sim.kernel.state.rows import new_branch
 from sim.kernel.state.tables import ATTEMPTS, CAPACITY, STATE, annex
 from sim.kernel.state.traces import trace_buffer_needs_draining
+from sim.kernel.transport.control_messages import _send_control_parcel
 
 TASKS, CALLS, HEAP, READY = CAPACITY["task"], CAPACITY["call"], CAPACITY["heap"], CAPACITY["ready"]
 ARENA, HELD, PACKETS = CAPACITY["arena"], CAPACITY["held"], CAPACITY["packet"]
@@ -115,6 +116,8 @@ def stop_status(S):
         return codes.SPOOL
     if S.in_flight > S.in_flight_limit:
         return codes.LIMIT
+    if S.network.is_full:
+        return codes.FULL
     if S.draining and S.cohort_open == 0:
         return codes.DONE
     S.unchecked = min(events_until_capacity_check(S), 1) if may_wait else events_until_capacity_check(S)
@@ -233,7 +236,7 @@ SET_SPEED, SET_OWN_SPEED, SET_CORES, WEIGH = range(10, 14)
 BURST, CALL, FINISH = range(14, 17)
 PROBE, WRITE, RENEW_VIEW = range(17, 20)
 TELL_MEMBER, SIGN_OFF, CUT_SESSIONS, SET_PACE, CHANGE_NETWORK, FUNCTION_STARTED, _COMPUTE = range(20, 27)
-_MESSAGE, _WORK, _ISSUE, _GIVE_UP, _STEPS, _RETURN = range(27, 33)
+_MESSAGE, _WORK, _ISSUE, _GIVE_UP, _STEPS, _RETURN, _PARCEL, _SET_BANDWIDTH = range(27, 35)
 
 
 @KERNEL.entry(i8, u8, i8, i8, i8, i8, i8, f8)
@@ -248,6 +251,8 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
     - _MESSAGE, _WORK, _ISSUE, _GIVE_UP: `operation` is a message (`sim.kernel.rpc._messages`). The upper half of `pc`
       selects the random draws, and the lower one the callee. _STEPS likewise runs an effect.
     - _RETURN: FINISH for a process, with the number of its result as `operation`, and its size as `amount`.
+    - _PARCEL: `amount` bytes from `row` to `pc`, whose arrival ends `operation`.
+    - _SET_BANDWIDTH: `amount` bytes per second for the resource `row`.
 
     For PROBE and WRITE, `operation` is the id reported at the end, and `generation` the key of the random draws.
     """
@@ -262,6 +267,7 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
     elif act == FLUSH:
         flush_pending_bins(S)
         call_compiled_unit(S, S.queues, codes.UPDATE_AGES, 0, 0)
+        call_compiled_unit(S, S.links_unit, _link_tables.READ_GAUGES, 0, 0)
     elif act == CRASH_INSTANCE:
         S.instance[row].down += 1
         crash_instance(S, row, S.node[S.instance[row].node].down)
@@ -305,7 +311,10 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
         check_memory_limits(S, row)
     elif act == RENEW_VIEW:
         channels.notify_view_change(S, row)
-    elif act in (PROBE, WRITE, _COMPUTE, _MESSAGE, _WORK, _ISSUE, _STEPS) and events_until_capacity_check(S) == 0:
+    elif (
+        act in (PROBE, WRITE, _COMPUTE, _MESSAGE, _WORK, _ISSUE, _STEPS, _PARCEL)
+        and events_until_capacity_check(S) == 0
+    ):
         return -1
     elif act == _MESSAGE:
         branch = _messages.new_operation(S, row, generation, pc >> 32)
@@ -321,8 +330,11 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
     elif act == PROBE:
         send_probe_request(S, row, pc, operation, int(amount), np.uint64(generation))
     elif act == WRITE:
-        work = disk_time(S, row, amount, 1, np.uint64(generation), operation)
-        start_io_job(S, operation, 0, S.node[row].disk, codes.REPORT_PC, work)
+        _start_disk_operation(S, operation, 0, row, codes.REPORT_PC, amount, 1, np.uint64(generation), operation)
+    elif act == _PARCEL:
+        _send_control_parcel(S, row, pc, operation, amount)
+    elif act == _SET_BANDWIDTH:
+        call_by_address(S.links_unit, address_of(S), row, np.uint64(0), 0, amount, _link_tables.SET_CAPACITY)
     elif act == _COMPUTE:
         start_io_job(S, operation, 0, row, codes.REPORT_PC, amount)
     elif act == CUT_SESSIONS:
@@ -362,6 +374,8 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
             wake_task(S, branch)
     if act in (START, RESTORE_INSTANCE, RESTORE_NODE):
         call_compiled_unit(S, S.reports, codes.DETECT_STARTS, 0, 0)
+    if act in (CRASH_INSTANCE, CRASH_NODE, CHANGE_NETWORK):
+        call_compiled_unit(S, S.links_unit, _link_tables.REVIEW, 0, 0)
     if S.queues and (CRASH_INSTANCE <= act <= RESUME_NODE or act == CHANGE_NETWORK):
         call_compiled_unit(S, S.queues, codes.CHECK_LIVENESS, 0, 0)
     return 1

@@ -32,6 +32,7 @@ from sim.engine._recording.eviction_log import record_evictions
 from sim.engine._recording.failure_reasons import FailureReasons
 from sim.engine._recording.filter_log import record_filter_events
 from sim.engine._recording.limit_log import record_adaptive_limits
+from sim.engine._recording.link_usage import record_link_usage
 from sim.engine._recording.observe import MetricsObserver
 from sim.engine._recording.paths import PathRecorder
 from sim.engine._recording.periods import PeriodRecorder
@@ -312,6 +313,7 @@ class Simulation:
             log_totals()
         record_filter_events(self.cluster)
         record_evictions(self.cluster)
+        record_link_usage(self.cluster)
         for call in find_deadlock(self.tables):
             self.cluster.record("calls", "deadlock", call)
         for call, count in count_calls_to_dead_hosts(self.tables).items():
@@ -371,6 +373,12 @@ class Simulation:
 
     def _overflow_reason(self) -> str:
         """Explain why the kernel's tables are full, and what helps."""
+        if self.tables.state["network"]["is_full"]:
+            count = int(self.tables.state["transfers"]["used"])
+            return (
+                f"{count:,} transfers are under way, which is the limit; more bytes are offered than the network can "
+                "carry. Lower the load or the sizes, raise the bandwidth, or give the calls a timeout"
+            )
         tasks = self.tables.state["task"][: int(self.tables.state["tasks"]["length"])]
         there = tasks[tasks["state"] != FREE]
         if (messages := int(self.tables.state["messages"]["used"])) > 2 * len(there):

@@ -14,6 +14,7 @@ A request starts in `rpc.calls`, crosses `rpc.latency` or `transport`, is admitt
 and is counted in `metrics`. See docs/internals/life-of-a-request.md.
 
 - `_clients`: State of individual clients: the requests of each tenant, and long-lived connections with their routes.
+- `_links`: Bandwidth: how messages share links and network interfaces.
 - `_paths`: Follow the critical paths of requests and jobs, and add up where their time goes.
 - `_effects`: Business effects of requests, and the patterns that keep them consistent.
 - `messaging`: Asynchronous work: message queues, Go channels, and the end-to-end completion of a request.

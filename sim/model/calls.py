@@ -125,6 +125,8 @@ class CallPolicy:
     """The table of the store that the call reads or writes. Equal keys in different tables are different data."""
     _job: str = ""
     """The kind of job that a call to a queue publishes: the name of an endpoint of its consumers."""
+    bandwidth_bps: float | None = None
+    """The highest rate of each request and response, in bits per second; None if only the network limits it."""
 
     @property
     def _mirrored_to(self) -> list[tuple[str, str]]:

@@ -26,6 +26,14 @@ class Ideal(Settings):
 
     resend_s: float = setting("duration", "time before a lost message is sent again", 0.2, above=0)
     resend_max_s: float = 120.0
+    receive_window_bytes: float | None = setting(
+        "size",
+        "the maximum bytes of a message in flight",
+        None,
+        example="64KiB",
+        left_out="`6MiB` on paths with a bandwidth, otherwise unlimited",
+        **SIZE,
+    )
 
 
 @dataclass(frozen=True)

@@ -24,7 +24,7 @@ class Disk(Settings):
     """A disk with a single queue.
 
     A read or write takes `access` plus bytes / `bytes_per_s`, and a flush takes `fsync`. None means no time; if `fsync`
-    is None, nothing is flushed.
+    is None, nothing is flushed. With `iops`, the access times of several operations overlap.
     """
 
     access: Distribution | None = setting("distribution", "time until an operation begins", None, example="100us")
@@ -32,8 +32,16 @@ class Disk(Settings):
     bytes_per_s: float | None = setting(
         "byte_rate", "the transfer rate", None, key="throughput", example="500MB/s", **SIZE
     )
+    iops: float | None = setting(
+        "number",
+        "the maximum operations per second; access times then overlap",
+        None,
+        at_least=1.0,
+        example="3000",
+        left_out="one access at a time",
+    )
 
-    some_of = ("access", "throughput", "fsync")
+    some_of = ("access", "throughput", "fsync", "iops")
 
 
 @dataclass(frozen=True, slots=True)

@@ -31,6 +31,8 @@ class Node:
     """The node's clock errors, or None for an exact clock."""
     reserve: bool = False
     """Whether the instances on this node are used only while no other instance is healthy."""
+    bandwidth_bps: float | None = None
+    """The rate of the node's network interface in each direction, in bits per second; None if it is unlimited."""
 
     def __post_init__(self) -> None:
         if not self.site:

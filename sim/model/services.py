@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any, ClassVar
 
+from sim.core.distributions import Distribution
 from sim.model._jobs import ItemBatch
 from sim.model.calls import (
     PluginChoice,
@@ -42,6 +43,9 @@ class Endpoint:
     _unsized: tuple[str, ...] | None = None
     """Those of `request` and `response` whose size follows the data of processes. None in a store, where larger data
     only raises the size of a request, and in a model without processes."""
+    _request_sizes: Distribution | None = None
+    _response_sizes: Distribution | None = None
+    """The distributions of sizes that vary, in bytes. `request_bytes` and `response_bytes` are then their means."""
 
 
 class Log(ABC):
@@ -164,6 +168,10 @@ class Service:
     budget: DisruptionBudget | None = None
     readiness: ReadinessProbe | None = None
     """The service's own readiness probe, or None to use the registry's."""
+    bandwidth_bps: float | None = None
+    """The rate at which each instance can send, and at which it can receive, in bits per second; None: unlimited."""
+    buffering: bool = True
+    """False if a worker is held while the request is uploaded and the response is downloaded."""
 
     @property
     def most(self) -> int:

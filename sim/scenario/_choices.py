@@ -23,7 +23,7 @@ from sim.scenario._yaml.tree import YamlMapping, locate_mark
 
 KeyPath = tuple[str, ...]
 FACTS = {
-    "traffic": "to arrivals key keys fields workload labels from slo tenants over long_lived.backend",
+    "traffic": "to arrivals key keys fields workload labels from bandwidth slo tenants over long_lived.backend",
     "services": "cpu io fail cpu_scale io_scale cpu_share cpu_wait core_contention speed_variation slowdown "
     "slowdown_counts request response accept_cpu start memory.base memory.per_request batch.takes batch.each process "
     "message_cpu registry.*.*_cpu registry.*.operator registry.*.data",
@@ -35,7 +35,7 @@ FACTS = {
 }
 """The facts in an entry of each section; its other keys are design choices. Sections that are not listed, such as
 `failures` and `run`, are facts as a whole."""
-NETWORK_CHOICES = frozenset({"transport", "bandwidth", "sharing"})
+NETWORK_CHOICES = frozenset({"transport", "bandwidth", "sharing", "buffer", "convergence"})
 STEP_FACTS = frozenset({
     "cpu", "server_cpu", "io", "each", "disk", "fail", "crash", "weight", "hits", "effect", "resource", "request",
     "response",

@@ -64,7 +64,13 @@ def _to_plain_data(value: Any) -> Any:
             return _plain_parameterized(value)
         case Network():  # pairs of sites do not fit a plain key: a list of links
             links = [{"from": sender, "to": to, **_to_plain_data(link)} for (sender, to), link in value.links.items()]
-            return {"links": links, "same_node": _to_plain_data(value.same_node), "routed": value.routed}
+            same_node = _to_plain_data(value.same_node)
+            return {
+                "links": links,
+                "same_node": same_node,
+                "routed": value.routed,
+                "convergence_s": value.convergence_s,
+            }
     if not is_dataclass(value) or isinstance(value, type):
         assert value is None or isinstance(value, bool | int | float), f"no plain form of {type(value).__name__}"
         return value

@@ -1,8 +1,8 @@
 """Messages of the control plane. They use the same links, routes and faults as requests.
 
 The latency and loss of a message depend only on its two hosts, its size and its send time. Because other messages do
-not matter, heartbeats can be skipped. A message takes its transmission time on each link, but does not queue behind
-other messages or requests.
+not matter, heartbeats can be skipped. Where its path has a bandwidth, a message also shares that with all other
+traffic, as a parcel. Skipped messages use none.
 
 A lost message is retransmitted, by the rules of the transport `ideal`, while its sender waits for a reply. Handshakes
 and acknowledgements are not modelled.
@@ -21,11 +21,14 @@ import numpy as np
 from sim.core.compiled.addresses import addresses_of
 from sim.core.compiled.draws import derive, stream_key
 from sim.core.compiled.jit import KERNEL
+from sim.engine import loop
 from sim.engine._control.hosts import Host
 from sim.engine._control.network_faults import NetworkFaults
 from sim.engine.clock import Environment
+from sim.kernel.state.codes import NONE
 from sim.kernel.transport.control_messages import (
     TICKS_PER_SECOND,
+    _idle_transmission_time,
     first_failed_exchange,
     max_message_time,
     message_time_entry_point,
@@ -82,6 +85,8 @@ class MessageRoute:
         that time. The second entry is used while skipped messages are replayed."""
         self._constant_latency_s: float | None = None
         self._keys: dict[float, int] = {}
+        self._has_bandwidths = bool(env.tables.state["links_unit"])
+        self._instances = tuple(env.tables.instance_row.get(host.name, NONE) for host in (sender, receiver))
 
     def random_key(self, size_bytes: float) -> int:
         if size_bytes not in self._keys:
@@ -106,6 +111,22 @@ class MessageRoute:
         """Return a possible latency without sending anything; negative for a loss. Samples with the same number differ
         only by what their sizes cause."""
         return float(self._call_kernel(message_time_entry_point, size_bytes, self.random_key(0.0), number))
+
+    def _send_parcel(
+        self, size_bytes: float, latency_s: float, arrive: Callable[[], None], lose: Callable[[], None]
+    ) -> bool:
+        """Send a message through the bandwidths of its path. Return False if there are none."""
+        env = self._env
+        idle_s = float(self._call_kernel(_idle_transmission_time, *self._instances, size_bytes))
+        if idle_s < 0.0:
+            return False
+
+        def passed(outcome: str) -> None:
+            env.call_at(env.now + max(latency_s - idle_s, 0.0), self.rank, arrive if outcome == "ok" else lose)
+
+        sender, receiver = (place | (row + 1) << 32 for place, row in zip(self.places, self._instances, strict=True))
+        env.begin_kernel_operation(loop._PARCEL, sender, 0, passed, receiver, size_bytes)
+        return True
 
     def is_deliverable(self, changes: int) -> bool:
         """Return whether a message can still arrive if it was sent when the network had undergone `changes` topology
@@ -141,7 +162,11 @@ class MessageInFlight:
         taken_s = route.latency_s(self.size_bytes)
         if taken_s < 0.0:
             self.handle_loss()
-        else:
+        elif not (
+            route._has_bandwidths
+            and not env.is_in_past
+            and route._send_parcel(self.size_bytes, taken_s, self.deliver, self.handle_loss)
+        ):
             env.call_at(self.sent_s + taken_s, route.rank, self.deliver)
 
     def deliver(self) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from math import prod
 from typing import TYPE_CHECKING
 
@@ -10,7 +10,7 @@ import numpy as np
 
 from sim.core.distributions import Distribution
 from sim.core.errors import DsimError
-from sim.engine._tables.network import LinkChange, LinkTables, has_constant_latency
+from sim.engine._tables.network import LinkChange, LinkTables, _has_interfaces, has_constant_latency
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import CAPACITY
 from sim.kernel.transport.packets import RECEIVES, SENDS
@@ -26,7 +26,10 @@ class NetworkFaults:
     def __init__(self, tables: KernelTables, set_speed: Callable[[int, float], object]) -> None:
         self._tables = tables
         self._set_speed = set_speed
-        self._is_steady = has_constant_latency(tables.model.network)
+        self._set_capacity: Callable[[int, float], object] = lambda resource, bytes_per_s: None
+        self._change_later: Callable[[float, Callable[[], None]], object] = lambda delay_s, change: change()
+        """The cluster sets these two: they change a fairly shared bandwidth, and change the routes after a delay."""
+        self._is_steady = has_constant_latency(tables.model.network) and not _has_interfaces(tables.model)
         self._in_force = self.changes = 0
         """The number of active faults, and the topology version: how often a fault has begun or ended."""
         self.is_constant = self._is_steady
@@ -70,21 +73,43 @@ class NetworkFaults:
 
     def change_link(self, change: LinkChange) -> Undo:
         """Take one direction of a link down, or change its latency, bandwidth or loss."""
+        return self._change_links([change])
+
+    def _change_links(self, changes: Sequence[LinkChange]) -> Undo:
+        """Apply several changes at the same time, so that the routes are computed once."""
         links = self._begin_fault()
-        if change.link not in links.rows:
-            raise DsimError(f"there is no link from {change.link[0]} to {change.link[1]}")
-        links.changes.append(change)
-        self._recompute_link(links, change.link)
+        for sender, receiver in (change.link for change in changes if change.link not in links.rows):
+            raise DsimError(f"there is no link from {sender} to {receiver}")
+        links.changes.extend(changes)
+        self._recompute_links(links, changes)
 
         def undo() -> None:
             self._adjust_active_fault_count(-1)
-            links.changes.remove(change)
-            self._recompute_link(links, change.link)
+            for change in changes:
+                links.changes.remove(change)
+            self._recompute_links(links, changes)
 
         return undo
 
-    def _recompute_link(self, links: LinkTables, pair: tuple[str, str]) -> None:
-        """Recompute a link from all its active changes, so that it returns to its original state when they end."""
+    def _recompute_links(self, links: LinkTables, changes: Sequence[LinkChange]) -> None:
+        network = self._tables.model.network
+        affect_routes = [self._recompute_link(links, change.link) for change in changes]
+        if not network.routed or not any(affect_routes):
+            return
+        if network.convergence_s == 0.0:
+            links.compute_routes()
+            return
+
+        def converge() -> None:
+            self._adjust_active_fault_count(-1)
+            links.compute_routes()
+
+        self._adjust_active_fault_count(1)
+        self._change_later(network.convergence_s, converge)
+
+    def _recompute_link(self, links: LinkTables, pair: tuple[str, str]) -> bool:
+        """Recompute a link from all its active changes, so that it returns to its original state when they end. Return
+        whether that can change a route."""
         active = [change for change in links.changes if change.link == pair]
         row = links.rows[pair]
         link = self._tables.state.link[row]
@@ -95,12 +120,21 @@ class NetworkFaults:
         if link.down and not was_down:
             link.cuts += 1
             links.record_link_cut(row, self.changes)
-        if pair in links.stations:
-            bytes_per_s = (self._tables.model.network.links[pair].bandwidth_bps or 0.0) / 8.0
-            node = int(self._tables.state.instance[links.stations[pair]].node)
-            self._set_speed(node, bytes_per_s * prod(change.bandwidth_factor for change in active))
-        if self._tables.model.network.routed and (bool(link.down) != was_down or link.slowness != slowness):
-            links.compute_routes()
+        if link.resource != NONE:
+            self._recompute_bandwidth(links, pair)
+        return bool(link.down) != was_down or float(link.slowness) != slowness
+
+    def _recompute_bandwidth(self, links: LinkTables, pair: tuple[str, str]) -> None:
+        """Set the rate of a link. If racks share it, it has the lowest that any pair of them has been slowed to."""
+        S = self._tables.state
+        link, factors = S.link[links.rows[pair]], {pair: 1.0}
+        for change in (one for one in links.changes if S.link[links.rows[one.link]].resource == link.resource):
+            factors[change.link] = factors.get(change.link, 1.0) * change.bandwidth_factor
+        bytes_per_s = (self._tables.model.network.links[pair].bandwidth_bps or 0.0) / 8.0 * min(factors.values())
+        if link.station == NONE:
+            self._set_capacity(int(link.resource), bytes_per_s)
+        else:
+            self._set_speed(int(S.instance[link.station].node), bytes_per_s)
 
     def _begin_fault(self) -> LinkTables:
         """Count a newly active network fault. At the first one, switch from latency-only delivery to simulated links.

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 from functools import partial
 from math import prod
-from typing import Any, Literal
+from typing import Any, Literal, TypeVar
 
 from sim.core.distributions import Distribution
 from sim.core.errors import DsimError
@@ -19,6 +19,8 @@ from sim.engine._tables import devices
 from sim.engine._tables.network import LinkChange
 from sim.engine.clock import Environment
 from sim.model import TargetKind, Undo
+
+_Result = TypeVar("_Result")
 
 
 class ActiveEffects:
@@ -66,6 +68,12 @@ class FaultInjector:
         """The active pauses, each with a unique token."""
         self._network = NetworkFaults(
             env.tables, lambda row, bytes_per_s: self.env.apply_control_action(loop.SET_SPEED, row, amount=bytes_per_s)
+        )
+        self._network._set_capacity = lambda row, bytes_per_s: self.env.apply_control_action(
+            loop._SET_BANDWIDTH, row, amount=bytes_per_s
+        )
+        self._network._change_later = lambda delay_s, change: self.env.call_later(
+            delay_s, self._apply_to_network, change
         )
 
     def _service_row(self, name: str) -> Any:
@@ -133,19 +141,20 @@ class FaultInjector:
         change = LinkChange((sender, receiver), down, latency_factor, bandwidth_factor, loss)
         return self._change_network(partial(self._network.change_link, change))
 
+    def _change_links(self, changes: Sequence[LinkChange]) -> Undo:
+        """Change several links at the same time."""
+        return self._change_network(partial(self._network._change_links, changes))
+
     def _change_network(self, change: Callable[[], Undo]) -> Undo:
         """Apply a change to the network and return a function that undoes it. Skipped periodic messages, such as
         heartbeats, are resumed before both the change and its undoing."""
+        return partial(self._apply_to_network, self._apply_to_network(change))
+
+    def _apply_to_network(self, change: Callable[[], _Result]) -> _Result:
         self.quiescence.wake_all()
-        end = change()
+        result = change()
         self.env.apply_control_action(loop.CHANGE_NETWORK, 0)
-
-        def undo() -> None:
-            self.quiescence.wake_all()
-            end()
-            self.env.apply_control_action(loop.CHANGE_NETWORK, 0)
-
-        return undo
+        return result
 
     def hide_address(self, service: str) -> Undo:
         """Make DNS lookups of a service fail."""

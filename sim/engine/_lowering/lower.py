@@ -31,8 +31,9 @@ from sim.kernel.state import _payloads
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import set_arrays
 from sim.kernel.state.tables import annex
-from sim.model import CallPolicy, Model
+from sim.model import CallPolicy, Endpoint, Model
 from sim.model.steps import call
+from sim.model.steps._body import BodyTransfer
 from sim.model.steps._process import RunProcess
 from sim.model.steps._server_cpu import cost_key, emit_entry, stated_costs
 
@@ -111,7 +112,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         lowered.version_entries = self.version_entries
         lowered._program_steps = self.program._steps
         lowered.default_health = self._default_health
-        if needs_transport_model(self.model, self.transport_row):
+        if needs_transport_model(self.model, self.transport_row) or self.state.network.has_transfers:
             lowered.enable_links()
         return lowered
 
@@ -217,6 +218,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             to.channel, to.slo = edge.channel, edge.slo_s
             to.request_bytes, to.response_bytes = called.request_bytes, called.response_bytes
             annex(S)["edge_sizing"][row] = _SIZING[called._unsized]
+            self._fill_edge_messages(row, edge.policy, called)
             to.about, to.asks, to.ttl = edge.about, edge.asks, edge.ttl_s
             if (protection := edge.protection) is not None:
                 to.jitter, to.retention = protection.jitter, protection.retention_s
@@ -237,6 +239,16 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
                 to.mirror, to.mirror_share = mirrors[0], edge.policy.mirror.share
                 to.mirror_routes = 1 + store_in_arena(S, np.array(mirrors)) if mirrors[1:] else 0
             self._fill_call_policy(to, edge.policy)
+
+    def _fill_edge_messages(self, row: int, policy: CallPolicy, endpoint: Endpoint) -> None:
+        """Write how large the messages of a call edge can be, and how fast they may travel."""
+        messages = annex(self.state)["edge_messages"][row]
+        for column, sizes in ("request_sizes", endpoint._request_sizes), ("response_sizes", endpoint._response_sizes):
+            messages[column] = 1 + self.distributions.add(sizes)
+        messages["is_unbuffered"] = BodyTransfer(is_upload=True) in endpoint.steps[:1]
+        if policy.bandwidth_bps is not None:
+            messages["max_rate"] = policy.bandwidth_bps / 8.0
+            self.state.network.has_transfers = 1
 
     def _fill_call_policy(self, to: Any, policy: CallPolicy) -> None:
         to.timer = NONE

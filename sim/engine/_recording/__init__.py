@@ -14,6 +14,7 @@
 - `paths`: Set up the kernel's record of critical paths, and read its totals when the run has ended.
 - `path_labels`: Turn the kernel's labels into places, activities and reasons.
 - `limit_log`: Record adaptive concurrency limits in the run's event log, sampled a hundred times per run.
+- `link_usage`: Log the bytes that calls, stores and daemons have sent over each link and interface.
 - `stale_reads`: Count a store's stale reads by traffic class, and log the counts when the run ends.
 - `answers`: Count the answers that lack the reply of an optional step.
 - `cache_periods`: Count the lookups and hits of each cache by period, to find those that are still filling.

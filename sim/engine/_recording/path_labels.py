@@ -31,6 +31,7 @@ WAITS = {
     kinds.COMMIT: Wait(_waits.COMMIT),
     kinds.WINDOW: Wait(_waits.BATCH, "window"),
     kinds.NETWORK: Wait(_waits.NETWORK),
+    kinds.BANDWIDTH: Wait(_waits.NETWORK, "bandwidth"),
     kinds.NO_RESPONSE: Wait(_waits.NO_RESPONSE),
     kinds.CONNECTION: Wait(_waits.CONNECTION),
     kinds.BACKOFF: Wait(_waits.BACKOFF),
@@ -41,7 +42,7 @@ WAITS = {
     kinds.QUEUE: Wait(_waits.QUEUE),
     kinds.RETRY_DELAY: Wait(_waits.BACKOFF),
 }
-WITH_CALLER = (kinds.NETWORK, kinds.CONNECTION, kinds.CLIENT_LIMIT)
+WITH_CALLER = (kinds.NETWORK, kinds.BANDWIDTH, kinds.CONNECTION, kinds.CLIENT_LIMIT)
 """These waits belong to a pair of services. Their place is the one that is called."""
 INTERRUPTIONS = {
     "timeout": "timed out",
@@ -80,7 +81,9 @@ class Labels:
         elif label.kind == kinds.NAMED and isinstance(named := self._named[label.subject], Wait):
             wait = named
         elif label.kind in WITH_CALLER:
-            wait = Wait(WAITS[label.kind].activity, f"from {self._tables.edges[label.subject].caller.client}")
+            activity, detail, _ = WAITS[label.kind]
+            caller = f"from {self._tables.edges[label.subject].caller.client}"
+            wait = Wait(activity, f"{detail}, {caller}" if detail else caller)
         elif label.kind in (kinds.QUEUE, kinds.RETRY_DELAY) and (name := self._tables.edges[label.subject].flow):
             flow = _FlowName.parse(name)
             consumers = ", ".join(dict.fromkeys(handler.service for handler in flow.handlers))

@@ -96,6 +96,7 @@ def add_disks(S: Any, nodes: Iterable[Node], distributions: DistributionTable) -
         to.disk = rows[node.name]
         to.disk_access, to.disk_fsync = distributions.add(node.disk.access), distributions.add(node.disk.fsync)
         to.disk_byte = 0.0 if node.disk.bytes_per_s is None else 1.0 / node.disk.bytes_per_s
+        to.disk_operation = 0.0 if node.disk.iops is None else 1.0 / node.disk.iops
     S.instances += len(rows)
     return rows
 

@@ -15,6 +15,7 @@ from sim.core.names import CallerName, Endpoint
 from sim.engine._tables.columns import Columns
 from sim.engine._tables.devices import check_table_capacity
 from sim.engine._tables.network import LinkTables
+from sim.kernel._links.entry import LINKS_UNIT, handle_link_operation
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import set_array
 from sim.kernel.state.metric_tables import SIGNAL
@@ -220,6 +221,8 @@ class KernelTables:
         self.update_distributions()
         self.state.instances += len(wires.stations)
         self.state.transport_unit = TRANSPORT_UNIT.address(handle_transport_operation)
+        if wires.stations or self.state.network.has_transfers:
+            self.state.links_unit = LINKS_UNIT.address(handle_link_operation)
         self.wires = wires
         return wires
 

@@ -9,13 +9,14 @@ from typing import Any
 import numpy as np
 
 from sim.core.distributions import Constant, DistributionTable
-from sim.engine._tables.devices import add_device, add_node, check_table_capacity
-from sim.kernel.state.codes import EVENT_LOOP, GOROUTINES, IDEAL, NONE, TCP, UDP
+from sim.engine._tables._bandwidths import Bandwidths
+from sim.engine._tables.devices import check_table_capacity
+from sim.kernel.state.codes import IDEAL, NONE, TCP, UDP
 from sim.kernel.state.tables import annex
-from sim.kernel.transport.packets import AT_ONCE, NO_ROUTE
+from sim.kernel.transport._routes import AT_ONCE, EQUAL_ROUTES, NO_ROUTE
 from sim.model import Ideal, Link, Model, Network, Tcp, Transport, Udp
 from sim.model.clients import LOCAL_PORTS
-from sim.model.network.routes import next_hops
+from sim.model.network.routes import _ShortestRoutes
 
 UNBOUNDED = 2**31 - 1
 
@@ -33,10 +34,16 @@ def has_constant_latency(network: Network) -> bool:
     )
 
 
+def _has_interfaces(model: Model) -> bool:
+    """Return whether some node or instance has a bandwidth."""
+    return any(node.bandwidth_bps for node in model.nodes) or any(one.bandwidth_bps for one in model.services)
+
+
 def needs_transport_model(model: Model, transports: Iterable[Transport]) -> bool:
     """Return whether the model needs the transport model, because latencies alone do not describe its network."""
     return (
         model.network.routed
+        or _has_interfaces(model)
         or any(not has_only_latency(link) for link in model.network.links.values())
         or any(transport != Ideal() for transport in transports)
         or any(fault.touches_network for fault in model.faults)
@@ -47,12 +54,16 @@ def add_transport(S: Any, row: int, transport: Transport) -> None:
     """Fill one row of the kernel's table of transport (connection and protocol) settings."""
     to = S.transport[row]
     to.streams, to.most_open, to.most_idle, to.rounds = 1, NONE, UNBOUNDED, 1
+    to.initial, to.window = Tcp().initial_window, Tcp().receive_window_bytes
     match transport:
         case Ideal():
             to.kind, to.segment = IDEAL, Tcp().segment_bytes
             to.resend_least, to.resend_most = transport.resend_s, transport.resend_max_s
+            if transport.receive_window_bytes is not None:
+                to.window, to.has_window = np.floor(transport.receive_window_bytes), 1
+                S.network.has_transfers = 1
         case Udp():
-            to.kind, to.segment = UDP, transport.datagram_bytes
+            to.kind, to.segment, to.window = UDP, transport.datagram_bytes, np.inf
         case Tcp():
             to.kind, to.segment = TCP, np.ceil(transport.segment_bytes)
             to.streams = UNBOUNDED if transport.streams is None else transport.streams
@@ -111,65 +122,86 @@ class LinkTables:
     distributions: DistributionTable
     rows: dict[tuple[str, str], int] = field(default_factory=dict)
     stations: dict[tuple[str, str], int] = field(default_factory=dict)
-    """Rows in the kernel's instance table that model the transmitters of bandwidth-limited links."""
+    """Rows in the kernel's instance table that have the gauges of links and interfaces with a bandwidth."""
     changes: list[LinkChange] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         S = self.state
         check_table_capacity("link", len(self.model.network.links))
         check_table_capacity("route", len(self.sites) ** 2)
+        bandwidths = Bandwidths(S)
         for (sender, receiver), link in self.model.network.links.items():
             row = self.rows[sender, receiver] = len(self.rows)
             to = S.link[row]
-            to.receiver, to.station = self.sites[receiver], NONE
+            to.receiver, to.station, to.resource = self.sites[receiver], NONE, NONE
             to.latency, to.jitter = self.distributions.add(link.latency), self.distributions.add(link.jitter)
             to.loss = to.kept_loss = link.loss
-            to.slowness = 1.0
+            to.slowness, to.mean_latency = 1.0, _typical_latency_s(link)
             if link.bandwidth_bps is not None:
-                to.station = self.stations[sender, receiver] = self._add_transmitter(
-                    link.bandwidth_bps / 8.0, link.sharing
-                )
+                ends = link.shared_as or (sender, receiver)
+                to.resource = bandwidths.add(ends, link.bandwidth_bps, link.sharing, link.buffer_bytes)
+                to.station = bandwidths.stations[ends] if link.sharing == "first_come" else NONE
+        bandwidths.add_interfaces(self.model)
+        self.stations = bandwidths.stations
         add_listeners(S, self.model)
         S.sites = len(self.sites)
         self.cuts = np.zeros((S.sites + 1, S.sites + 1), np.int32)
-        """For each pair of sites, the count of network changes at the time when their route was last cut. The last row
-        and column stand for hosts without a site."""
+        """For each pair of sites, the count of network changes at the time when a route between them was last cut. The
+        last row and column stand for hosts without a site."""
+        self._routes: _ShortestRoutes | None = None
         self.compute_routes()
 
-    def _add_transmitter(self, bytes_per_s: float, sharing: str) -> int:
-        node = add_node(self.state, 1.0)
-        self.state.node[node].speed = bytes_per_s
-        return add_device(self.state, node, EVENT_LOOP if sharing == "first_come" else GOROUTINES, 1.0)
-
     def compute_routes(self) -> None:
-        """Compute the routing table: the next link from each site to each other."""
+        """Compute the routing table: the next links from each site to each other."""
         S, count = self.state, len(self.sites)
         routes = np.full((count, count), NO_ROUTE if self.model.network.routed else AT_ONCE, np.int32)
         if self.model.network.routed:
+            down, slowness = (S["link"][name][: len(self.rows)].tolist() for name in ("down", "slowness"))
             up = {
-                pair: link.latency.mean() * float(S.link[self.rows[pair]].slowness)
-                for pair, link in self.model.network.links.items()
-                if not S.link[self.rows[pair]].down
+                pair: link.latency.mean() * slowness[row]
+                for row, (pair, link) in enumerate(self.model.network.links.items())
+                if not down[row]
             }
-            hops = next_hops(list(self.sites), up)
-            by_pair = np.full((count, count), NO_ROUTE, np.int32)
-            for (sender, receiver), row in self.rows.items():
-                by_pair[self.sites[sender], self.sites[receiver]] = row
-            routes = np.where(hops >= 0, np.take_along_axis(by_pair, np.maximum(hops, 0), axis=1), NO_ROUTE)
+            self._routes = _ShortestRoutes(list(self.sites), up)
+            self._fill_shortest_routes(routes, self._routes)
             np.fill_diagonal(routes, AT_ONCE)
         else:
             for (sender, receiver), row in self.rows.items():
                 routes[self.sites[sender], self.sites[receiver]] = row
         annex(S).route[: count * count] = routes.ravel()
 
+    def _fill_shortest_routes(self, table: np.ndarray, routes: _ShortestRoutes) -> None:
+        """Enter the next link of each route, or the position of a list of equally good ones."""
+        rows = np.array([self.rows[pair] for pair in routes.links], np.int32)
+        lists: list[int] = []
+        for site, links in enumerate(routes.leaving):
+            if not links:
+                continue
+            choices, own_rows = routes.choices(site), rows[links]
+            counts = choices.sum(axis=0)
+            table[site] = np.where(counts > 0, own_rows[choices.argmax(axis=0)], NO_ROUTE)
+            if len(goals := np.flatnonzero(counts > 1)):
+                packed = np.ascontiguousarray(np.packbits(choices[:, goals], axis=0).T)
+                _, examples, kinds = np.unique(packed.view(f"V{packed.shape[1]}").ravel(), True, True)
+                entries = []
+                for goal in goals[examples]:
+                    entries.append(EQUAL_ROUTES - len(lists))
+                    lists += [int(counts[goal]), *own_rows[choices[:, goal]].tolist()]
+                table[site, goals] = np.array(entries)[kinds]
+        check_table_capacity("equal_links", len(lists))
+        annex(self.state).equal_links[: len(lists)] = lists
+
     def record_link_cut(self, link: int, change: int) -> None:
-        """Record that all routes through a link were cut by network change number `change`."""
-        count = len(self.sites)
-        routes, destinations = annex(self.state).route[: count * count].reshape(count, count), np.arange(count)
-        at = np.repeat(destinations[:, None], count, axis=1)
-        while True:
-            links = routes[at, destinations]
-            self.cuts[:-1, :-1][links == link] = change
-            at = np.where(links < 0, destinations, self.state.link["receiver"][links])
-            if (at == destinations).all():
-                return
+        """Record that the routes through a link were cut by network change number `change`."""
+        sender, receiver = pair = list(self.rows)[link]
+        if self._routes is None:
+            self.cuts[self.sites[sender], self.sites[receiver]] = change
+        else:
+            self.cuts[:-1, :-1][self._routes.routes_through(pair)] = change
+
+
+def _typical_latency_s(link: Link) -> float:
+    """Return the latency that the windows of transfers reckon with. An infinite mean would stop them, and is left
+    out."""
+    means_s = (part.mean() for part in (link.latency, link.jitter) if part is not None)
+    return sum(mean_s for mean_s in means_s if np.isfinite(mean_s))

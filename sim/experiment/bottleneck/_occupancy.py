@@ -13,6 +13,7 @@ import numpy as np
 
 from sim.core.names import BacklogName
 from sim.core.station_kinds import _PROCESS_RESOURCE, resource_kind
+from sim.engine.observed._link_usage import users_from_json
 from sim.engine.observed._more_windows import (
     CORES,
     LOCK,
@@ -26,6 +27,7 @@ from sim.engine.observed._resources import named_resources
 from sim.engine.observed.pools import ClientLimit
 from sim.experiment.bottleneck._activity import TINY, Activity, CallSeries, between_ends, latest_arrivals, proportions
 from sim.experiment.bottleneck._handlers import ServiceLoad
+from sim.experiment.bottleneck._link_shares import link_shares
 from sim.experiment.bottleneck._relays import relay_loads
 from sim.experiment.bottleneck.locks import contention_by_lock
 from sim.experiment.bottleneck.station import MeasuredStation
@@ -280,6 +282,21 @@ def _lock(activity: Activity, station: MeasuredStation) -> Occupancy | None:
     return Occupancy(float(activity.weights.sum()), held, waiting, "counted", parts)
 
 
+def _link(activity: Activity, station: MeasuredStation) -> Occupancy | None:
+    """Return a link, which its users share by their bytes. Results without these counts are divided by requests."""
+    if not activity.link_users:
+        return None
+    held, waiting = (activity.gauge("link", station.members, column).sum(axis=0) for column in ("utilization", "queue"))
+    measured_s = activity.run.duration_s - activity.run.warmup_s
+
+    def parts() -> Iterator[Part]:
+        for one in link_shares(activity, users_from_json(activity.link_users.get(station.members[0], "[]"))):
+            own = activity.mean(held * one.shares), activity.mean(waiting * one.shares)
+            yield Part(one.endpoint, one.flows, *own, float(activity.weights.sum()) * one.messages / measured_s)
+
+    return Occupancy(float(activity.weights.sum()), activity.mean(held), activity.mean(waiting), "apportioned", parts)
+
+
 def _gauges(activity: Activity, station: MeasuredStation) -> tuple[str, list[str]]:
     """Return the kind and the names of the gauges of a disk, a link or the resource of a process."""
     if station.kind != _PROCESS_RESOURCE:
@@ -332,6 +349,7 @@ _BY_KIND: dict[str, Callable[[Activity, MeasuredStation], Occupancy | None]] = {
     "pool": _pool,
     "rate limit": _pool,
     "lock": _lock,
+    "link": _link,
     "concurrency limit": _relay,
 }
 """The kinds with a measurement of their own. Each returns None for a resource that it does not cover."""

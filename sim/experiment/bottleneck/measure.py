@@ -256,12 +256,14 @@ def _without_log_flushes(inputs: StationInputs, disk: MeasuredStation) -> Measur
 def _link_stations(inputs: StationInputs) -> Iterator[MeasuredStation]:
     """Yield each link that has a bandwidth, with the services at its ends, or all if it joins two routers."""
     links, outline = [gauge.name for gauge in inputs.runs[0].gauges if gauge.kind == "link"], inputs.outline
+    services_at: dict[str, set[str]] = {}
+    for service in outline.services if links else ():
+        for place in service.instances:
+            for end in outline.sites.get(place.node, ""), f"node {place.node}", f"instance {place.name}":
+                services_at.setdefault(end, set()).add(service.name)
     for link, busy in mean_utilization(inputs.runs, "link", links).items():
-        nodes = {
-            node for node, site in outline.sites.items() if link.startswith(f"{site} ") or link.endswith(f" {site}")
-        }
-        near = [one for one in outline.services if any(place.node in nodes for place in one.instances)]
-        names = tuple(service.name for service in near or outline.services)
+        near = {name for end in link.split(" → ") for name in services_at.get(end, ())}
+        names = tuple(service.name for service in outline.services if service.name in near or not near)
         yield MeasuredStation(
             f"link {link}", busy, inputs.carried_per_s(names), kind="link", members=(link,), services=names
         )

@@ -11,6 +11,7 @@ from sim.core.compiled.row_types import row
 from sim.kernel.metrics import _periods
 from sim.kernel.metrics._components import record_components
 from sim.kernel.metrics.measure import flush_pending_bins
+from sim.kernel.state._link_tables import READ_GAUGES
 from sim.kernel.state.codes import ALL, CANCELLED, OK, UPDATE_AGES
 from sim.kernel.state.hooks import call_compiled_unit, histogram_bins, state_at
 from sim.kernel.state.request_tables import OUTCOME_COUNT
@@ -88,6 +89,7 @@ def record_gauges(S, series):
     Instances are not settled here: that would split the sums of their virtual clocks and change the last bits of
     results.
     """
+    call_compiled_unit(S, S.links_unit, READ_GAUGES, 0, 0)
     gauged_of, previous = (
         integers_at(series.gauged_of, 2 * series.places),
         floats_at(series.areas_seen, 3 * series.places),

@@ -47,6 +47,7 @@ UNSAMPLED = 1
     COMMIT,
     WINDOW,
     NETWORK,  # from here on, the subject is an edge
+    BANDWIDTH,
     NO_RESPONSE,
     CONNECTION,
     BACKOFF,
@@ -58,4 +59,4 @@ UNSAMPLED = 1
     RETRY_DELAY,
     FAILED_ATTEMPT,  # only failures have the last two
     UNSENT_ATTEMPT,
-) = range(1, 27)
+) = range(1, 28)

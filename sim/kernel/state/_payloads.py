@@ -7,14 +7,19 @@ Callers check `S.has_payloads` first.
 
 from __future__ import annotations
 
-from sim.core.compiled.jit import f8, i8, kernel, void
+import numpy as np
+
+from sim.core.compiled.draws import derive
+from sim.core.compiled.jit import f8, i8, kernel, u8, void
+from sim.core.distributions import sample
 from sim.kernel.state._effect_tables import CALL_STARTS_ITEM
 from sim.kernel.state.codes import ERROR, NONE, OK
-from sim.kernel.state.hooks import call_compiled_unit
+from sim.kernel.state.hooks import call_compiled_unit, distribution_data
 from sim.kernel.state.tables import STATE, annex
 
 REQUEST_FOLLOWS, RESPONSE_FOLLOWS, REQUEST_GROWS = 1, 2, 4
 """The bits of `edge_sizing`: a size is that of the content, or the larger of that and the edge's own."""
+REQUEST_SIZE_SALT, RESPONSE_SIZE_SALT = np.uint64(0x53495A4531), np.uint64(0x53495A4532)
 
 
 @kernel()
@@ -79,9 +84,18 @@ def return_from_branch(S, row, succeeded):
         pass_result(annex(S).task_payload[row], parent, True)
 
 
+@kernel(f8, STATE, i8, i8, u8)
+def drawn_bytes(S, row, distribution, salt):
+    """Return a size from a distribution. All attempts of a call have the same."""
+    task = S.task[row]
+    return max(sample(S.distribution[distribution], distribution_data(S), derive(task.kept, salt), task.index), 1.0)
+
+
 @kernel(f8, STATE, i8, inline=True)
 def request_bytes(S, row):
     edge = S.task[row].edge
+    if annex(S).edge_messages[edge].request_sizes:
+        return drawn_bytes(S, row, annex(S).edge_messages[edge].request_sizes - 1, REQUEST_SIZE_SALT)
     content = annex(S).task_payload[row].request_bytes if S.has_payloads else 0.0
     if content and annex(S).edge_sizing[edge] & REQUEST_FOLLOWS:
         return content
@@ -93,5 +107,7 @@ def request_bytes(S, row):
 @kernel(f8, STATE, i8, inline=True)
 def response_bytes(S, row):
     edge = S.task[row].edge
+    if annex(S).edge_messages[edge].response_sizes:
+        return drawn_bytes(S, row, annex(S).edge_messages[edge].response_sizes - 1, RESPONSE_SIZE_SALT)
     content = annex(S).task_payload[row].reply_bytes if S.has_payloads else 0.0
     return content if content and annex(S).edge_sizing[edge] & RESPONSE_FOLLOWS else S.edge[edge].response_bytes

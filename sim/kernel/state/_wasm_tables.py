@@ -20,6 +20,8 @@ DIVISORS |= dict.fromkeys(
 DIVISORS |= {"key_write": 1, "key_bucket": 1}  # a full one forgets keys, which would change results silently
 DIVISORS |= {"delivery": DIVISORS["message"], "origin_version": DIVISORS["origin"]}
 DIVISORS |= dict.fromkeys(("period_cell", "period_bins", "period_flow", "period_wait"), 32)
+DIVISORS |= dict.fromkeys(("equal_links", "resource", "transfer", "crossing", "usage"), 16)
+DIVISORS |= {"envelope": DIVISORS["packet"]}
 DIVISORS |= {"tenant": 1}  # the scenario language allows as many as the native table holds
 DENSE = frozenset(
     {"task", "call", "packet", "connection", "peer_message", "proposal", "message", "origin", "key_write"}

@@ -32,7 +32,8 @@ TASK = row(
     ("sibling_previous", "i4"),
     ("resident_next", "i4"),  # tasks and branches at the instance, in order of admission
     ("resident_previous", "i4"),
-    ("join_open", "i4"),  # running branches of its parallel step, or work items whose reply it awaits
+    ("join_open", "i4"),  # running branches of its parallel step, or work items whose reply it awaits;
+    # I/O job: 1 if more follows its current burst (`disk_job`)
     ("join_needed", "i4"),  # successes still needed; work that failed
     ("holds_worker", "i4"),  # 1: holds one of the instance's threads; Go channel work item: channel row + 1
     ("depth", "i4"),  # 1 for a request's first task

@@ -99,6 +99,7 @@ NODE = row(
     ("disk_access", "i4"),  # distribution of an access; -1: takes no time
     ("disk_fsync", "i4"),  # distribution of a flush
     ("disk_byte", "f8"),  # s per byte
+    ("disk_operation", "f8"),  # s, 1 / IOPS; 0: each access occupies the disk
     ("memory", "f8"),  # bytes; inf
     ("memory_filled", "f8"),  # bytes that no instance holds
 )

@@ -19,6 +19,7 @@ from sim.core.compiled import _hints, _wasm
 from sim.core.compiled.addresses import make_adjacent_record_accessor
 from sim.core.compiled.row_types import record_type, row
 from sim.core.distributions import DISTRIBUTION
+from sim.kernel.state import _link_tables
 from sim.kernel.state._calendar_tables import CALENDAR, CALENDAR_TABLES
 from sim.kernel.state._client_tables import CLIENT_CLASS, MAX_TENANTS, SESSION, SLOTS, TENANT, UPSTREAM
 from sim.kernel.state._common_path import INLINED_CALLS, USUAL_IN_STATE, USUAL_IN_TABLES
@@ -208,6 +209,12 @@ STATE_FIELDS = (
     ("batches", "i8"),  # started so far
     ("periods", PERIODS),
     ("request_starts", WRITE_INDEX),
+    ("links_unit", "u8"),  # address of `sim.kernel._links.entry.handle_link_operation`; 0: nothing has a bandwidth
+    ("network", _link_tables.NETWORK),
+    ("path", _link_tables.PATH),
+    ("resources", ROWS),
+    ("transfers", ROWS),
+    ("crossings", ROWS),
 )
 
 TABLES: dict[str, tuple[Any, Any]] = {
@@ -279,7 +286,7 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "cached_list": (LISTING, 1 << 15),
     **CALENDAR_TABLES,
     "held": (HELD, 1 << 21),  # events deferred for paused processes, in order
-    "route": ("i4", 1 << 24),  # next link by site × site; -1: immediate, -2: no route
+    "route": ("i4", 1 << 24),  # next link by site × site; see `sim.kernel.transport._routes`
     "connection": (CONNECTION, 1 << 20),
     "proposal": (PROPOSAL, 1 << 20),
     "time_wait": (TIME_WAIT, 1 << 20),  # by pool
@@ -329,6 +336,21 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "source_series": ("i4", SOURCES + 1),  # and of this one, by 1 + its client group
     "request_start": (REQUEST_START, 1 << 19),
     "request_start_bucket": ("i4", 1 << 19),
+    "equal_links": ("i4", 1 << 22),
+    "path_resource": ("i4", 1 << 13),
+    "node_interface": ("i4", NODES),  # 1 + the first of its two resources; 0: none
+    "instance_interface": ("i4", ATTEMPTS),
+    "resource": (_link_tables.RESOURCE, 1 << 18),
+    "transfer": (_link_tables.TRANSFER, 1 << 17),
+    "transfer_heap": ("i4", 1 << 17),
+    "demand": ("f8", 1 << 17),  # bytes/s of each transfer of the resource that is being balanced
+    "crossing": (_link_tables.CROSSING, 1 << 21),
+    "usage": (_link_tables.USAGE, 1 << 20),
+    "usage_bucket": ("i4", 1 << 16),
+    "envelope": (_link_tables.ENVELOPE, TABLES["packet"][1]),
+    "task_transfer": ("i4", TASKS),  # 1 + the transfer of its request or response; 0: none
+    "edge_messages": (_link_tables.EDGE_MESSAGES, TABLES["edge"][1]),
+    "disk_job": (_link_tables.DISK_JOB, TASKS),
 }
 """Tables in a second record directly after the state, because NumPy limits a record to 2 GiB: `annex(S).connection`."""
 if _wasm.IS_TARGET:

@@ -6,13 +6,15 @@ from sim.core.compiled.row_types import row
 
 LINK = row(
     ("receiver", "i4"),  # site at its end
-    ("station", "i4"),  # instance row that stands for its transmitter; -1: no bound on its bandwidth
+    ("station", "i4"),  # instance row that queues its packets if it is `first_come`; -1
+    ("resource", "i4"),  # -1: no bound on its bandwidth
     ("latency", "i4"),  # distributions; -1: none
     ("jitter", "i4"),
     ("down", "i4"),  # faults in force
     ("cuts", "i4"),  # times that it went down so far
     ("loss", "f8"),  # of a segment
     ("kept_loss", "f8"),  # without faults
+    ("mean_latency", "f8"),  # s, with jitter
     ("slowness", "f8"),  # factor of latency and jitter
 )
 
@@ -33,6 +35,7 @@ TRANSPORT = row(
     ("segment", "f8"),  # bytes
     ("initial", "f8"),  # congestion window, segments
     ("window", "f8"),  # receive window, bytes
+    ("has_window", "i4"),  # 1: that window makes transfers of large messages even on paths without a bandwidth
     ("resend_least", "f8"),  # s, lower bound of what RTO adds to the smoothed round trip
     ("resend_first", "f8"),  # s, RTO of a handshake
     ("resend_most", "f8"),  # s
@@ -127,6 +130,7 @@ FLOW = row(
     ("cut", "f8"),  # s, when the window was last cut
     ("busy", "f8"),  # s, when something was last sent
     ("torn", "i4"),  # 1: an undelivered packet was abandoned, so later data is discarded
+    ("window_resource", "i4"),  # 1 + the resource through which its transfers share the window; 0: none
     ("smooth", "f8"),  # s, smoothed round trip; 0: not measured yet
     ("deviation", "f8"),  # s
     ("resend", "f8"),  # s, RTO

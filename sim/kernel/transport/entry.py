@@ -16,14 +16,15 @@ from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, void
 from sim.core.compiled.keys import NETWORK_OUT
 from sim.kernel.rpc.filters import attempt_server_ordinal
-from sim.kernel.state import codes
+from sim.kernel.state import _link_tables, _path_codes, codes
 from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule
-from sim.kernel.state.hooks import HOOK, state_at
+from sim.kernel.state.hooks import HOOK, call_compiled_unit, state_at
 from sim.kernel.state.rows import crash_count, schedule_disconnect
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import (
     _backoff,
+    _routes,
     connection_state,
     connections,
     dials,
@@ -161,7 +162,9 @@ def receive_packet(S, p):
     """Dispatch a packet that has reached its receiver, possibly with some segments lost."""
     packet = S.packet[p]
     task, generation = packet.task, packet.task_generation
-    if packet.kind == codes.PEER_PACKET:
+    if packet.kind == codes._PARCEL:
+        packets._finish_parcel(S, p, True)
+    elif packet.kind == codes.PEER_PACKET:
         receive_peer_packet(S, p)
     elif packet.kind >= codes.SYN:
         handshakes.receive_handshake(S, p)
@@ -233,6 +236,33 @@ def resume_packet(S, p):
         packets.propagate_over_link(S, p)
 
 
+@kernel(void, STATE, i8)
+def _keep_what_is_left(S, p):
+    """Let the packet of a message stand for what its transfer has left. If that is complete, this is the last window,
+    since only a loss there needs a timeout. UDP and `first_come` links still need the whole message."""
+    packet, envelope = S.packet[p], annex(S).envelope[p]
+    needs_all = S.transport[packet.transport].kind == codes.UDP or (envelope.has_first_come and not envelope.is_stream)
+    if envelope.stage == _link_tables.TRANSFERRED and not needs_all:
+        packet.bytes = min(packet.bytes, _routes.first_window_bytes(S, packet.transport))
+    packets.count_segments(S, p, packet.transport)
+    packet.sent = S.now
+
+
+@kernel(void, STATE, i8)
+def _depart(S, p):
+    """Continue with a packet that has passed the shared resources of its path, or whose transfer was interrupted."""
+    packet, envelope = S.packet[p], annex(S).envelope[p]
+    packets._trace_wait(S, p, _path_codes.NETWORK)
+    if envelope.stage != _link_tables.WAITED and (packet.connection == NONE or envelope.is_stream):
+        _keep_what_is_left(S, p)
+    if envelope.is_stream:
+        streams._return_to_backlog(S, p)
+    elif envelope.stage == _link_tables.INTERRUPTED:
+        packets.lose_packet(S, p)
+    else:
+        packets.enter_link(S, p)
+
+
 TRANSPORT_UNIT = CompilationUnit("wire")
 
 
@@ -247,11 +277,16 @@ def handle_transport_operation(address, row, key, value, unused, operation):
     if operation == codes.HOP:
         if S.packet[row].generation == value and packets.arrive_at_hop(S, row):
             receive_packet(S, row)
+    elif operation == codes._DEPARTURE:
+        if S.packet[row].generation == value:
+            _depart(S, row)
     elif operation == codes.SEND_REQUEST:
         send_request(S, row)
     elif operation == codes.SEND_RESPONSE:
         send_response(S, row)
     elif operation == codes.RELEASE_CONNECTION:
+        if S.links_unit and annex(S).task_transfer[row]:
+            call_compiled_unit(S, S.links_unit, _link_tables.ABORT, row, 0)
         pool = attempt_connection_pool(S, row)
         if pool != NONE:
             connections.release_connection(S, pool, row, value)

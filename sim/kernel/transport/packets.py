@@ -1,9 +1,9 @@
 """Packet forwarding over links, with loss and network faults.
 
-A packet is a piece of a message, of up to one window of segments, that travels as a unit. On each link it occupies the
-transmitter (if the link has a bandwidth), may lose segments, and takes the link's latency. A transmitter is modelled as
-an instance, either an event loop (FIFO) or goroutines (fair sharing), on a node whose speed is the bandwidth in bytes
-per second. The packet is an I/O job there whose work is its size in bytes.
+A packet is a message, or a piece of one, that travels as a unit. It first passes the shared bandwidths of its whole
+path (`sim.kernel._links`). On each link it may then lose segments, and takes the link's latency. The transmitter of a
+`first_come` link is modelled as an instance with one queue, on a node whose speed is the bandwidth in bytes per second.
+The packet is an I/O job there whose work is its size in bytes.
 """
 
 from __future__ import annotations
@@ -12,21 +12,23 @@ import math
 
 import numpy as np
 
+from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.core.distributions import sample
 from sim.kernel.resources.io_jobs import start_io_job
 from sim.kernel.rpc.latency import network_site, sample_zone_latency
 from sim.kernel.rpc.responses import drop_response
-from sim.kernel.state import codes
+from sim.kernel.state import _link_tables, _path_codes, codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import distribution_data
-from sim.kernel.state.rows import allocate_row, free_row
+from sim.kernel.state.rows import allocate_row, free_row, signal_operation_ended
 from sim.kernel.state.tables import NODES, STATE, annex
+from sim.kernel.state.traces import trace_event
+from sim.kernel.transport import _routes
+from sim.kernel.transport._routes import AT_ONCE, NO_ROUTE
 
-AT_ONCE, NO_ROUTE = -1, -2
-"""Special values in the routing table: immediate delivery, and no route."""
 SENDS, RECEIVES = 1, 2
 HOP_SALT, LOSS_SALT, JITTER_SALT, FAULT_SALT = (np.uint64(n << 48) for n in (1, 2, 3, 4))
 _TRY_SHIFT = np.uint64(16)
@@ -187,7 +189,7 @@ def is_reachable(S, sender, receiver):
         return False
     at, goal = network_site(S, sender), network_site(S, receiver)
     while True:
-        link = annex(S).route[at * S.sites + goal]
+        link = _routes.next_link(S, at, goal, _routes.pair_key(S, sender, receiver))
         if link == AT_ONCE:
             return True
         if link == NO_ROUTE or is_link_down(S, link):
@@ -262,13 +264,39 @@ def schedule_retransmission(S, p):
     schedule(S, max(S.now, due), DATA, codes.RESEND, p, packet.generation)
 
 
+@kernel(void, STATE, i8, b1)
+def _finish_parcel(S, p, is_complete):
+    """Trigger a parcel's event. A task whose upload or download is incomplete fails."""
+    packet, envelope = S.packet[p], annex(S).envelope[p]
+    if not is_complete and packet.task != NONE and S.task[packet.task].generation == packet.task_generation:
+        S.task[packet.task].pc = codes.FAILED_PC
+    if envelope.event == _link_tables.SIGNAL:
+        signal_operation_ended(S, envelope.slot, codes.OK if is_complete else codes.LOST)
+    elif envelope.event != _link_tables.NO_EVENT:
+        schedule(S, S.now + envelope.delay, DATA, envelope.event, envelope.slot, envelope.generation)
+    free_packet(S, p)
+
+
+@kernel(void, STATE, i8, i8)
+def _trace_wait(S, p, kind):
+    """Tell the critical path what a request or a response waits for, if this is its last packet."""
+    packet = S.packet[p]
+    if S.tracer and packet.kind <= codes.RESPONSE and packet.ends and not packet.here:
+        task = S.task[packet.task]
+        awaited = codes.FLYING if packet.kind == codes.REQUEST else codes.REPLYING
+        if task.generation == packet.task_generation and task.state == awaited:
+            trace_event(S, _path_codes.TASK_WAITS, packet.task, kind)
+
+
 @kernel(void, STATE, i8)
 def lose_packet(S, p):
     """Handle the loss of a whole packet: retransmit it later, or discard it if its kind is unreliable."""
     packet = S.packet[p]
     packet.lost = packet.segments
     kind = S.transport[packet.transport].kind
-    if kind == codes.UDP or packet.kind in (codes.CANCELLATION, codes.RESETTING, codes.PROBE, codes.PROBED):
+    if packet.kind == codes._PARCEL:
+        _finish_parcel(S, p, False)
+    elif kind == codes.UDP or packet.kind in (codes.CANCELLATION, codes.RESETTING, codes.PROBE, codes.PROBED):
         discard_packet(S, p)
     else:
         schedule_retransmission(S, p)
@@ -311,6 +339,10 @@ def propagate_over_link(S, p):
     if is_link_down(S, packet.link):
         lose_packet(S, p)
         return
+    if packet.kind == codes._PARCEL:  # its sender has added the latency
+        packet.cuts = 0 if packet.link == NONE else S.link[packet.link].cuts
+        schedule(S, S.now, DATA, codes.HOP, p, packet.generation)
+        return
     time = traverse_link(S, p)
     if packet.lost >= packet.segments:
         lose_packet(S, p)
@@ -324,6 +356,9 @@ def enter_link(S, p):
     packet = S.packet[p]
     packet.link = NONE
     is_outside = packet.at == NONE or packet.goal == NONE
+    if packet.kind == codes._PARCEL and not annex(S).envelope[p].has_first_come:
+        _finish_parcel(S, p, True)
+        return
     if is_outside or packet.sender == packet.receiver:
         time = (
             0.0
@@ -332,7 +367,7 @@ def enter_link(S, p):
         )
         schedule(S, S.now + time, DATA, codes.HOP, p, packet.generation)
         return
-    link = annex(S).route[packet.at * S.sites + packet.goal]
+    link = _routes.next_link_of_packet(S, p, packet.at, packet.goal)
     if link == NO_ROUTE or is_link_down(S, link):
         lose_packet(S, p)
         return
@@ -343,9 +378,8 @@ def enter_link(S, p):
         start_io_job(S, p, packet.generation, S.link[link].station, codes.PACKET_PC, packet.bytes)
 
 
-@kernel(void, STATE, i8)
-def send_packet(S, p):
-    """Send a packet from its sender, starting at the first hop."""
+@kernel(void, STATE, i8, inline=True)
+def _start_at_sender(S, p):
     packet = S.packet[p]
     packet.at = network_site(S, packet.sender)
     packet.goal = network_site(S, packet.receiver)
@@ -353,7 +387,21 @@ def send_packet(S, p):
     packet.lost = 0
     packet.waits = 0
     packet.sent = S.now
-    enter_link(S, p)
+
+
+@kernel(b1, STATE, i8, i8, inline=True)
+def _hand_to_links(S, operation, p):
+    """Offer a packet to the model of bandwidth, and return whether that has taken it."""
+    return S.links_unit != 0 and call_by_address(S.links_unit, address_of(S), p, np.uint64(0), 0, 0.0, operation) != 0
+
+
+@kernel(void, STATE, i8)
+def send_packet(S, p):
+    """Send a packet from its sender. Every byte that crosses the network passes this function, or, as the bulk of a
+    large TCP message, `streams.send_backlog`."""
+    _start_at_sender(S, p)
+    if not _hand_to_links(S, _link_tables.SEND, p):
+        enter_link(S, p)
 
 
 @kernel(void, STATE, i8)
@@ -394,27 +442,25 @@ def transit_time(S, sender, receiver, bytes_, key, index):
     A packet with the same key gets the same result. An empty message, such as an acknowledgement, has no random loss.
     """
     at, goal = network_site(S, sender), network_site(S, receiver)
+    sending_s = _routes.transmission_time(S, sender, receiver, bytes_) if S.links_unit != 0 and bytes_ > 0.0 else 0.0
     if at == NONE or goal == NONE:
-        return 0.0
+        return sending_s
     if S.transport_unit == 0 or sender == receiver:
         return sample_zone_latency(S, at, goal, sender == receiver, key, index)
     if is_partitioned(S, sender, receiver):
         return -1.0
     p = new_packet(S, codes.PEER_PACKET, 0, sender, receiver, key, index)
-    packet, time = S.packet[p], 0.0
+    packet, time = S.packet[p], sending_s
     packet.segments = math.ceil(bytes_ / S.transport[0].segment)
     while packet.hops == 0 or (at != goal and packet.link != AT_ONCE):
-        packet.link = annex(S).route[at * S.sites + goal]
+        packet.link = _routes.next_link_of_packet(S, p, at, goal)
         if packet.link == NO_ROUTE or is_link_down(S, packet.link):
             packet.lost = 1
             break
         time += traverse_link(S, p)
         packet.hops += 1
         if packet.link != AT_ONCE:
-            link = S.link[packet.link]
-            at = link.receiver
-            if link.station != NONE:
-                time += bytes_ / S.node[S.instance[link.station].node].speed
+            at = S.link[packet.link].receiver
     free_row(S.packets, S.packet, p)
     return -1.0 if packet.lost > 0 else time
 

@@ -17,12 +17,12 @@ from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.core.compiled.keys import NETWORK_BACK, NETWORK_OUT
 from sim.kernel.rpc.responses import drop_response
-from sim.kernel.state import _payloads, codes
+from sim.kernel.state import _link_tables, _payloads, codes
 from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule
 from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE, annex
-from sim.kernel.transport import packets
+from sim.kernel.transport import _routes, packets
 from sim.kernel.transport.congestion import MIN_WINDOW, grow_window, shrink_window, update_rtt  # noqa: F401 (re-exported)
 
 OUT, BACK = 0, 1
@@ -50,6 +50,9 @@ def new_message(S, row, kind):
         S.packet[p].deaths = S.instance[task.instance].silent_deaths
         if task.result == OK or task.result == codes.ERROR:
             S.packet[p].bytes = np.ceil(_payloads.response_bytes(S, row))
+    is_unbuffered = S.links_unit != 0 and annex(S).edge_messages[task.edge].is_unbuffered != 0
+    if is_unbuffered and (kind == codes.REQUEST or task.result == OK):
+        S.packet[p].bytes = min(S.packet[p].bytes, _routes.first_window_bytes(S, transport))
     S.packet[p].task = row
     S.packet[p].task_generation = task.generation
     packets.count_segments(S, p, transport)
@@ -135,6 +138,15 @@ def clear_backlog(S, c, direction):
         drop_backlog_head(S, c, direction)
 
 
+@kernel(b1, STATE, i8)
+def _start_transfer(S, p):
+    """Try to send all but the last window of a large message as a transfer, which later messages can overtake."""
+    c = S.packet[p].connection
+    if follows_abandoned_packet(S, p) or (S.packet[p].kind == codes.REQUEST and is_server_gone(S, c)):
+        return False
+    return packets._hand_to_links(S, _link_tables.START_STREAM, p)
+
+
 @kernel(void, STATE, i8, i8)
 def send_backlog(S, c, direction):
     """Send as much of the backlog as the congestion and receive windows allow."""
@@ -149,6 +161,9 @@ def send_backlog(S, c, direction):
         room = min(np.floor(flow.window) * rules.segment, rules.window) - flow.flight
         if packet.begun == 0 and S.task[packet.task].call == NONE:
             drop_backlog_head(S, c, direction)
+            continue
+        if S.links_unit and packet.bytes > _routes.first_window_bytes(S, packet.transport) and _start_transfer(S, p):
+            take_message(flow, S.packet)
             continue
         piece = min(room, MAX_SEGMENTS * rules.segment)
         if piece < packet.bytes:
@@ -177,6 +192,18 @@ def send_message(S, c, row, kind):
     if flow.flight <= 0.0 and S.now - flow.busy > flow.resend:
         flow.window = min(flow.window, S.transport[connection.transport].initial)
     append_message(flow, S.packet, p)
+    send_backlog(S, c, direction)
+
+
+@kernel(void, STATE, i8)
+def _return_to_backlog(S, p):
+    """Send what a message's transfer has left of it as packets."""
+    packet = S.packet[p]
+    c, direction = packet.connection, OUT if packet.kind == codes.REQUEST else BACK
+    if annex(S).connection[c].state == codes.CLOSING or S.task[packet.task].generation != packet.task_generation:
+        packets.discard_packet(S, p)
+        return
+    append_message(annex(S).connection[c].flow[direction], S.packet, p)
     send_backlog(S, c, direction)
 
 

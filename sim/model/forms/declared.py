@@ -37,6 +37,7 @@ from sim.model.forms.fields import custom_parser_metadata, parameter_field, scen
 from sim.model.forms.number_schemas import MEASURED, pattern_schema, quantity_pattern
 from sim.model.forms.parameters import (
     _ARE_PLAIN,
+    _ARE_SIZES,
     READERS,
     ValueReader,
     can_read,
@@ -126,7 +127,7 @@ def _convert_sd_to_cv(cls: type[Parameterized], given: Mapping[str, Any]) -> Map
     spread = next((key for key in given if normalize_name(str(key)) in ("sd", "std", "stddev")), None)
     if spread is None or set(cls.parameters) != {"mean", "cv"} or set(given) != {"mean", spread}:
         return given
-    rule = Parameter("quantity", above=0.0) if _ARE_PLAIN.get() else _TIME_ABOVE_0
+    rule = Parameter("quantity", above=0.0) if _ARE_PLAIN.get() or _ARE_SIZES.get() else _TIME_ABOVE_0
     mean, deviation = read_parameters(
         dict.fromkeys(("mean", spread), rule), {key: given[key] for key in ("mean", spread)}, None
     ).values()
@@ -259,7 +260,7 @@ def _build(cls: type[Parameterized], given: Mapping[str, Any], folder: Path | No
     except DsimError as error:
         problem = _locate_error(cls, str(error))
         lacks_unit = problem.text.startswith("got ") and not re.match(r"got [\d.,]+ ?[a-zµ]+;", problem.text)
-        unit = " (the numbers are seconds)" if lacks_unit and not _ARE_PLAIN.get() else ""
+        unit = " (the numbers are seconds)" if lacks_unit and not (_ARE_PLAIN.get() or _ARE_SIZES.get()) else ""
         raise MistakesError([problem._replace(text=problem.text + unit)]) from None
 
 

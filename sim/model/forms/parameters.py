@@ -10,6 +10,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, MutableMapping
 from contextlib import contextmanager
 from contextvars import ContextVar
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -224,6 +225,7 @@ def _quantity_reader(kind: str, most: float = math.inf) -> ValueReader:
 
 
 _ARE_PLAIN = ContextVar("quantities are plain numbers", default=False)
+_ARE_SIZES = ContextVar("quantities are sizes", default=False)
 _DURATION_READER = _quantity_reader("duration", LONGEST_TIME_S)
 _ENDS_IN_UNIT = re.compile(r"\d\s*(?![kMG]\s*$)[^\W\d]+\s*$")
 """Matches `5ms`, but not the count `5k`."""
@@ -240,6 +242,8 @@ def _plain_numbers() -> Iterator[None]:
 
 
 def _read_quantity(rule: Parameter, value: Any, folder: Path | None) -> float:
+    if _ARE_SIZES.get():
+        return float(READERS["size"].read(replace(rule, kind="size", at_most=LARGEST_NUMBER), value, folder))
     if not _ARE_PLAIN.get() or _ENDS_IN_UNIT.search(str(value)):
         return float(_DURATION_READER.read(rule, value, folder))
     is_count = isinstance(value, str) and value.rstrip().endswith(("k", "M", "G"))

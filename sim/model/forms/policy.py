@@ -31,6 +31,7 @@ from sim.model.forms.base import (
 )
 from sim.model.forms.clients import HealthField, TransportField
 from sim.model.forms.fields import (
+    BitRate,
     Probability,
     Reference,
     TimeoutField,
@@ -318,5 +319,8 @@ class CallPolicyForm(create_model("StagesForm", __base__=Form, **{stage: _stage_
     )
     retry: RetryField = declare_optional("repeats attempts that failed", "{attempts: 3}")
     transport: TransportField | None = declare_optional("how messages travel", "tcp", left_out="the network's")
+    bandwidth: BitRate | None = declare_optional(
+        "the highest rate of each call; in `traffic`, the bandwidth of each client", "5Mbps", left_out="unlimited"
+    )
     health: HealthField = declare_optional("how the caller probes the instances that it calls", "haproxy@2.6")
     filters: FiltersField = declare_optional("your own filters, the outermost first", "[my_filter]")

@@ -21,22 +21,52 @@ def next_hops(sites: Sequence[str], links: Mapping[tuple[str, str], float]) -> n
     depend on the order of `sites` or `links`. Latencies are rounded to a power of ten that is at most 10^-14 of the
     longest possible route, so that 0.1 ms + 0.2 ms equals 0.3 ms.
     """
-    number = {site: position for position, site in enumerate(sites)}
-    between = {(number[a], number[b]): latency_s for (a, b), latency_s in links.items() if a != b}
-    count = len(sites)
-    hops = np.full((count, count), UNREACHABLE, np.int32)
-    np.fill_diagonal(hops, np.arange(count, dtype=np.int32))
-    if not between:
+    return _ShortestRoutes(sites, links).next_hops()
+
+
+class _ShortestRoutes:
+    """All routes with the lowest latency, and of these the ones with the fewest links. See `next_hops`."""
+
+    def __init__(self, sites: Sequence[str], links: Mapping[tuple[str, str], float]) -> None:
+        number = {site: position for position, site in enumerate(sites)}
+        rank = {site: position for position, site in enumerate(sorted(sites))}
+        self.links = sorted((pair for pair in links if pair[0] != pair[1]), key=lambda pair: rank[pair[1]])
+        """The links, in the order of their receivers' names."""
+        self.ends = np.array([(number[a], number[b]) for a, b in self.links], np.int64).reshape(-1, 2)
+        """The numbers of the sender and the receiver of each link."""
+        self.leaving: list[list[int]] = [[] for _ in sites]
+        """The links that leave each site."""
+        for link, sender in enumerate(self.ends[:, 0].tolist()):
+            self.leaving[sender].append(link)
+        self._weights, self._distance = np.zeros(0), np.where(np.eye(len(sites), dtype=bool), 0.0, np.inf)
+        if self.links:
+            self._weights = _link_weights(np.array([links[pair] for pair in self.links]), len(sites))
+            self._distance = _shortest_distances(self.ends, self._weights, len(sites))
+
+    def choices(self, site: int) -> np.ndarray:
+        """Return whether each link that leaves a site starts a shortest route to each site: bool (links, sites)."""
+        links, distance = self.leaving[site], self._distance
+        return np.asarray(
+            (distance[site] == self._weights[links, None] + distance[self.ends[links, 1]]) & np.isfinite(distance[site])
+        )
+
+    def next_hops(self) -> np.ndarray:
+        hops = np.full(self._distance.shape, UNREACHABLE, np.int32)
+        for site, links in enumerate(self.leaving):
+            if links:
+                choices = self.choices(site)
+                hops[site] = np.where(choices.any(axis=0), self.ends[links, 1][choices.argmax(axis=0)], UNREACHABLE)
+            hops[site, site] = site
         return hops
-    ends = np.array(list(between), np.int64)
-    weight = _link_weights(np.array(list(between.values())), count)
-    distance = _shortest_distances(ends, weight, count)
-    rank = np.argsort(np.argsort(np.array(sites)))
-    for link in np.argsort(-rank[ends[:, 1]], kind="stable"):
-        sender, neighbour = ends[link]
-        is_on_route = (distance[sender] == weight[link] + distance[neighbour]) & np.isfinite(distance[sender])
-        hops[sender, is_on_route] = neighbour
-    return hops
+
+    def routes_through(self, pair: tuple[str, str]) -> np.ndarray:
+        """Return whether some shortest route between each two sites uses a link: bool (sites, sites)."""
+        if pair not in self.links:
+            return np.zeros(self._distance.shape, bool)
+        link = self.links.index(pair)
+        (sender, receiver), distance = self.ends[link], self._distance
+        through = distance[:, sender, None] + self._weights[link] + distance[receiver]
+        return np.asarray((through == distance) & np.isfinite(distance))
 
 
 def _link_weights(latency_s: np.ndarray, count: int) -> np.ndarray:

@@ -18,6 +18,7 @@ from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import trace_event
 from sim.model.forms import STEP_FORMS
 from sim.model.steps import (
+    _body,
     _cached_block,  # noqa: F401 — registers its form
     _crash,
     _items,  # noqa: F401 — registers its kind
@@ -68,6 +69,7 @@ KINDS |= {
     choose.Choose: choose,
     repeat.Repeat: repeat,
     fail.Fail: fail,
+    _body.BodyTransfer: _body,
     _crash.Crash: _crash,
     _purge.Purge: _purge,
     _read_model.ReadModel: _read_model,

@@ -1,9 +1,9 @@
 """`disk`: an operation on the node's disk.
 
-All processes on a node share one FIFO disk queue. An operation takes the access time plus the transfer time of its
-bytes, and with `sync` a flush as well, like a write followed by fsync(2) (POSIX.1-2017, fsync; etcd's write-ahead log
-does this for each batch of entries). Without `sync`, it is a read, or a write that bypasses the page cache. Operations
-served by the page cache need no step.
+All processes on a node share one disk queue, which a large operation joins once per block. An operation takes the
+access time plus the transfer time of its bytes, and with `sync` a flush as well, like a write followed by fsync(2)
+(POSIX.1-2017, fsync; etcd's write-ahead log does this for each batch of entries). Without `sync`, it is a read, or a
+write that bypasses the page cache. Operations served by the page cache need no step.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from pydantic import Field
 from sim.core.compiled.jit import i8, kernel, void
 from sim.core.distributions import Parameter
 from sim.core.parameters import words
-from sim.kernel.resources.io_jobs import disk_time, start_io_job
+from sim.kernel.resources.io_jobs import _start_disk_operation
 from sim.kernel.state import _path_codes
 from sim.kernel.state.codes import IN_IO, IO_JOB_PC
 from sim.kernel.state.tables import STATE
@@ -90,9 +90,8 @@ def run_disk_step(S, row):
     task = S.task[row]
     step = S.step[task.pc]
     node = S.instance[task.instance].node
-    work = disk_time(S, node, step.x, step.b, step_random_key(S, row), task.index)
+    key = step_random_key(S, row)
     task.pc += 1
     task.state = IN_IO
-    task.finish = work
+    task.finish = _start_disk_operation(S, row, task.generation, node, IO_JOB_PC, step.x, step.b, key, task.index)
     trace_event(S, _path_codes.DISK_BEGINS, row, 0)
-    start_io_job(S, row, S.task[row].generation, S.node[node].disk, IO_JOB_PC, work)

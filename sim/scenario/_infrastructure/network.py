@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
+from dataclasses import replace
 from itertools import product
 
 from sim.model import Link, Network, Node, Service, Source, clients_site
@@ -94,7 +95,24 @@ class ZoneSites(Sites):
         if network.locations or network.matrix:
             areas = {site: (zone, *filter(None, [self.region_of.get(zone)])) for site, zone in site_zones.items()}
             links |= geographic_links(network, areas, links, explicit, self.findings)
-        return Network(links | explicit, network.same_node.latency if network.same_node else None)
+        links = self._with_shared_bandwidths(links | explicit, site_zones, explicit)
+        return Network(links, network.same_node.latency if network.same_node else None)
+
+    def _with_shared_bandwidths(
+        self, links: dict[tuple[str, str], Link], site_zones: dict[str, str], explicit: Collection[tuple[str, str]]
+    ) -> dict[tuple[str, str], Link]:
+        """Let all racks share the link of their zones. Only `same_rack` gives each rack a link of its own."""
+
+        def shared(sites: tuple[str, str], link: Link) -> Link:
+            zones = site_zones[sites[0]], site_zones[sites[1]]
+            is_within_rack = self.form.network.same_rack is not None and sites[0] == sites[1] and sites not in explicit
+            return (
+                link
+                if link.bandwidth_bps is None or zones == sites or is_within_rack
+                else replace(link, shared_as=zones)
+            )
+
+        return {sites: shared(sites, link) for sites, link in links.items()}
 
     def _default_links(self, site_zones: dict[str, str]) -> dict[tuple[str, str], Link]:
         """Return the links that `same_rack`, `same_zone` and the like define. `site_zones` has the zone of each

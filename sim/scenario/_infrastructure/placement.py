@@ -289,6 +289,7 @@ def pool_nodes(name: str, pool: PoolForm, sites: Sites) -> tuple[Node, ...]:
             position.region,
             *own,
             pool.reserve,
+            pool.bandwidth,
         )
         for i, position in enumerate(sites.pool_positions(name, pool), 1)
     )

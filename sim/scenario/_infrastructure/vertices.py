@@ -92,7 +92,8 @@ class GraphSites(Sites):
 
     def network(self) -> Network:
         same_node = self.form.network.same_node
-        return Network(self.topology.links, same_node.latency if same_node else None, routed=True)
+        convergence_s = self.form.network.convergence or 0.0
+        return Network(self.topology.links, same_node.latency if same_node else None, True, convergence_s)
 
     def check(self, nodes: Iterable[Node], services: Iterable[Service], sources: Iterable[Source]) -> None:
         for sender, receiver in self.topology.links:

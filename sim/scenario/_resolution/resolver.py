@@ -11,7 +11,9 @@ from sim.core.words import listed
 from sim.kernel.state.codes import LOOP_DEPTH
 from sim.model import Component, Endpoint, Model, ServerConnectionLimits, Service, Source, Target
 from sim.model.forms import MistakeError, MistakesError, shares
+from sim.model.forms._sizes import mean_bytes, varying_sizes
 from sim.model.limits import bounded
+from sim.model.steps._body import BodyTransfer
 from sim.model.steps._process import BACKGROUND
 from sim.model.steps.step import Step, max_loop_depth
 from sim.scenario._calls.cached_blocks import check_cached_blocks
@@ -240,6 +242,8 @@ def _resolve_service(name: str, scope: CallerScope, placement: Placement, sessio
         standby=standby,
         request_cores=requested_cores(form.cores),
         budget=form.disruption_budget,
+        bandwidth_bps=form.bandwidth,
+        buffering=form.buffering,
     )
 
 
@@ -251,7 +255,9 @@ def _resolve_endpoints(
     Message sizes that an endpoint does not give are inherited from its service.
     """
     first, service = leadership_steps(name, scope, sessions), scope.caller
-    last = () if service.batch is None else (service.batch,)
+    last: tuple[Step, ...] = () if service.batch is None else (service.batch,)
+    if not service.buffering:
+        first, last = (BodyTransfer(is_upload=True), *first), (*last, BodyTransfer(is_upload=False))
     if service.process:
         parts = {**parts, BACKGROUND: EndpointParts(())}
 
@@ -259,16 +265,20 @@ def _resolve_endpoints(
         """Add the service's own steps, except to a relay, which serves no requests."""
         return tuple(steps) if any(isinstance(step, RELAYS) for step in steps) else (*first, *steps, *last)
 
-    return tuple(
-        Endpoint(
+    def resolve(endpoint: str, definition: EndpointParts) -> Endpoint:
+        request = definition.request or service.request or DEFAULT_BYTES
+        response = definition.response or service.response or DEFAULT_BYTES
+        return Endpoint(
             endpoint,
             handler(scope._processes.handler(endpoint, definition.steps)),
-            definition.request or service.request or DEFAULT_BYTES,
-            definition.response or service.response or DEFAULT_BYTES,
+            mean_bytes(request),
+            mean_bytes(response),
             _unsized=_unsized(definition, service) if scope.callees.processes else None,
+            _request_sizes=varying_sizes(request),
+            _response_sizes=varying_sizes(response),
         )
-        for endpoint, definition in parts.items()
-    )
+
+    return tuple(resolve(endpoint, definition) for endpoint, definition in parts.items())
 
 
 def _unsized(*layers: EndpointParts | ServiceForm) -> tuple[str, ...]:

@@ -163,13 +163,15 @@ def _check_message_sizes(
     transports, and caches sized in bytes."""
     policies = [policy for _, _, policy in iter_calls_with_policies(services, sources)]
     sizes_matter = any(link.bandwidth_bps is not None or link.loss > 0.0 for link in network.links.values())
-    sizes_matter = (
-        sizes_matter or bool(form.failures or form.chaos) or not all(isinstance(p.transport, Ideal) for p in policies)
-    )
+    limits_ends = any(part.bandwidth for part in (*form.nodes.values(), *form.services.values()))
+    limits_ends |= any(policy.bandwidth_bps for policy in policies)
+    limits_ends |= any(isinstance(p.transport, Ideal) and p.transport.receive_window_bytes for p in policies)
+    sizes_matter |= limits_ends or bool(form.failures or form.chaos)
+    sizes_matter |= not all(isinstance(policy.transport, Ideal) for policy in policies)
     text = "no link has a bandwidth or loses packets, and no transport is tcp or udp; give a link a bandwidth"
     external_only = "only traffic without from: calls it, and that uses no network; write from: {zone: …} in traffic"
     reached = {callee for service in services for callee, _ in callees_in(service.steps)}
-    reached |= {target.service for source in sources if source.sites for target in source.targets}
+    reached |= {target.service for source in sources if source.sites or limits_ends for target in source.targets}
     reached |= {callee for source in sources if source.sites for callee, _ in source.policy._mirrored_to}
     kept = {step.call.service for service in services for step in walk_steps(service.steps) if isinstance(step, Cached)}
     kept |= {
@@ -180,6 +182,10 @@ def _check_message_sizes(
         for endpoint, given in service.given.get("endpoints", {}).items():
             keys = [key for key in ("request", "response") if isinstance(given, Mapping) and key in given]
             paths += [("endpoints", endpoint, key) for key in keys]
+        if not service.buffering:
+            has_bandwidth = limits_ends or any(link.bandwidth_bps for link in network.links.values())
+            why = "nothing has a bandwidth, so no upload or download takes time; give the clients one, or remove it"
+            findings.record_setting_effect(form, ("services", name, "buffering"), has_bandwidth, why)
         for path in paths:
             why = text if not sizes_matter else external_only
             useful = (sizes_matter and name in reached) or (path[-1] == "response" and name in kept)

@@ -12,6 +12,7 @@ from sim.model.forms.fields import (
     PROBABILITY,
     BitRate,
     Identifier,
+    Size,
     choice_field,
     custom_parser_metadata,
     declare_optional,
@@ -44,7 +45,10 @@ class LinkKeys(Form):
     jitter: DistributionField | None = declare_optional("a distribution: added to the latency", "exponential(0.1ms)")
     loss: Loss | None = declare_optional("the share of packets that are lost; below 100%", "0.01%", left_out="`0%`")
     bandwidth: BitRate | None = declare_optional("the bandwidth in each direction", "10Gbps", left_out="unlimited")
-    sharing: Sharing | None = declare_optional("how messages share the bandwidth", "fair", left_out="`first_come`")
+    sharing: Sharing | None = declare_optional("how messages share the bandwidth", "first_come", left_out="`fair`")
+    buffer: Size | None = declare_optional(
+        "the size of the queue in each direction", "250kB", left_out="20 ms of the bandwidth, from 64 kB to 1.5 MB"
+    )
 
 
 class LinkForm(LinkKeys):
@@ -57,6 +61,17 @@ class LinkForm(LinkKeys):
         if self.sharing is not None and self.bandwidth is None:
             text = "without a bandwidth there is nothing to share; give it a bandwidth, or remove this"
             yield InputProblem(("sharing",), text, is_idle=True)
+        if self.buffer is not None and (text := _buffer_problem(self.bandwidth, self.sharing)):
+            yield InputProblem(("buffer",), text, is_idle=True)
+
+
+def _buffer_problem(bandwidth_bps: float | None, sharing: str | None) -> str:
+    """Return why a link's buffer has no effect, or an empty string if it has one."""
+    if bandwidth_bps is None:
+        return "without a bandwidth nothing queues; give it a bandwidth, or remove the buffer"
+    return (
+        "the queue of a first_come link has no limit; remove sharing or the buffer" if sharing == "first_come" else ""
+    )
 
 
 class SameNodeForm(Form):
@@ -102,4 +117,7 @@ def merge_link_layers(*layers: LinkKeys) -> Link:
         raise MistakeError("has no latency; set one here, or set a default for all links")
     if sharing is not None and bandwidth is None:
         raise MistakeError("has a sharing mode, but no bandwidth; remove it, or give it a bandwidth")
-    return Link(latency, narrowest("jitter"), narrowest("loss") or 0.0, bandwidth, sharing or "first_come")
+    if len(layers) > 1 and layers[-1].buffer is not None and (text := _buffer_problem(bandwidth, sharing)):
+        raise MistakeError(f"has a buffer, but {text}")
+    loss = narrowest("loss") or 0.0
+    return Link(latency, narrowest("jitter"), loss, bandwidth, sharing or "fair", buffer_bytes=narrowest("buffer"))

@@ -11,7 +11,9 @@ from sim.model.forms import Form, MistakeError, show
 from sim.model.forms.base import InputProblem, unknown
 from sim.model.forms.clients import TransportField
 from sim.model.forms.fields import (
+    BitRate,
     Cores,
+    Duration,
     Flag,
     Identifier,
     PositiveNumber,
@@ -55,6 +57,9 @@ class PoolForm(Form):
     )
     reserve: Flag = declare_optional("its instances get calls only while no other is healthy", True, False)
     memory: Size | None = declare_optional("the memory of each node, shared by its instances", "8GB")
+    bandwidth: BitRate | None = declare_optional(
+        "the rate of each node's network interface, in each direction", "10Gbps", left_out="unlimited"
+    )
     clock: Annotated[Clock | None, *settings_field(Clock)] = declare_optional(
         "the error of the nodes' clocks", "{drift: 50ppm}"
     )
@@ -132,8 +137,15 @@ class NetworkForm(Form):
     topology: TopologyField | None = declare_optional(
         "a graph of links, instead of zones", "{star: {leaves: 6, latency: 0.1ms}}"
     )
+    convergence: Duration | None = declare_optional(
+        "in a `topology`: the time until routes change after a link has failed or recovered",
+        "500ms",
+        left_out="at once",
+    )
 
     def problems(self) -> Iterator[InputProblem]:
+        if self.convergence is not None and self.topology is None:
+            yield InputProblem(("convergence",), "only a topology has routes; add one, or remove it", is_idle=True)
         for key in ZONED if self.topology is not None else ():
             if key in self.given:
                 yield InputProblem((key,), "the topology defines all links; remove it", is_idle=True)

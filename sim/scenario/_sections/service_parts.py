@@ -9,7 +9,7 @@ from typing import Annotated, Any, NamedTuple
 from pydantic import ValidationInfo
 
 from sim.core._tuning import LEASE
-from sim.core.distributions import Parameter
+from sim.core.distributions import Distribution, Parameter
 from sim.core.parameters import NEVER
 from sim.model._jobs import ItemBatch
 from sim.model.forms import (
@@ -23,12 +23,12 @@ from sim.model.forms import (
     show,
     suggestion,
 )
+from sim.model.forms._sizes import MessageSize
 from sim.model.forms.base import InputProblem, not_one_kind_message, rename_keys, resolve_name, validate_form
 from sim.model.forms.fields import (
     Count,
     Duration,
     Identifier,
-    Size,
     Whole,
     custom_parser_metadata,
     declare_optional,
@@ -109,16 +109,16 @@ class EndpointForm(Form):
     shape = "a list of steps"
 
     steps: Steps = require("what its handler does", "[{cpu: 2ms}, {io: 5ms}]")
-    request: Size | None = declare_optional("the size of its requests", "2kB")
-    response: Size | None = declare_optional("the size of its responses", "10kB")
+    request: MessageSize | None = declare_optional("the size of its requests, or a distribution", "2kB")
+    response: MessageSize | None = declare_optional("the size of its responses, or a distribution", "10kB")
 
 
 class EndpointParts(NamedTuple):
     """The steps and message sizes of an endpoint, in whichever form it was written."""
 
     steps: tuple[StepForm, ...]
-    request: float | None = None
-    response: float | None = None
+    request: float | Distribution | None = None
+    response: float | Distribution | None = None
 
 
 def _read_endpoint(value: Any, info: ValidationInfo) -> EndpointParts:

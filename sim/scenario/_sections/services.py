@@ -23,13 +23,15 @@ from sim.model.forms import (
     unknown,
 )
 from sim.model.forms._sharding import MEANING, Sharding
+from sim.model.forms._sizes import MessageSize
 from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import (
     MOST_LOAD,
+    BitRate,
     Duration,
+    Flag,
     Identifier,
     Probability,
-    Size,
     TimeoutField,
     choice_field,
     count_field,
@@ -198,8 +200,14 @@ class ServiceForm(Form):
     consume: dict[Reference, ConsumeField] = declare_optional(
         "queues whose messages it handles", "{jobs.mail: {prefetch: 20}}", {}
     )
-    request: Size | None = declare_optional("size of requests", "2kB", left_out="`1kB`")
-    response: Size | None = declare_optional("size of responses", "10kB", left_out="`1kB`")
+    request: MessageSize | None = declare_optional("size of requests, or a distribution", "2kB", left_out="`1kB`")
+    response: MessageSize | None = declare_optional("size of responses, or a distribution", "10kB", left_out="`1kB`")
+    bandwidth: BitRate | None = declare_optional(
+        "the rate at which each instance can send, and at which it can receive", "1Gbps", left_out="unlimited"
+    )
+    buffering: Flag = declare_optional(
+        "`false`: a worker is held while its client uploads the request and downloads the response", False, True
+    )
     memory: Annotated[Memory | None, *settings_field(Memory)] = declare_optional(
         "the memory use and limit of an instance", "{per_request: 2MB}"
     )

@@ -1,8 +1,8 @@
 """`link_down`: a link carries no messages.
 
 A routed network reroutes messages along the fastest remaining path, and back when the link is up again (as link-state
-routing converges, RFC 2328, but instantly and without loops). In other networks, or if no path remains, messages are
-lost. Messages in flight on the link are lost.
+routing converges, RFC 2328, but everywhere at the same time: after `network.convergence`). Until then, in other
+networks, or if no path remains, messages are lost. So are messages in flight on the link.
 """
 
 from __future__ import annotations

@@ -9,12 +9,13 @@ from itertools import product
 from typing import Annotated, Any, ClassVar
 
 from sim.core.words import listed
-from sim.model import Fault, TargetKind, Undo, all_of
-from sim.model.forms import MistakeError, inside
+from sim.engine._tables.network import LinkChange
+from sim.model import Fault, TargetKind, Undo
+from sim.model.forms import Form, MistakeError, inside
 from sim.model.forms.base import unknown, validate_form
-from sim.model.forms.fields import custom_parser_metadata, declare_optional
+from sim.model.forms.fields import custom_parser_metadata, declare_optional, require
 from sim.model.forms.names import EndsForm, Vertex, Vertices, link_ends_rules
-from sim.model.forms.schemas import one_or_list_schema
+from sim.model.forms.schemas import any_of, one_or_list_schema
 from sim.systems.failures.form import ON_THE_NETWORK, TargetsForm
 from sim.systems.failures.system import FaultTargetIndex
 from sim.systems.failures.targets import make_list_reader
@@ -35,7 +36,15 @@ class LinkFault(Fault):
         """Return the keyword arguments for `Cluster.change_link`."""
 
     def start(self, cluster: Any) -> Undo:
-        return all_of(cluster.change_link(*pair, **self.change()) for pair in self.pairs)
+        effects: dict[str, Any] = {
+            "down": False,
+            "latency_factor": 1.0,
+            "bandwidth_factor": 1.0,
+            "loss": 0.0,
+            **self.change(),
+        }
+        undo: Undo = cluster._change_links([LinkChange(pair, **effects) for pair in self.pairs])
+        return undo
 
 
 class LinkNameForm(EndsForm):
@@ -51,10 +60,37 @@ class LinkNameForm(EndsForm):
         return f"{self.from_} → {self.to}" if self.between is None else " ↔ ".join(self.between)
 
 
-_read_links = make_list_reader(lambda value: validate_form(LinkNameForm, value), "link")
+class _SwitchForm(Form):
+    """All links of a switch."""
+
+    shape = "a mapping such as {switch: spine-1}"
+
+    switch: Vertex = require("a vertex of the topology: all its links, both ways", "spine-1")
+
+    def __str__(self) -> str:
+        return f"switch {self.switch}"
+
+
+def _read_link(value: Any) -> LinkNameForm | _SwitchForm:
+    is_switch = isinstance(value, Mapping) and "switch" in value
+    return validate_form(_SwitchForm, value) if is_switch else validate_form(LinkNameForm, value)
+
+
+_read_links = make_list_reader(_read_link, "link")
+_LINK_SCHEMA = any_of(LinkNameForm.schema_part(), _SwitchForm.schema_part())
 LinksField = Annotated[
-    tuple[LinkNameForm, ...], *custom_parser_metadata(_read_links, one_or_list_schema(LinkNameForm.schema_part()))
+    tuple[LinkNameForm | _SwitchForm, ...], *custom_parser_metadata(_read_links, one_or_list_schema(_LINK_SCHEMA))
 ]
+
+
+def _links_of_switch(target: _SwitchForm, system: FaultTargetIndex) -> tuple[tuple[str, str], ...]:
+    links = system.network.links
+    with inside("switch"):
+        if not system.network.routed:
+            raise MistakeError("got a switch, but the network has no topology; write e.g. {between: [a, b]}")
+        if not (pairs := tuple(pair for pair in links if target.switch in pair)):
+            raise MistakeError(unknown("vertex", target.switch, {site for pair in links for site in pair}))
+    return pairs
 
 
 def _links_between(ends: tuple[str, str], system: FaultTargetIndex) -> list[tuple[str, str]]:
@@ -68,7 +104,9 @@ class LinksForm(TargetsForm):
     needs = ON_THE_NETWORK
     whom = LinksField
 
-    def fault(self, target: LinkNameForm, system: FaultTargetIndex, cause: str) -> LinkFault:
+    def fault(self, target: LinkNameForm | _SwitchForm, system: FaultTargetIndex, cause: str) -> LinkFault:
+        if isinstance(target, _SwitchForm):
+            return self.made("link", str(target), system, cause, pairs=_links_of_switch(target, system))
         links = system.network.links
         sites = {site for pair in links for site in pair}
         for site in dict.fromkeys(site for pair in target.pairs() for site in pair):

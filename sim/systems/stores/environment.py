@@ -5,7 +5,7 @@ functions for that record's type. Timers and finished work reach the store's rul
 (`sim.kernel.messaging.queues`), so the store needs a `BrokerRules`.
 
 Messages are subject to network latency, loss and faults, like those of daemons. Lost messages are retransmitted, as in
-TCP. They do not queue at links.
+TCP. Those that `_schedule_arrival` delivers also share links and interfaces with all other traffic.
 """
 
 from __future__ import annotations
@@ -17,13 +17,14 @@ import numpy as np
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.kernel.messaging.queues import pack_broker_and_row, schedule_broker_timer
-from sim.kernel.resources.io_jobs import start_io_job
+from sim.kernel.resources.io_jobs import _start_disk_job, start_io_job
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.rpc.latency import network_site, sample_zone_latency
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.rows import is_instance_up, signal_control_plane
-from sim.kernel.state.tables import STATE
+from sim.kernel.state.tables import STATE, annex
+from sim.kernel.transport import _parcels, _routes
 from sim.kernel.transport.packets import is_reachable, transit_time
 
 ENVIRONMENT_FIELDS = (
@@ -71,6 +72,20 @@ def _lossless_delay(S, sender, receiver, key, index):
     return sample_zone_latency(S, here, there, sender == receiver, key, index)
 
 
+@kernel(void, STATE, i8, i8, i8, i8, i8, f8, f8, i8, i8)
+def _schedule_arrival(
+    S, broker, sender, receiver, sender_instance, receiver_instance, size_bytes, transit_s, row, value
+):
+    """Schedule a broker's timer for when a message has arrived, which takes `transit_s` on an idle network."""
+    if not _parcels.has_limited_path(S, sender, receiver, sender_instance, receiver_instance):
+        schedule_broker_timer(S, S.now + transit_s, broker, row, value)
+        return
+    owner = _routes.service_as_owner(S.instance[S.broker[broker].instance].service)
+    p = _parcels.new_parcel(S, sender, receiver, size_bytes, owner)
+    annex(S).envelope[p].sender_instance, annex(S).envelope[p].receiver_instance = sender_instance, receiver_instance
+    _parcels.send_parcel(S, p, transit_s, codes.ALARM, pack_broker_and_row(broker, row), value)
+
+
 class StoreEnvironment(NamedTuple):
     """The compiled functions of one kind of store. Each takes the store's record as `own`."""
 
@@ -101,10 +116,12 @@ def make_environment(own_type: Any) -> StoreEnvironment:
         """Schedule an event for when an instance's disk has written `size_bytes`. If the write takes no time, schedule
         nothing and return False."""
         node = S.node[S.instance[instance].node]
-        if node.disk == NONE or node.disk_byte == 0.0:
+        if node.disk == NONE or (node.disk_byte == 0.0 and node.disk_operation == 0.0):
             return False
         job, work_s = pack_broker_and_row(own.row, row), size_bytes * node.disk_byte
-        start_io_job(S, job, event + KINDS * stamp, node.disk, codes.QUEUE_PC, work_s)
+        _start_disk_job(
+            S, job, event + KINDS * stamp, S.instance[instance].node, codes.QUEUE_PC, size_bytes, work_s, 0.0
+        )
         return True
 
     @kernel(void, STATE, own_type, i8, i8, i8)

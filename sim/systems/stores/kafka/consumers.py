@@ -19,6 +19,7 @@ from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.rows import crash_count, is_instance_up
 from sim.kernel.state.tables import STATE
+from sim.kernel.transport._parcels import has_limited_path
 from sim.systems.stores.environment import NEVER, is_running, next_event_version
 from sim.systems.stores.kafka import _handlers, groups, tables
 from sim.systems.stores.kafka.environment import is_leader_reachable, message_delay, replica_node, schedule_event
@@ -29,7 +30,7 @@ from sim.systems.stores.kafka.records import (
     release_record,
 )
 from sim.systems.stores.kafka.tables import AFTER, AUTO, BEFORE, BUSY, IDLE, KAFKA, OFF, WOKEN
-from sim.systems.stores.kafka.transfers import first_limited_link, start_transfer
+from sim.systems.stores.kafka.transfers import _send_records
 
 
 @kernel(void, STATE, KAFKA, i8)
@@ -61,10 +62,10 @@ def fetch_partition(S, K, u, c):
         cursor.position, cursor.read = S.message[m].next, K.record[m].offset + 1
     partition = K.partition[cursor.partition]
     here, there = replica_node(S, K, partition.serving), S.instance[member.instance].node
-    if member.count > before and first_limited_link(S, here, there) != NONE:
+    if member.count > before and has_limited_path(S, here, there, NONE, member.instance):
         member.cargos += 1
         size_bytes = (member.count - before) * K.topic[partition.topic].bytes
-        start_transfer(S, K, S.now, here, there, size_bytes, tables.SUPPLIED, u, member.deaths)
+        _send_records(S, K, here, there, NONE, member.instance, size_bytes, 0.0, tables.SUPPLIED, u, member.deaths)
 
 
 @kernel(void, STATE, KAFKA, i8)

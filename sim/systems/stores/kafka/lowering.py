@@ -118,7 +118,7 @@ class KafkaRules(BrokerRules):
 
         memory = zeroed_buffer(KAFKA.itemsize) if IN_BROWSER else reserve_zeroed(KAFKA.itemsize)
         K = np.frombuffer(memory, KAFKA, 1)[0]  # pages are taken as they are touched
-        K.row, K.first_queue, K.key, K.spare = row, min(queues.values()), key, NONE
+        K.row, K.first_queue, K.key = row, min(queues.values()), key
         K.cpu, K.batch_cpu, K.session = self.cpu_s, self.batch_cpu_s, self.session_timeout_s
         K.replica_lag, K.flush, K.fence_check = self.replica_lag_s, self.flush_s, self.fence_check_s
         K.retention_check, K.has_eligible, K.sending = self.retention_check_s, self.has_eligible, NONE

@@ -44,7 +44,7 @@ from sim.systems.stores.kafka.environment import (
 )
 from sim.systems.stores.kafka.settings import ALL
 from sim.systems.stores.kafka.tables import KAFKA
-from sim.systems.stores.kafka.transfers import send_bytes
+from sim.systems.stores.kafka.transfers import _send_records
 
 METADATA_S = 300.0
 """Seconds between a producer's metadata refreshes (`metadata.max.age.ms`)."""
@@ -96,7 +96,11 @@ def send_next_batch(S, K, n):
     if connection.served == NONE:
         connection.served = b
     here, there = K.producer[connection.producer].place, replica_node(S, K, connection.leader)
-    if not send_bytes(S, K, here, there, batch.count * topic.bytes, tables.ARRIVED, b, batch.stamp):
+    size_bytes, sender = batch.count * topic.bytes, K.producer[connection.producer].instance
+    transit_s = message_delay(S, K, here, there, size_bytes)
+    if transit_s < NEVER:
+        _send_records(S, K, here, there, sender, NONE, size_bytes, transit_s, tables.ARRIVED, b, batch.stamp)
+    else:
         connection.stalled = 1
     if topic.acks == 0:
         report_batch_outcome(S, K, b, OK)

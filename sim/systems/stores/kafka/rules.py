@@ -23,7 +23,6 @@ from sim.systems.stores.kafka import (
     producers,
     records,
     tables,
-    transfers,
     windows,
 )
 from sim.systems.stores.kafka.tables import KAFKA, kafka_at
@@ -73,8 +72,6 @@ def handle_broker_event(S, K, event, row, stamp):
         controller.begin_flush(S, K, row)
     elif event == tables.FLUSHED:
         controller.mark_broker_flushed(S, K, row)
-    elif event == tables.CARRIED:
-        transfers.advance_transfer(S, K, row)
     elif event == tables.VOTED and K.stamp == stamp:
         K.controller = controller.election_winner(S, K)
         controller.reconcile_cluster(S, K)

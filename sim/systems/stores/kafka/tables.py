@@ -26,7 +26,7 @@ from sim.kernel.state.tables import ATTEMPTS, CAPACITY, SOURCES
     FENCED,  # broker
     FLUSHING,  # broker
     FLUSHED,  # broker
-    CARRIED,  # cargo
+    CARRIED,  # unused
     VOTED,  # no row: a controller election has finished
     CHECKED,  # no row: check for lagging replicas
     CLEANED,  # no row: delete expired segments
@@ -296,15 +296,6 @@ JOIN = row(
     ("closed", "f8"),  # event time up to which all windows are closed
 )
 
-CARGO = row(
-    ("site", "i4"),
-    ("goal", "i4"),
-    ("what", "i4"),  # the kind of event that the transfer's arrival triggers
-    ("row", "i4"),  # the row of that event; in a free CARGO row: the next free row
-    ("stamp", "i4"),
-    ("bytes", "f8"),
-)
-
 SEEN = row(("key", "u8"), ("published", "f8"))
 """Row type for the latest record that a consumer group has handled for a key, used to detect out-of-order processing.
 Keys that hash to the same row overwrite each other."""
@@ -325,7 +316,6 @@ TABLES = {
     "member": (MEMBER, 1 << 14),
     "polled": ("i4", 1 << 23),
     "join": (JOIN, 1 << 12),
-    "cargo": (CARGO, CAPACITY["message"]),
     "seen": (SEEN, 1 << 18),
     "handling": (_HANDLING, CAPACITY["call"]),
 }
@@ -339,8 +329,6 @@ KAFKA = row(
     *((name, "i8") for name in ("brokers", "partitions", "replicas", "producers", "groups", "members")),
     ("connections_each", "i8"),  # connections per producer: one per partition, excluding the coordinators' partitions
     ("orphans", "i8"),  # the number of ORPHAN rows created so far
-    ("cargos", "i8"),  # the number of CARGO rows that were ever used
-    ("spare", "i8"),  # the first free CARGO row
     ("sending", "i8"),  # the task whose message is being sent; -1: none
     ("has_eligible", "i8"),  # 1: eligible leader replicas (KIP-966) are enabled
     ("key", "u8"),

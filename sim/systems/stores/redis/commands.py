@@ -18,9 +18,11 @@ from sim.core.compiled.jit import f8, kernel
 from sim.core.compiled.row_types import row as row_type
 from sim.kernel.rpc import hooked
 from sim.kernel.rpc.caches import drop_entry, find_entry, store_entry
+from sim.kernel.state._payloads import request_bytes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import cache_buckets, cache_entries
 from sim.kernel.state.tables import annex
+from sim.kernel.transport._parcels import append_to_stream
 from sim.model._reasons import Reason, Reasons
 from sim.model.steps.hooked import STEPS
 from sim.systems.stores.commands import (
@@ -49,6 +51,8 @@ NEW_COUNT, LOG_FACTOR = 5, 10
 With LFU, an entry's `visited` holds the minute of its last use, above an 8-bit counter.
 """
 
+_MAX_REPLICAS = 9
+
 ROLE = row_type(
     ("serves", "i8"),  # 0: it is a replica, or its cluster is down
     ("takes_writes", "i8"),  # 0: too few replicas follow it
@@ -60,6 +64,13 @@ ROLE = row_type(
     ("was_full", "i8"),  # 1: it has refused a write for lack of memory
     ("log", "i8"),  # the address of its ring of writes; 0: it has no replicas
     ("logged", "i8"),  # rows that were ever written to that ring
+    ("streams", "i8"),  # replicas whose streams share a bandwidth with other traffic; 0 if nothing has one
+    ("stream_words", "i8"),  # arena offset of a word for each (`sim.kernel.transport._parcels.append_to_stream`)
+    ("replica", "i8", (_MAX_REPLICAS,)),  # their instances
+    ("round_trip_s", "f8", (_MAX_REPLICAS,)),  # to them, on an idle network
+    ("confirmation_s", "f8", (_MAX_REPLICAS,)),  # of the latest write, in ascending order
+    ("wanted", "i8"),  # replicas that WAIT waits for
+    ("timeout_s", "f8"),  # of WAIT
 )
 """Replication state of a server in a multi-server store (`sim.systems.stores.redis.server`). It survives a crash."""
 role_at = make_record_accessor(ROLE)
@@ -274,6 +285,23 @@ def _count_write(S, role, key, size):
 
 
 @kernel()
+def _replicate(S, task, role, size):
+    """Send a write to the replicas, and return how long WAIT takes."""
+    for number in range(role.streams):
+        wait_s = append_to_stream(S, S.task[task].instance, role.replica[number], size, role.stream_words + number)
+        wait_s += role.round_trip_s[number]
+        for earlier in range(number):
+            role.confirmation_s[earlier], wait_s = (
+                min(role.confirmation_s[earlier], wait_s),
+                max(role.confirmation_s[earlier], wait_s),
+            )
+        role.confirmation_s[number] = wait_s
+    if 0 < role.wanted <= role.streams:
+        return min(role.confirmation_s[role.wanted - 1], role.timeout_s)
+    return role.wait_s
+
+
+@kernel()
 def _is_served(S, task):
     """Return whether a task is the command of a process, which has used the entries itself."""
     return S.has_payloads and annex(S).task_payload[task].reply != 0
@@ -313,7 +341,7 @@ class RedisSet(Command):
     def enter(S, task, memory, seed):
         """Store a value, or fail if no room can be made for it. Return the duration of WAIT, if any."""
         if _is_served(S, task):
-            return role_at(np.uint64(memory.role)).wait_s if memory.role else 0.0
+            return _replicate(S, task, role_at(np.uint64(memory.role)), request_bytes(S, task)) if memory.role else 0.0
         if memory.role and not (
             role_at(np.uint64(memory.role)).serves and role_at(np.uint64(memory.role)).takes_writes
         ):
@@ -331,7 +359,7 @@ class RedisSet(Command):
             return 0.0
         role = role_at(np.uint64(memory.role))
         _count_write(S, role, cache_entries(S)[entry].key, cache_entries(S)[entry].size)
-        return role.wait_s
+        return _replicate(S, task, role, cache_entries(S)[entry].size)
 
 
 class RedisDelete(DeleteCommand):
@@ -359,7 +387,7 @@ class RedisDelete(DeleteCommand):
         role = role_at(np.uint64(memory.role))
         if memory.count < count:
             _count_write(S, role, np.uint64(0), 0.0)
-        return role.wait_s
+        return _replicate(S, task, role, S.edge[S.task[task].edge].request_bytes)
 
 
 class ConfirmReplication(Command):
@@ -374,7 +402,8 @@ class ConfirmReplication(Command):
         """Fail if WAIT has ended with too few replicas. The write is not undone."""
         if memory.role:
             role = role_at(np.uint64(memory.role))
-            if not role.confirms:
+            has_timed_out = role.streams > 0 and role.wanted > 0 and S.now >= S.task[task].arrived + role.timeout_s
+            if not role.confirms or has_timed_out:
                 return -1.0
             if S.task[task].call != NONE:  # the client still waits
                 role.confirmed = role.offset

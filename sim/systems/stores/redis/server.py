@@ -14,7 +14,10 @@ from dataclasses import dataclass
 from math import inf
 from typing import TYPE_CHECKING, Any
 
+import numpy as np
+
 from sim.engine._log_entries import Countdown, State
+from sim.engine._tables.devices import store_in_arena
 from sim.engine.daemons import Daemon, RpcResult
 from sim.engine.measures.lost_writes import EVENT as LOST_WRITES
 from sim.systems.registries.redis.server import NAME, REPLICATION_CRON_S, REPLICATION_TIMEOUT_S, Info, SlaveOf
@@ -241,6 +244,7 @@ class RedisStoreServer(Daemon):
                 del self._acked_s[replica.host]
         self._round_trips_s = trips_s
         self._update_role_state(sorted(trips_s.values()))
+        self._update_streams()
         awaited = sorted(trips_s, key=trips_s.__getitem__)[: self.settings.wait.replicas] if self.settings.wait else []
         for replica in linked:
             if replica in awaited:
@@ -253,6 +257,18 @@ class RedisStoreServer(Daemon):
         if self._link is None:
             self._link = ReplicationLink(self.primary.data._write_log(), messages.route(self.primary._at, self._at))
         self._link.update(self.now, messages.network.changes)
+
+    def _update_streams(self) -> None:
+        """Tell the compiled commands where to send each write, if the network has a bandwidth."""
+        tables, role, wait = self.cluster.env.tables, self.data.role, self.settings.wait
+        if not tables.state["links_unit"]:
+            return
+        if not role["stream_words"]:
+            role["stream_words"] = store_in_arena(tables.state, np.zeros(len(role["replica"]), np.int64))
+        role["streams"] = count = len(self._round_trips_s)
+        role["replica"][:count] = [tables.instance_row[replica.host] for replica in self._round_trips_s]
+        role["round_trip_s"][:count] = list(self._round_trips_s.values())
+        role["wanted"], role["timeout_s"] = (wait.replicas, wait.timeout_s) if wait else (0, 0.0)
 
     def _update_role_state(self, trips_s: list[float]) -> None:
         role, settings = self.data.role, self.settings

@@ -16,7 +16,14 @@ from sim.kernel.state.codes import NONE
 from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.rows import is_instance_up
 from sim.kernel.state.tables import STATE, annex
-from sim.systems.stores.environment import CONTROL_MESSAGE_BYTES, NEVER, are_mutually_reachable, is_running
+from sim.systems.stores.environment import (
+    CONTROL_MESSAGE_BYTES,
+    KINDS,
+    NEVER,
+    _schedule_arrival,
+    are_mutually_reachable,
+    is_running,
+)
 from sim.systems.stores.sqs import tables
 from sim.systems.stores.sqs.messages import (
     MAX_IN_FLIGHT,
@@ -76,18 +83,21 @@ def start_long_poll(S, own, c):
 def receive_batch(S, own, c, limit):
     """Give a consumer up to `limit` visible messages in one response. A lost response leaves them hidden."""
     consumer, delay_s = S.consumer[c], 0.0
+    server_node, consumer_node = S.instance[S.broker[own.row].instance].node, S.instance[consumer.instance].node
     for number in range(min(limit, consumer.room) if can_receive(S, own, c) else 0):
         m = receive_message(S, own, consumer.queue)
         if m == NONE:
             break
         if number == 0:
-            server_node = S.instance[S.broker[own.row].instance].node
-            delay_s = message_delay(S, own, server_node, S.instance[consumer.instance].node, S.message[m].bytes)
+            delay_s = message_delay(S, own, server_node, consumer_node, S.message[m].bytes)
         S.message[m].call = NONE  # earlier receipt handles are now old
         if delay_s < NEVER:
             S.message[m].calls += 1
             adjust_held_messages(S, own, c, 1)
-            schedule_event(S, own, S.now + delay_s, tables.RECEIVED, m, c)
+            size_bytes, event = S.message[m].bytes, tables.RECEIVED + KINDS * c
+            _schedule_arrival(
+                S, own.row, server_node, consumer_node, NONE, consumer.instance, size_bytes, delay_s, m, event
+            )
         else:
             _count_if_idle(S, own, m)
     start_long_poll(S, own, c)

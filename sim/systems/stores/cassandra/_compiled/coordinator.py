@@ -16,6 +16,7 @@ from sim.kernel.metrics._flows import count_read
 from sim.kernel.resources.timeouts import apply_clock_drift
 from sim.kernel.rpc import versions
 from sim.kernel.rpc.call_completion import resume_task
+from sim.kernel.state._payloads import request_bytes, response_bytes
 from sim.kernel.state.codes import _SIGNAL_STORE, ERROR, NONE, OK
 from sim.kernel.state.requests import _key_in_table, _table_of
 from sim.kernel.state.rows import signal_control_plane, signal_operation_ended
@@ -178,6 +179,16 @@ def start_write(S, store, r):
             ask_replica(S, store, r, position)
 
 
+@kernel(f8, STATE, i8, i8)
+def value_bytes(S, task_row, operation):
+    """Return the size of the value that a task writes or reads: that of its client's request or response."""
+    while S.task[task_row].parent != NONE:
+        task_row = S.task[task_row].parent
+    if S.task[task_row].edge == NONE:
+        return 0.0
+    return request_bytes(S, task_row) if operation == tables.WRITE else response_bytes(S, task_row)
+
+
 @kernel(void, STATE, STORE, i8, i8, i8)
 def coordinate(S, store, task_row, operation, signal):
     """Start a read or a write of a task's key at the server that runs the task."""
@@ -189,6 +200,8 @@ def coordinate(S, store, task_row, operation, signal):
     request, live = tables.requests(store)[r], rank_replicas(store, server, partition, level.max_distance)
     request.task, request.generation, request.needed = task_row, task.generation, level.needed
     request.signal = signal
+    if S.links_unit:
+        request.value_bytes = value_bytes(S, task_row, operation)
     if signal != NONE:  # a handler in Python may make several requests in one step
         request.key = derive(request.key, np.uint64(signal))
     has_token = take_token(S, store, partition, operation)

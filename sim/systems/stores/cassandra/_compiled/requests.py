@@ -1,6 +1,6 @@
 """Requests at a coordinator, and their messages to replicas.
 
-Messages have the latencies, losses and faults of packets, but do not queue on links. A lost one is retransmitted while
+Messages have the latencies, losses and faults of packets, and share links as parcels. A lost one is retransmitted while
 the coordinator waits. The coordinator's own replica is reached without the network.
 """
 
@@ -9,14 +9,15 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.draws import derive
-from sim.core.compiled.jit import f8, i8, kernel, u8, void
+from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.kernel.resources.timeouts import apply_clock_drift
 from sim.kernel.rpc.latency import instance_latency
 from sim.kernel.state._observations import STORE_SENT, observe
-from sim.kernel.state.codes import NONE
+from sim.kernel.state.codes import NONE, TICK
 from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.rows import free_row
-from sim.kernel.state.tables import STATE
+from sim.kernel.state.tables import STATE, annex
+from sim.kernel.transport import _parcels, _routes
 from sim.kernel.transport.packets import transit_time
 from sim.systems.stores.cassandra._compiled import tables
 from sim.systems.stores.cassandra._compiled.rows import release_row, server_of
@@ -104,6 +105,35 @@ def handle_loss(S, store, m):
     message.backoff_s = min(2.0 * message.backoff_s, store.resend_max_s)
 
 
+@kernel(b1, STORE, i8, inline=True)
+def carries_value(store, m):
+    """Return whether a message has a row's value: a write does, and so does a read's response that is not a digest."""
+    message = tables.messages(store)[m]
+    if message.phase >= tables.WRITING:
+        return message.is_response == 0
+    is_digest = store.reads_digests != 0 and message.phase == tables.FIRST_READ and message.sibling != NONE
+    return message.is_response != 0 and not is_digest
+
+
+@kernel(b1, STATE, STORE, i8, f8)
+def send_as_parcel(S, store, m, latency_s):
+    """Send a message through the bandwidths of its path. Return False if there are none."""
+    message, servers = tables.messages(store)[m], tables.servers(store)
+    request = tables.requests(store)[message.request]
+    coordinator, replica = servers[request.coordinator], servers[message.server]
+    sender, receiver = (replica.node, coordinator.node) if message.is_response else (coordinator.node, replica.node)
+    if not _parcels.has_limited_path(S, sender, receiver, NONE, NONE):
+        return False
+    owner = _routes.service_as_owner(S.instance[coordinator.instance].service)
+    size_bytes = max(store.message_bytes, request.value_bytes if carries_value(store, m) else 0.0)
+    latency_s += _routes.transmission_time(S, sender, receiver, size_bytes)
+    latency_s -= _routes.transmission_time(S, sender, receiver, store.message_bytes)
+    p = _parcels.new_parcel(S, sender, receiver, size_bytes, owner)
+    annex(S).envelope[p].expires = request.expires_s + store.resend_s  # by then, its receiver drops it
+    _parcels.send_parcel(S, p, latency_s, TICK, store.first_member + NONE, m << tables.KIND_BITS | tables.ARRIVAL)
+    return True
+
+
 @kernel(void, STATE, STORE, i8)
 def transmit(S, store, m):
     """Put a message on the network, or drop it if the coordinator no longer waits."""
@@ -116,7 +146,7 @@ def transmit(S, store, m):
     latency_s = message_latency(S, store, m, store.message_bytes)
     if latency_s < 0.0:
         handle_loss(S, store, m)
-    else:
+    elif S.links_unit == 0 or not send_as_parcel(S, store, m, latency_s):
         schedule_event(S, store, S.now + latency_s, NONE, tables.ARRIVAL, m)
 
 

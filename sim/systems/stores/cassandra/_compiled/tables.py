@@ -83,6 +83,7 @@ REQUEST = row(
     ("own_version", "i8"),  # that the same user request had written by then
     ("begun_s", "f8"),
     ("expires_s", "f8"),
+    ("value_bytes", "f8"),  # of the row that it writes or reads; only set if something has a bandwidth
 )
 
 MESSAGE = row(

@@ -1,0 +1,112 @@
+"""The entry points of the model of bandwidth. The kernel and the transport call them by address."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.jit import CompilationUnit, kernel, void
+from sim.kernel._links import messages, resources, sharing, streams, timers, transfers
+from sim.kernel.state import _link_tables, _payloads, codes
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.hooks import HOOK, state_at
+from sim.kernel.state.tables import STATE, annex
+from sim.kernel.transport import _parcels, _routes, packets
+
+
+@kernel(void, STATE)
+def handle_due_transfers(S):
+    timers.forget_fired_timers(S)
+    while S.transfers.used > 0:
+        t = annex(S).transfer_heap[0]
+        transfer = annex(S).transfer[t]
+        if transfer.due > S.now:
+            break
+        if transfer.ends <= S.now:
+            messages.complete_transfer(S, t)
+        elif transfer.expires <= S.now:
+            messages.interrupt_transfer(S, t)
+        else:
+            transfers.grow_window(S, t)
+
+
+@kernel(void, STATE)
+def review_transfers(S):
+    for t in range(S.transfers.length):
+        if annex(S).envelope[annex(S).transfer[t].packet].transfer == t + 1:
+            messages.review_transfer(S, t)
+
+
+@kernel(void, STATE)
+def read_gauges(S):
+    resources.write_gauges(S)
+    for position in range(S.transfers.used):
+        transfers.charge_progress(S, annex(S).transfer_heap[position])
+
+
+LINKS_UNIT = CompilationUnit("links")
+
+
+@LINKS_UNIT.entry(*HOOK)
+def handle_link_operation(address, row, key, value, amount, operation):
+    """Handle an event or an operation.
+
+    - SEND: the packet `row` leaves its sender. The result is 0 if it may depart at once.
+    - START_STREAM: the packet `row` is a large message in a TCP backlog. The result is 1 if it has become a transfer.
+    - APPEND: the parcel `row` belongs to the stream `value`. The result has the bits of its wait in seconds.
+    - ABORT: the caller of the attempt `row` has stopped waiting for it.
+    - SET_CAPACITY: the resource `row` now sends `amount` bytes per second.
+    - REVIEW: the network has changed, or a process has crashed.
+    - READ_GAUGES: the gauges and the usages will be read.
+    """
+    S, result = state_at(address), 0
+    if operation == _link_tables.SEND:
+        result = 1 if messages.send(S, row) else 0
+    elif operation == codes._TRANSFER_DUE:
+        handle_due_transfers(S)
+    elif operation == codes._DRAINED:
+        resources.end_draining(S, row)
+    elif operation == _link_tables.START_STREAM:
+        result = 1 if messages.start_stream(S, row) else 0
+    elif operation == _link_tables.APPEND:
+        result = np.float64(streams.append_to_stream(S, row, value)).view(np.int64)
+    elif operation == _link_tables.ABORT:
+        messages.abort_transfer(S, annex(S).task_transfer[row] - 1)
+    elif operation == _link_tables.SET_CAPACITY:
+        resources.set_capacity(S, row, amount)
+    elif operation == _link_tables.REVIEW:
+        review_transfers(S)
+    else:
+        read_gauges(S)
+        return 0
+    sharing.rebalance(S)
+    return result
+
+
+@LINKS_UNIT.entry(*HOOK)
+def run_body_step(address, row, key, value, amount, operation):
+    """Let the task `row` receive its request or send its response, apart from the first window, which travels as the
+    message itself. Return 1 if the task now waits."""
+    S = state_at(address)
+    task = S.task[row]
+    is_upload = S.step[task.pc].a != 0
+    task.pc += 1
+    is_unbuffered = S.links_unit != 0 and annex(S).edge_messages[task.edge].is_unbuffered != 0
+    if not is_unbuffered or S.edge[task.edge].route != codes.BY_NETWORK:
+        return 0
+    size_bytes = _payloads.request_bytes(S, row) if is_upload else _payloads.response_bytes(S, row)
+    transport = 0 if task.call == NONE else S.channel[S.call[task.call].channel].transport
+    size_bytes -= _routes.first_window_bytes(S, transport)
+    if size_bytes <= 0.0:
+        return 0
+    if task.call == NONE:  # the caller has closed its connection
+        task.pc = codes.FAILED_PC
+        return 0
+    client, server = packets.client_location(S, row), S.instance[task.instance].node
+    p = _parcels.new_parcel(S, client if is_upload else server, server if is_upload else client, size_bytes, task.edge)
+    packet, envelope = S.packet[p], annex(S).envelope[p]
+    packet.task, packet.task_generation, packet.key, packet.transport = row, task.generation, task.fresh, transport
+    messages.address_to_task(S, p, not is_upload)
+    envelope.event, envelope.slot, envelope.generation = codes.STEP, row, task.generation
+    task.state = codes.IN_IO
+    packets.send_packet(S, p)
+    return 1

@@ -1,0 +1,288 @@
+"""Send packets over shared resources: let them wait in buffers, and start and end their transfers."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.jit import b1, f8, i8, kernel, void
+from sim.core.distributions import sample
+from sim.kernel._links import resources, transfers, usage
+from sim.kernel.state import _path_codes, codes
+from sim.kernel.state._link_tables import CONTROL_PLANE, INTERRUPTED, TRANSFERRED, WAITED
+from sim.kernel.state.codes import DATA, NONE
+from sim.kernel.state.events import schedule
+from sim.kernel.state.hooks import distribution_data
+from sim.kernel.state.rows import allocate_row, crash_count, free_row
+from sim.kernel.state.tables import STATE, annex
+from sim.kernel.transport import _routes, packets
+
+OUT, BACK = 0, 1
+
+
+@kernel(void, STATE, i8, b1)
+def address_to_task(S, p, is_response):
+    """Fill in the envelope of a packet between the client and the server of its task."""
+    task, envelope = S.task[S.packet[p].task], annex(S).envelope[p]
+    envelope.sender_instance = task.instance if is_response else task.client_instance
+    envelope.receiver_instance = task.client_instance if is_response else task.instance
+    envelope.owner = task.edge
+    if annex(S).edge_messages[task.edge].max_rate > 0.0:
+        envelope.max_rate = annex(S).edge_messages[task.edge].max_rate
+
+
+@kernel(void, STATE, i8)
+def address_packet(S, p):
+    """Fill in the envelope of a packet that is not a parcel."""
+    packet, envelope = S.packet[p], annex(S).envelope[p]
+    envelope.sender_instance = envelope.receiver_instance = NONE
+    envelope.owner, envelope.max_rate, envelope.expires = CONTROL_PLANE, np.inf, np.inf
+    if packet.kind == codes.PEER_PACKET:
+        server = S.replica[S.peer_message[packet.peer_message].sender].instance
+        envelope.owner = _routes.service_as_owner(S.instance[server].service)
+    elif packet.task != NONE and S.task[packet.task].generation == packet.task_generation:
+        address_to_task(S, p, packet.kind in (codes.RESPONSE, codes.RESETTING))
+    elif packet.connection != NONE:
+        envelope.owner = annex(S).connection[packet.connection].edge
+
+
+@kernel(b1, STATE, i8)
+def trace_packet_path(S, p):
+    """Trace the path of a packet, and return whether it works."""
+    packet, envelope = S.packet[p], annex(S).envelope[p]
+    key = _routes.connection_key(S, p)
+    _routes.trace_path(S, packet.sender, packet.receiver, envelope.sender_instance, envelope.receiver_instance, key)
+    return not (S.path.is_broken or packets.is_partitioned(S, packet.sender, packet.receiver))
+
+
+@kernel(b1, STATE, i8, inline=True)
+def is_shared(S, p):
+    """Return whether anything but a `first_come` link limits the rate on a packet's traced path."""
+    has_window = S.transport[S.packet[p].transport].has_window
+    return S.path.capacity < np.inf or annex(S).envelope[p].max_rate < np.inf or has_window != 0
+
+
+@kernel(b1, STATE, i8)
+def is_receiver_gone(S, p):
+    """Return whether a packet's receiver would refuse or lose it, so that its sender gets no further than the first
+    window."""
+    packet, receiver = S.packet[p], annex(S).envelope[p].receiver_instance
+    return packets.is_host_down(S, packet.receiver) or (receiver != NONE and S.instance[receiver].down > 0)
+
+
+@kernel(b1, STATE, i8, inline=True)
+def is_retransmission(S, p):
+    """Return whether a packet with a transfer is one that TCP has already counted as sent."""
+    return S.packet[p].connection != NONE and annex(S).envelope[p].is_stream == 0
+
+
+@kernel(void, STATE, i8, i8, f8)
+def schedule_departure(S, p, stage, time):
+    annex(S).envelope[p].stage = stage
+    schedule(S, time, DATA, codes._DEPARTURE, p, S.packet[p].generation)
+
+
+# Transfers ------------------------------------------------------------------------------------------------------------
+
+
+@kernel(void, STATE, i8)
+def measure_round_trip(S, t):
+    """Set the round-trip time and the loss of a transfer, given its traced path. This traces the way back."""
+    transfer = annex(S).transfer[t]
+    packet, survival, time_s = S.packet[transfer.packet], S.path.survival, S.path.latency_s
+    _routes.trace_path(S, packet.receiver, packet.sender, NONE, NONE, _routes.connection_key(S, transfer.packet))
+    time_s += S.path.latency_s
+    for slot in range(S.impairments if packet.sender != packet.receiver else 0):
+        fault, is_outward = S.impairment[slot], packets.impairment_applies(S, slot, packet.sender, packet.receiver)
+        directions = int(is_outward) + int(packets.impairment_applies(S, slot, packet.receiver, packet.sender))
+        if is_outward:
+            survival *= 1.0 - fault.loss
+        if fault.latency != NONE:
+            time_s += directions * sample(S.distribution[fault.latency], distribution_data(S), packet.key, packet.index)
+    transfer.round_trip = 0.0 if S.transport[packet.transport].kind == codes.UDP else time_s
+    transfer.loss = 1.0 - survival
+
+
+@kernel(i8, STATE, i8, inline=True)
+def direction_of(S, p):
+    return OUT if S.packet[p].kind == codes.REQUEST else BACK
+
+
+@kernel(void, STATE, i8)
+def share_connection_window(S, t):
+    """Let the streams of a multiplexed connection share its window, as a resource of their own."""
+    transfer = annex(S).transfer[t]
+    flow = annex(S).connection[S.packet[transfer.packet].connection].flow[direction_of(S, transfer.packet)]
+    if flow.window_resource == 0:
+        flow.window_resource = 1 + allocate_row(S.resources, annex(S).resource)
+        resource = annex(S).resource[flow.window_resource - 1]
+        resource.station = resource.first = resource.last = NONE
+        resource.level, resource.settled, resource.backlog = np.inf, S.now, 0.0
+    window_rate = transfers.steady_window(S, t) / transfer.round_trip
+    resources.set_capacity(S, flow.window_resource - 1, window_rate)
+    transfers.attach(S, t, flow.window_resource - 1)
+
+
+@kernel(void, STATE, i8)
+def route_transfer(S, t):
+    """Put a transfer on the traced path."""
+    transfer = annex(S).transfer[t]
+    packet = S.packet[transfer.packet]
+    for position in range(S.path.length):
+        if not annex(S).resource[annex(S).path_resource[position]].is_first_come:
+            transfers.attach(S, t, annex(S).path_resource[position])
+    transfer.capacity, transfer.forwarding = S.path.capacity, _routes.forwarding_time(S, np.inf)
+    transfer.max_window = S.transport[packet.transport].window
+    measure_round_trip(S, t)
+    is_multiplexed = annex(S).envelope[transfer.packet].is_stream != 0 and S.transport[packet.transport].streams > 1
+    if is_multiplexed and transfer.round_trip > 0.0:
+        share_connection_window(S, t)
+    transfers.apply_window(S, t)
+
+
+@kernel(i8, STATE, i8, f8, f8)
+def start_transfer(S, p, size_bytes, window_bytes):
+    """Return a new transfer of a packet, which `route_transfer` then starts."""
+    packet, envelope = S.packet[p], annex(S).envelope[p]
+    t = transfers.new_transfer(S, p, size_bytes, window_bytes)
+    annex(S).transfer[t].sender_deaths = crash_count(S, envelope.sender_instance)
+    annex(S).transfer[t].expires = max(envelope.expires, S.now)
+    if packet.task != NONE and not is_retransmission(S, p):
+        annex(S).task_transfer[packet.task] = t + 1
+    return t
+
+
+@kernel(f8, STATE, i8)
+def end_transfer(S, t):
+    """Free a transfer, and return the time at which its last byte has passed its path."""
+    transfer = annex(S).transfer[t]
+    packet = S.packet[transfer.packet]
+    passed_s = max(S.now + transfers.detach(S, t) + transfer.forwarding, transfer.earliest)
+    if packet.task != NONE and annex(S).task_transfer[packet.task] == t + 1:
+        annex(S).task_transfer[packet.task] = 0
+    if annex(S).envelope[transfer.packet].is_stream:
+        flow = annex(S).connection[packet.connection].flow[direction_of(S, transfer.packet)]
+        window = min(transfer.window, transfers.steady_window(S, t)) / transfers.segment_bytes(S, t)
+        flow.window, flow.busy = max(window, 1.0), S.now
+        if flow.window_resource and annex(S).resource[flow.window_resource - 1].count == 0:
+            free_row(S.resources, annex(S).resource, flow.window_resource - 1)
+            flow.window_resource = 0
+    transfers.free_transfer(S, t)
+    return passed_s
+
+
+@kernel(void, STATE, i8)
+def complete_transfer(S, t):
+    p = annex(S).transfer[t].packet
+    schedule_departure(S, p, TRANSFERRED, end_transfer(S, t))
+
+
+@kernel(void, STATE, i8)
+def interrupt_transfer(S, t):
+    """End a transfer whose path is broken. Its packet keeps the bytes that are still missing."""
+    transfer = annex(S).transfer[t]
+    p = transfer.packet
+    end_transfer(S, t)
+    if not is_retransmission(S, p):
+        S.packet[p].bytes -= np.floor(transfer.size - transfer.left)
+    schedule_departure(S, p, INTERRUPTED, S.now)
+
+
+@kernel(void, STATE, i8)
+def abort_transfer(S, t):
+    """End a transfer that its caller no longer waits for, and drop its message."""
+    p = annex(S).transfer[t].packet
+    end_transfer(S, t)
+    if S.packet[p].kind == codes._PARCEL:
+        packets.lose_packet(S, p)
+    else:
+        packets.discard_packet(S, p)
+
+
+@kernel(void, STATE, i8)
+def review_transfer(S, t):
+    """Reroute a transfer after a change of the network or a crash, or end it if it cannot go on."""
+    transfer = annex(S).transfer[t]
+    p = transfer.packet
+    packet, envelope = S.packet[p], annex(S).envelope[p]
+    has_sender_died = crash_count(S, envelope.sender_instance) != transfer.sender_deaths
+    transfers.detach(S, t)
+    if packets.has_sender_crashed(S, p) or not trace_packet_path(S, p) or is_receiver_gone(S, p):
+        interrupt_transfer(S, t)
+    elif has_sender_died and packet.kind == codes.RESPONSE and not is_retransmission(S, p):
+        S.task[packet.task].result = codes.RESET  # the sender's host closes the connection
+        complete_transfer(S, t)
+    elif has_sender_died or not transfers.has_room_for_path(S):
+        interrupt_transfer(S, t)
+    else:
+        route_transfer(S, t)
+
+
+# Packets --------------------------------------------------------------------------------------------------------------
+
+
+@kernel(b1, STATE, i8)
+def send(S, p):
+    """Pass a packet through the shared resources of its path. Return False if there are none, so that it can depart.
+
+    At a full buffer, UDP and TCP lose the packet. Any other sender holds its first window back, and so the whole
+    message becomes a transfer. So does TCP with a retransmission, since its window has shrunk by then.
+    """
+    packet, envelope = S.packet[p], annex(S).envelope[p]
+    if packet.kind != codes._PARCEL:
+        address_packet(S, p)
+    if not trace_packet_path(S, p):
+        is_lost = S.network.has_transfers != 0 or packet.kind == codes._PARCEL
+        if is_lost:  # here, so that it cannot skip its transfer if the route changes under it
+            packets.lose_packet(S, p)
+        return is_lost
+    envelope.is_stream, envelope.has_first_come = 0, S.path.first_come_byte_s > 0.0
+    first_bytes = packet.bytes
+    if packet.connection == NONE:  # TCP has split its messages itself
+        first_bytes = min(packet.bytes, _routes.first_window_bytes(S, packet.transport))
+    if resources.settle_path(S) and packet.bytes > 0.0:
+        if packet.kind != codes._PARCEL and S.transport[packet.transport].kind != codes.IDEAL:
+            if packet.tries == 0:
+                packets.lose_packet(S, p)
+                return True
+            envelope.expires = S.now + packets.retransmission_timeout(S, p)
+        first_bytes = 0.0
+    if packet.bytes > 0.0:
+        usage.charge_message(S, envelope.owner, packet.bytes, first_bytes)
+    if not is_shared(S, p):
+        return False
+    passed_s = resources.enqueue_on_path(S, first_bytes) + _routes.forwarding_time(S, first_bytes)
+    has_rest = first_bytes < packet.bytes and not is_receiver_gone(S, p) and transfers.has_room_for_path(S)
+    passed_s = S.now + max(passed_s, (packet.bytes if has_rest else first_bytes) / envelope.max_rate)
+    if passed_s == S.now and not has_rest:
+        return False
+    packets._trace_wait(S, p, _path_codes.BANDWIDTH)
+    if has_rest:
+        t = start_transfer(S, p, packet.bytes - first_bytes, _routes.first_window_bytes(S, packet.transport))
+        annex(S).transfer[t].earliest = passed_s
+        route_transfer(S, t)
+    else:
+        schedule_departure(S, p, WAITED, passed_s)
+    return True
+
+
+@kernel(b1, STATE, i8)
+def start_stream(S, p):
+    """Turn a message in a TCP connection's backlog into a transfer, if its path is shared and works. Its last window
+    returns to the backlog afterwards. Return whether it is a transfer now."""
+    packet, envelope = S.packet[p], annex(S).envelope[p]
+    address_packet(S, p)
+    if not trace_packet_path(S, p) or not is_shared(S, p) or S.path.first_come_byte_s > 0.0:
+        return False
+    if is_receiver_gone(S, p) or not transfers.has_room_for_path(S):
+        return False
+    rules, last_bytes = S.transport[packet.transport], _routes.first_window_bytes(S, packet.transport)
+    window_bytes = annex(S).connection[packet.connection].flow[direction_of(S, p)].window * rules.segment
+    envelope.is_stream = 1
+    t = start_transfer(S, p, packet.bytes - last_bytes, min(window_bytes, rules.window))
+    transfer = annex(S).transfer[t]
+    if transfer.window > last_bytes:
+        transfer.is_bursting = 1
+        transfer.grows = S.now + (transfer.window - last_bytes) / min(S.path.capacity, envelope.max_rate)
+    packets._trace_wait(S, p, _path_codes.BANDWIDTH)
+    route_transfer(S, t)
+    return True

@@ -1,0 +1,134 @@
+"""The backlog and the gauges of a link or an interface, and the time that a message waits in its buffer."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.jit import f8, i8, kernel, void
+from sim.kernel.state import codes
+from sim.kernel.state._link_tables import RESOURCE
+from sim.kernel.state.codes import DATA, NONE
+from sim.kernel.state.events import schedule
+from sim.kernel.state.tables import STATE, annex
+
+STANDING_SHARE = 0.75
+"""The mean share of its buffer that long transfers fill. Loss-based TCP keeps it between half full and full."""
+
+
+@kernel(f8, RESOURCE, f8, inline=True)
+def backlog_after(resource, elapsed_s):
+    return max(resource.backlog + (resource.load - resource.capacity) * elapsed_s, 0.0)
+
+
+@kernel(f8, RESOURCE, f8, inline=True)
+def busy_time(resource, elapsed_s):
+    """Return the bytes that a resource has sent since it was settled, as seconds at its capacity."""
+    return min((resource.backlog + resource.load * elapsed_s) / resource.capacity, elapsed_s)
+
+
+@kernel(void, RESOURCE, f8, inline=True)
+def settle(resource, now):
+    """Bring a resource's backlog and integrals up to date. Call this before its load or its capacity changes."""
+    elapsed_s = now - resource.settled
+    if elapsed_s > 0.0:
+        resource.busy_area += busy_time(resource, elapsed_s)
+        resource.present_area += resource.count * elapsed_s
+        resource.backlog, resource.settled = backlog_after(resource, elapsed_s), now
+
+
+@kernel(void, STATE, i8, inline=True)
+def mark_dirty(S, r):
+    """Queue a resource for `sharing.rebalance`."""
+    resource = annex(S).resource[r]
+    if resource.is_dirty:
+        return
+    resource.is_dirty, resource.next_dirty = 1, 0
+    if S.network.first_dirty == 0:
+        S.network.first_dirty = r + 1
+    else:
+        annex(S).resource[S.network.last_dirty - 1].next_dirty = r + 1
+    S.network.last_dirty = r + 1
+
+
+@kernel(void, STATE, i8)
+def check_backlog(S, r):
+    """Pause the transfers of a settled resource if its backlog needs the room that they leave in the buffer."""
+    resource = annex(S).resource[r]
+    if resource.is_draining or resource.count == 0 or resource.station == NONE:
+        return
+    drained_s = S.now + resource.backlog / resource.capacity
+    if resource.backlog > (1.0 - STANDING_SHARE) * resource.buffer and drained_s > S.now:
+        resource.is_draining = 1
+        mark_dirty(S, r)
+        schedule(S, drained_s, DATA, codes._DRAINED, r, 0)
+
+
+@kernel(void, STATE, i8)
+def end_draining(S, r):
+    resource = annex(S).resource[r]
+    settle(resource, S.now)
+    resource.is_draining = 0
+    mark_dirty(S, r)
+    check_backlog(S, r)
+
+
+@kernel(f8, RESOURCE, f8, inline=True)
+def standing_queue_s(resource, now):
+    """Return the wait behind the bytes that transfers keep in the buffer of their bottleneck, in seconds. That queue
+    grows at the link's rate, as in slow start, and shrinks when the transfers end."""
+    room_s = min(resource.standing, resource.buffer - resource.backlog) / resource.capacity
+    return max(min(room_s, min(now - resource.limits_since, resource.limits_until - now)), 0.0)
+
+
+@kernel(f8, STATE, f8)
+def enqueue_on_path(S, size_bytes):
+    """Add bytes to the backlogs of the traced path, which must be settled. Return the seconds until they have passed.
+
+    The backlogs are sent at the same time, so the longest one decides. Standing queues persist, so they add up.
+    """
+    longest_s, standing_s = 0.0, 0.0
+    for position in range(S.path.length):
+        r = annex(S).path_resource[position]
+        resource = annex(S).resource[r]
+        if resource.is_first_come:
+            continue
+        own_standing_s = standing_queue_s(resource, S.now) if resource.count else 0.0
+        resource.backlog += size_bytes
+        backlog_s = resource.backlog / resource.capacity
+        longest_s, standing_s = max(longest_s, backlog_s), standing_s + own_standing_s
+        if size_bytes > 0.0:
+            resource.present_area += backlog_s + own_standing_s
+            check_backlog(S, r)
+    return longest_s + standing_s
+
+
+@kernel(i8, STATE)
+def settle_path(S):
+    """Settle the resources of the traced path, and return whether the buffer of one of them is full."""
+    is_full = 0
+    for position in range(S.path.length):
+        resource = annex(S).resource[annex(S).path_resource[position]]
+        settle(resource, S.now)
+        is_full |= resource.backlog > resource.buffer
+    return is_full
+
+
+@kernel(void, STATE, i8, f8)
+def set_capacity(S, r, bytes_per_s):
+    resource = annex(S).resource[r]
+    settle(resource, S.now)
+    resource.capacity = bytes_per_s
+    mark_dirty(S, r)
+
+
+@kernel(void, STATE)
+def write_gauges(S):
+    """Copy the integrals of all fairly shared resources to their instance rows. Settling them here would make the last
+    bits of results depend on when they are read."""
+    for r in range(S.network.fixed_resources):
+        resource = annex(S).resource[r]
+        if not resource.is_first_come:
+            station, elapsed_s = S.instance[resource.station], S.now - resource.settled
+            station.busy_area = resource.busy_area + busy_time(resource, elapsed_s)
+            station.in_system_area = resource.present_area + resource.count * elapsed_s
+            station.queue_area = np.maximum(station.in_system_area - station.busy_area, station.queue_area)

@@ -1,0 +1,137 @@
+"""Max-min fair rates of transfers, updated only where they change.
+
+Each resource has a *level*, and a transfer's rate is the lowest level on its path, or its own limit if that is lower.
+The rates are max-min fair when no resource is overloaded, and each one with a finite level is full: every transfer then
+has a full resource at which no other is faster. A resource that violates this gets the level that fills it, given what
+its transfers could send elsewhere. That changes some rates, and so the loads of other resources, until none is left.
+"""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.jit import b1, f8, i8, kernel, void
+from sim.kernel._links.resources import STANDING_SHARE, check_backlog, mark_dirty, settle
+from sim.kernel._links.timers import reschedule, set_timer
+from sim.kernel.state._link_tables import RESOURCE, TRANSFER
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.tables import STATE, annex
+
+ROUNDING = 1e-9
+"""The share of its capacity by which the load of a full resource may differ from it."""
+CROWD = 256
+"""A resource with more transfers than this may be off by 1 / CROWD. A change of one transfer then costs no more than
+with this many. The excess joins its backlog, so it still sends no more than its capacity."""
+MAX_UPDATES = 1 << 22
+"""A bound on the work of one `rebalance`, so that rounding cannot keep it from ending."""
+
+
+@kernel(void, TRANSFER, f8, inline=True)
+def advance(transfer, now):
+    transfer.left = max(transfer.left - transfer.rate * (now - transfer.updated), 0.0)
+    transfer.updated = now
+
+
+@kernel(f8, STATE, i8, i8, inline=True)
+def allowed_rate(S, t, ignored):
+    """Return the rate that a transfer's limit and all its resources except `ignored` allow."""
+    rate, c = annex(S).transfer[t].limit, annex(S).transfer[t].crossings
+    while c != NONE:
+        crossing = annex(S).crossing[c]
+        if crossing.resource != ignored:
+            rate = min(rate, annex(S).resource[crossing.resource].level)
+        c = crossing.sibling
+    return rate
+
+
+@kernel(void, STATE, i8, f8)
+def set_rate(S, t, rate):
+    transfer = annex(S).transfer[t]
+    advance(transfer, S.now)
+    change, c = rate - transfer.rate, transfer.crossings
+    transfer.rate = rate
+    while c != NONE and change != 0.0:
+        r = annex(S).crossing[c].resource
+        resource = annex(S).resource[r]
+        settle(resource, S.now)
+        resource.load += change
+        mark_dirty(S, r)
+        c = annex(S).crossing[c].sibling
+    reschedule(S, t)
+
+
+@kernel(f8, RESOURCE, inline=True)
+def available_rate(resource):
+    return 0.0 if resource.is_draining else resource.capacity
+
+
+@kernel(b1, RESOURCE, inline=True)
+def is_unbalanced(resource):
+    excess = resource.load - available_rate(resource)
+    tolerance = resource.capacity * (ROUNDING if resource.count <= CROWD else 1.0 / CROWD)
+    return excess > tolerance or (resource.level < np.inf and excess < -tolerance)
+
+
+@kernel(f8, STATE, i8)
+def filling_level(S, r):
+    """Return the level at which a resource is full; inf if its transfers cannot fill it. Leave their demands in
+    `demand`."""
+    resource, demands = annex(S).resource[r], annex(S).demand
+    available, total, c = available_rate(resource), 0.0, resource.first
+    for position in range(resource.count):
+        demands[position] = allowed_rate(S, annex(S).crossing[c].transfer, r)
+        total += demands[position]
+        c = annex(S).crossing[c].next
+    if total <= available + ROUNDING * resource.capacity:
+        return np.inf
+    level, satisfied = available / resource.count, 0
+    while True:
+        used, below = 0.0, 0
+        for position in range(resource.count):
+            if demands[position] < level:
+                used += demands[position]
+                below += 1
+        if below <= satisfied or below == resource.count:
+            return level
+        level, satisfied = (available - used) / (resource.count - below), below
+
+
+@kernel(void, STATE, i8)
+def balance(S, r):
+    """Give a resource the level that fills it, and note how much the transfers that it limits can queue there."""
+    resource = annex(S).resource[r]
+    settle(resource, S.now)
+    level = resource.level = filling_level(S, r)
+    load, queued, left, c = 0.0, 0.0, 0.0, resource.first
+    for position in range(resource.count):
+        t = annex(S).crossing[c].transfer
+        transfer, rate = annex(S).transfer[t], min(annex(S).demand[position], level)
+        if rate != transfer.rate:
+            set_rate(S, t, rate)
+        if rate == level:
+            own_left = transfer.left - rate * (S.now - transfer.updated)
+            queued += max(min(transfer.max_window, own_left) - rate * transfer.round_trip, 0.0)
+            left += own_left
+        load += rate
+        c = annex(S).crossing[c].next
+    resource.load = load
+    if not resource.is_draining:
+        if resource.standing == 0.0:
+            resource.limits_since = S.now
+        resource.standing = min(STANDING_SHARE * resource.buffer, queued)
+        resource.limits_until = S.now + left / resource.capacity
+
+
+@kernel(void, STATE)
+def rebalance(S):
+    """Restore max-min fair rates after changes, and set the timer of the transfers."""
+    updates = 0
+    while S.network.first_dirty:
+        r = S.network.first_dirty - 1
+        resource = annex(S).resource[r]
+        check_backlog(S, r)
+        if updates < MAX_UPDATES and is_unbalanced(resource):
+            balance(S, r)
+            updates += 1
+        S.network.first_dirty, resource.is_dirty = resource.next_dirty, 0
+    set_timer(S)

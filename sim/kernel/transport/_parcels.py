@@ -1,0 +1,57 @@
+"""Parcels: the bytes of messages that are not calls, such as those of stores, brokers and daemons.
+
+The sender of such a message decides on its latency and its loss, with `transit_time`. It then sends a parcel, which
+uses the same links and interfaces as a call, and triggers an event when it has passed them. If its path breaks, the
+event comes at once, and the sender must check that the message can still arrive.
+"""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.addresses import address_of, call_by_address
+from sim.core.compiled.jit import b1, f8, i8, kernel, void
+from sim.kernel.state import _link_tables, codes
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.tables import STATE, annex
+from sim.kernel.transport import _routes, packets
+
+
+@kernel(b1, STATE, i8, i8, i8, i8)
+def has_limited_path(S, sender, receiver, sender_instance, receiver_instance):
+    """Return whether there is a bandwidth between two locations, or between two instances there (or -1)."""
+    if S.links_unit == 0:
+        return False
+    _routes.trace_path(S, sender, receiver, sender_instance, receiver_instance, _routes.pair_key(S, sender, receiver))
+    return S.path.length > 0
+
+
+@kernel(i8, STATE, i8, i8, f8, i8)
+def new_parcel(S, sender, receiver, size_bytes, owner):
+    """Allocate a parcel between two locations. The caller may then change its envelope."""
+    p = packets.new_packet(S, codes._PARCEL, 0, sender, receiver, np.uint64(0), 0)
+    S.packet[p].bytes = np.ceil(size_bytes)
+    envelope = annex(S).envelope[p]
+    envelope.sender_instance = envelope.receiver_instance = NONE
+    envelope.owner, envelope.event, envelope.delay = owner, _link_tables.NO_EVENT, 0.0
+    envelope.max_rate = envelope.expires = np.inf
+    return p
+
+
+@kernel(void, STATE, i8, f8, i8, i8, i8)
+def send_parcel(S, p, transit_s, event, slot, generation):
+    """Send a parcel, and schedule an event for its arrival. `transit_s` is its time on an idle network."""
+    packet, envelope = S.packet[p], annex(S).envelope[p]
+    envelope.delay = max(transit_s - _routes.transmission_time(S, packet.sender, packet.receiver, packet.bytes), 0.0)
+    envelope.event, envelope.slot, envelope.generation = event, slot, generation
+    packets.send_packet(S, p)
+
+
+@kernel(f8, STATE, i8, i8, f8, i8)
+def append_to_stream(S, sender_instance, receiver_instance, size_bytes, stream):
+    """Add bytes to a replication stream that nothing waits for, and return an estimate of the seconds that they wait
+    for bandwidth. `stream` is a word of the arena in which the stream's transfer is remembered."""
+    sender, receiver = S.instance[sender_instance], S.instance[receiver_instance]
+    p = new_parcel(S, sender.node, receiver.node, size_bytes, _routes.service_as_owner(sender.service))
+    bits = call_by_address(S.links_unit, address_of(S), p, np.uint64(0), stream, 0.0, _link_tables.APPEND)
+    return np.int64(bits).view(np.float64)

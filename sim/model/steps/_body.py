@@ -1,0 +1,32 @@
+"""The steps of a service with `buffering: false`, in which a worker receives a request or sends a response."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from sim.model import _waits
+from sim.model.steps import hooked
+from sim.model.steps.program import StepProgramBuilder
+from sim.model.steps.step import DemandCollector, Step
+
+
+@dataclass(frozen=True, slots=True)
+class BodyTransfer(Step):
+    """Waits until a message, apart from its first window, has crossed the network. It fails if the caller leaves."""
+
+    is_upload: bool
+
+    shares_draw = True
+
+    def add_demand(self, to: DemandCollector, reached: float) -> None:
+        to.add_caveat("the time for which uploads and downloads hold a worker is not counted")
+
+    def _waits_for(self) -> _waits.Wait:
+        return _waits.Wait(_waits.NETWORK, "upload" if self.is_upload else "download")
+
+
+def lower(step: BodyTransfer, program: StepProgramBuilder, path: str, level: int) -> None:
+    """Compile the step into a kernel instruction (operand `a`: 1 for an upload)."""
+    from sim.kernel._links.entry import LINKS_UNIT, run_body_step
+
+    program.emit(hooked._CONTROL_CODE, path, a=step.is_upload, hook=LINKS_UNIT.address(run_body_step))
