@@ -11,7 +11,7 @@ import numpy as np
 from sim.answer._tables.demand import analysed_names
 from sim.answer._tables.members import calls_at
 from sim.answer._tables.usage import Usage
-from sim.engine.observed._link_usage import logged_link_users
+from sim.engine.observed._link_usage import COMPONENT, LINK_USAGE
 from sim.engine.observed._more_windows import recorded_total
 from sim.engine.observed.peaks import arrivals_per_window
 from sim.experiment.bottleneck._activity import activities
@@ -99,7 +99,7 @@ def _station(usage: Usage) -> MeasuredStation | None:
         return max(logged, key=lambda station: station.busy, default=None)
     if family.kind == "link":
         link = MeasuredStation(str(family.key), 1.0, math.nan, kind="link", members=tuple(usage.members[0]))
-        return link if logged_link_users(runs[0]) else None
+        return link if runs[0].logged(LINK_USAGE, COMPONENT) else None
     if family.kind in WITHOUT_USERS:
         return None
     members = tuple(f"{name} {family.channel_pool}".rstrip() for name in usage.members[0])

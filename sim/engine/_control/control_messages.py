@@ -97,6 +97,8 @@ class MessageRoute:
     def latency_s(self, size_bytes: float) -> float:
         """Return the latency of a message sent now, in seconds; negative if it is lost."""
         if self._network.is_constant:
+            if self._has_bandwidths:
+                return float(self._call_kernel(message_time_entry_point, size_bytes, 0, 0))
             if self._constant_latency_s is None:
                 self._constant_latency_s = self._call_kernel(message_time_entry_point, 0.0, 0, 0)
             return self._constant_latency_s

@@ -10,7 +10,7 @@ import numpy as np
 
 from sim.core.distributions import Distribution
 from sim.core.errors import DsimError
-from sim.engine._tables.network import LinkChange, LinkTables, _has_interfaces, has_constant_latency
+from sim.engine._tables.network import LinkChange, LinkTables, _has_random_delays
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import CAPACITY
 from sim.kernel.transport.packets import RECEIVES, SENDS
@@ -29,12 +29,12 @@ class NetworkFaults:
         self._set_capacity: Callable[[int, float], object] = lambda resource, bytes_per_s: None
         self._change_later: Callable[[float, Callable[[], None]], object] = lambda delay_s, change: change()
         """The cluster sets these two: they change a fairly shared bandwidth, and change the routes after a delay."""
-        self._is_steady = has_constant_latency(tables.model.network) and not _has_interfaces(tables.model)
+        self._is_steady = not _has_random_delays(tables.model.network)
         self._in_force = self.changes = 0
         """The number of active faults, and the topology version: how often a fault has begun or ended."""
         self.is_constant = self._is_steady
-        """True while no fault is active and nothing is random, so that a message's latency depends only on its two
-        ends."""
+        """True while no fault is active and nothing is random, so that a message's latency on an idle network depends
+        only on its two ends and its size."""
 
     def was_route_cut_since(self, sender: str | None, receiver: str | None, changes: int) -> bool:
         """Return whether a link on the route between two sites has gone down since network change number `changes`."""

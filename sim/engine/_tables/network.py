@@ -28,10 +28,15 @@ def has_only_latency(link: Link) -> bool:
 
 def has_constant_latency(network: Network) -> bool:
     """Return whether, without faults, a message's latency depends only on its two ends."""
-    latencies = [network.same_node, *(link.latency for link in network.links.values())]
-    return all(map(has_only_latency, network.links.values())) and all(
-        isinstance(latency, Constant | None) for latency in latencies
-    )
+    return all(map(has_only_latency, network.links.values())) and not _has_random_delays(network)
+
+
+def _has_random_delays(network: Network) -> bool:
+    """Return whether, without faults, the same message can take different times on an idle network."""
+    links = network.links.values()
+    latencies = [network.same_node, *(link.latency for link in links)]
+    is_noisy = any(link.jitter is not None or link.loss > 0.0 for link in links)
+    return is_noisy or not all(isinstance(latency, Constant | None) for latency in latencies)
 
 
 def _has_interfaces(model: Model) -> bool:

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
 from typing import Literal, NamedTuple
 
 from sim.engine.observed.run import Run
 
 COMPONENT, LINK_USAGE = "network", "link_usage"
-"""The event, logged at the end of a run, whose subject is a link's gauge and whose detail lists its `LinkUser`s."""
+"""The event, logged at the end of a run, whose detail is a JSON list of rows: a link, and the fields of a
+`LinkUser`."""
 
 
 class LinkUser(NamedTuple):
@@ -25,14 +25,10 @@ class LinkUser(NamedTuple):
     """Its first and its last use of the link."""
 
 
-def users_to_json(users: Iterable[LinkUser]) -> str:
-    return json.dumps(list(users), ensure_ascii=False)
-
-
-def users_from_json(text: str) -> list[LinkUser]:
-    return [LinkUser(*user) for user in json.loads(text)]
-
-
-def logged_link_users(run: Run) -> dict[str, str]:
-    """Return the users of each link that was used, as JSON. Results of dsim 0.6.0 have none."""
-    return {line.subject: line.detail for line in run.logged(LINK_USAGE, COMPONENT)}
+def link_users(run: Run) -> dict[str, list[LinkUser]]:
+    """Return the users of each link that was used, by the name of its gauge. Results of dsim 0.6.0 have none."""
+    found: dict[str, list[LinkUser]] = {}
+    for line in run.logged(LINK_USAGE, COMPONENT):
+        for link, *user in json.loads(line.detail):
+            found.setdefault(link, []).append(LinkUser(*user))
+    return found

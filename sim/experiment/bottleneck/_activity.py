@@ -14,7 +14,7 @@ from functools import cached_property
 import numpy as np
 
 from sim.core.names import CallName, Endpoint, _FlowName
-from sim.engine.observed._link_usage import logged_link_users
+from sim.engine.observed._link_usage import LinkUser, link_users
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Run, Scope
 from sim.model.steps.transaction import TRANSACTION_ENDPOINT
@@ -147,8 +147,8 @@ class Activity:
         return found
 
     @cached_property
-    def link_users(self) -> dict[str, str]:
-        return logged_link_users(self.run)
+    def link_users(self) -> dict[str, list[LinkUser]]:
+        return link_users(self.run)
 
     @cached_property
     def job_flows(self) -> dict[_FlowName, Scope]:

@@ -13,7 +13,6 @@ import numpy as np
 
 from sim.core.names import BacklogName
 from sim.core.station_kinds import _PROCESS_RESOURCE, resource_kind
-from sim.engine.observed._link_usage import users_from_json
 from sim.engine.observed._more_windows import (
     CORES,
     LOCK,
@@ -290,7 +289,7 @@ def _link(activity: Activity, station: MeasuredStation) -> Occupancy | None:
     measured_s = activity.run.duration_s - activity.run.warmup_s
 
     def parts() -> Iterator[Part]:
-        for one in link_shares(activity, users_from_json(activity.link_users.get(station.members[0], "[]"))):
+        for one in link_shares(activity, activity.link_users.get(station.members[0], [])):
             own = activity.mean(held * one.shares), activity.mean(waiting * one.shares)
             yield Part(one.endpoint, one.flows, *own, float(activity.weights.sum()) * one.messages / measured_s)
 

@@ -5,8 +5,8 @@ sent. That is all that happens to a small message. The rest of a larger one is a
 resources at once, at its max-min fair rate. A message departs when both parts are through, and then takes the latencies
 and losses of its links as a packet. So nothing jumps at the size at which transfers begin.
 
-A resource sends its capacity as long as it has a backlog. If that fills a quarter of the buffer, its transfers pause
-until it is gone. So small messages take their share of the capacity, without changing a rate each time.
+A resource sends its capacity as long as it has a backlog. If that fills a quarter of the buffer, its transfers are
+throttled until it is gone. So small messages take their share of the capacity, without changing a rate each time.
 
 - `resources`: backlogs, waits in buffers, and gauges.
 - `usage`: charge bytes to their owners.
@@ -14,6 +14,6 @@ until it is gone. So small messages take their share of the capacity, without ch
 - `sharing`: max-min fair rates.
 - `transfers`: the path, window and progress of a transfer.
 - `messages`: start and end the transfers of packets.
-- `streams`: replication streams whose messages are not simulated one by one.
+- `streams`: replication streams, each of which has at most one transfer at a time.
 - `entry`: the entry points of this compilation unit, which a run without a bandwidth does not load.
 """

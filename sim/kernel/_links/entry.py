@@ -60,11 +60,14 @@ def handle_link_operation(address, row, key, value, amount, operation):
     """
     S, result = state_at(address), 0
     if operation == _link_tables.SEND:
-        result = 1 if messages.send(S, row) else 0
+        is_waiting = S.packet[row].kind == codes.PEER_PACKET and streams.waits_in_stream(S, row)
+        result = 1 if is_waiting or messages.send(S, row) else 0
     elif operation == codes._TRANSFER_DUE:
         handle_due_transfers(S)
     elif operation == codes._DRAINED:
         resources.end_draining(S, row)
+    elif operation == codes._STREAM_FREE:
+        streams.resume_stream(S, row)
     elif operation == _link_tables.START_STREAM:
         result = 1 if messages.start_stream(S, row) else 0
     elif operation == _link_tables.APPEND:

@@ -7,6 +7,7 @@ import numpy as np
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.core.distributions import sample
 from sim.kernel._links import resources, transfers, usage
+from sim.kernel.replication.messages import peer_row
 from sim.kernel.state import _path_codes, codes
 from sim.kernel.state._link_tables import CONTROL_PLANE, INTERRUPTED, TRANSFERRED, WAITED
 from sim.kernel.state.codes import DATA, NONE
@@ -38,7 +39,7 @@ def address_packet(S, p):
     envelope.owner, envelope.max_rate, envelope.expires = CONTROL_PLANE, np.inf, np.inf
     if packet.kind == codes.PEER_PACKET:
         server = S.replica[S.peer_message[packet.peer_message].sender].instance
-        envelope.owner = _routes.service_as_owner(S.instance[server].service)
+        envelope.sender_instance, envelope.owner = server, _routes.service_as_owner(S.instance[server].service)
     elif packet.task != NONE and S.task[packet.task].generation == packet.task_generation:
         address_to_task(S, p, packet.kind in (codes.RESPONSE, codes.RESETTING))
     elif packet.connection != NONE:
@@ -63,8 +64,6 @@ def is_shared(S, p):
 
 @kernel(b1, STATE, i8)
 def is_receiver_gone(S, p):
-    """Return whether a packet's receiver would refuse or lose it, so that its sender gets no further than the first
-    window."""
     packet, receiver = S.packet[p], annex(S).envelope[p].receiver_instance
     return packets.is_host_down(S, packet.receiver) or (receiver != NONE and S.instance[receiver].down > 0)
 
@@ -139,12 +138,21 @@ def route_transfer(S, t):
     transfers.apply_window(S, t)
 
 
+@kernel(i8, STATE, i8)
+def stream_of(S, p):
+    """Return the replication stream that carries a message between the members of a replica group."""
+    message = S.peer_message[S.packet[p].peer_message]
+    return peer_row(S, message.sender, message.receiver)
+
+
 @kernel(i8, STATE, i8, f8, f8)
 def start_transfer(S, p, size_bytes, window_bytes):
     """Return a new transfer of a packet, which `route_transfer` then starts."""
     packet, envelope = S.packet[p], annex(S).envelope[p]
     t = transfers.new_transfer(S, p, size_bytes, window_bytes)
     annex(S).transfer[t].sender_deaths = crash_count(S, envelope.sender_instance)
+    if packet.kind == codes.PEER_PACKET:
+        annex(S).peer_stream[stream_of(S, p)].is_busy = 1
     annex(S).transfer[t].expires = max(envelope.expires, S.now)
     if packet.task != NONE and not is_retransmission(S, p):
         annex(S).task_transfer[packet.task] = t + 1
@@ -166,6 +174,8 @@ def end_transfer(S, t):
         if flow.window_resource and annex(S).resource[flow.window_resource - 1].count == 0:
             free_row(S.resources, annex(S).resource, flow.window_resource - 1)
             flow.window_resource = 0
+    if packet.kind == codes.PEER_PACKET:
+        schedule(S, S.now, DATA, codes._STREAM_FREE, stream_of(S, transfer.packet), 0)
     transfers.free_transfer(S, t)
     return passed_s
 
@@ -221,6 +231,15 @@ def review_transfer(S, t):
 
 
 @kernel(b1, STATE, i8)
+def is_turned_away(S, p):
+    """Return whether a new message would be refused or lost, so that its sender gets no further than the first
+    window."""
+    receiver = annex(S).envelope[p].receiver_instance
+    is_closed = S.packet[p].kind == codes.REQUEST and receiver != NONE and S.instance[receiver].closed != 0
+    return is_receiver_gone(S, p) or (is_closed and S.packet[p].connection == NONE)
+
+
+@kernel(b1, STATE, i8)
 def send(S, p):
     """Pass a packet through the shared resources of its path. Return False if there are none, so that it can depart.
 
@@ -251,7 +270,7 @@ def send(S, p):
     if not is_shared(S, p):
         return False
     passed_s = resources.enqueue_on_path(S, first_bytes) + _routes.forwarding_time(S, first_bytes)
-    has_rest = first_bytes < packet.bytes and not is_receiver_gone(S, p) and transfers.has_room_for_path(S)
+    has_rest = first_bytes < packet.bytes and not is_turned_away(S, p) and transfers.has_room_for_path(S)
     passed_s = S.now + max(passed_s, (packet.bytes if has_rest else first_bytes) / envelope.max_rate)
     if passed_s == S.now and not has_rest:
         return False

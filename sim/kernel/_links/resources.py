@@ -13,6 +13,9 @@ from sim.kernel.state.tables import STATE, annex
 
 STANDING_SHARE = 0.75
 """The mean share of its buffer that long transfers fill. Loss-based TCP keeps it between half full and full."""
+SHARE_WHILE_DRAINING = 0.125
+"""The share of its capacity that a resource leaves to transfers while it sends a backlog. If it left none, one byte
+beyond the first window could wait for a whole busy period."""
 
 
 @kernel(f8, RESOURCE, f8, inline=True)
@@ -52,11 +55,11 @@ def mark_dirty(S, r):
 
 @kernel(void, STATE, i8)
 def check_backlog(S, r):
-    """Pause the transfers of a settled resource if its backlog needs the room that they leave in the buffer."""
+    """Throttle the transfers of a settled resource if its backlog needs the room that they leave in the buffer."""
     resource = annex(S).resource[r]
     if resource.is_draining or resource.count == 0 or resource.station == NONE:
         return
-    drained_s = S.now + resource.backlog / resource.capacity
+    drained_s = S.now + resource.backlog / ((1.0 - SHARE_WHILE_DRAINING) * resource.capacity)
     if resource.backlog > (1.0 - STANDING_SHARE) * resource.buffer and drained_s > S.now:
         resource.is_draining = 1
         mark_dirty(S, r)

@@ -11,7 +11,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
-from sim.kernel._links.resources import STANDING_SHARE, check_backlog, mark_dirty, settle
+from sim.kernel._links.resources import SHARE_WHILE_DRAINING, STANDING_SHARE, check_backlog, mark_dirty, settle
 from sim.kernel._links.timers import reschedule, set_timer
 from sim.kernel.state._link_tables import RESOURCE, TRANSFER
 from sim.kernel.state.codes import NONE
@@ -62,7 +62,7 @@ def set_rate(S, t, rate):
 
 @kernel(f8, RESOURCE, inline=True)
 def available_rate(resource):
-    return 0.0 if resource.is_draining else resource.capacity
+    return resource.capacity * (SHARE_WHILE_DRAINING if resource.is_draining else 1.0)
 
 
 @kernel(b1, RESOURCE, inline=True)

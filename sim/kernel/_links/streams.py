@@ -1,16 +1,51 @@
-"""Replication streams whose messages are not simulated one by one, such as that of Redis."""
+"""Replication streams. Each is one connection, so it gets one share of a link, however far it lags behind.
+
+The messages of a replica group wait while an earlier one is a transfer. The stream of Redis, whose messages are not
+simulated one by one, adds its bytes to that transfer.
+"""
 
 from __future__ import annotations
 
 import numpy as np
 
-from sim.core.compiled.jit import f8, i8, kernel
+from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel._links import resources, transfers
-from sim.kernel._links.messages import send, trace_packet_path
+from sim.kernel._links.messages import send, stream_of, trace_packet_path
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
+from sim.kernel.state.rows import crash_count
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import _routes, packets
+
+
+@kernel(b1, STATE, i8)
+def waits_in_stream(S, p):
+    """Queue a message between the members of a replica group if its stream is busy, and return whether it was."""
+    stream = annex(S).peer_stream[stream_of(S, p)]
+    if not stream.is_busy:
+        return False
+    S.packet[p].next = NONE
+    if stream.first == 0:
+        stream.first = p + 1
+    else:
+        S.packet[stream.last].next = p
+    stream.last = p
+    return True
+
+
+@kernel(void, STATE, i8)
+def resume_stream(S, row):
+    """Send the messages that have waited for a transfer, until one becomes the next. A crash has lost them."""
+    stream = annex(S).peer_stream[row]
+    stream.is_busy = 0
+    while stream.first != 0 and not stream.is_busy:
+        p = stream.first - 1
+        stream.first = S.packet[p].next + 1
+        message = S.peer_message[S.packet[p].peer_message]
+        if message.void or crash_count(S, S.replica[message.sender].instance) != message.deaths:
+            packets.lose_packet(S, p)
+        elif not send(S, p):
+            packets.enter_link(S, p)
 
 
 @kernel(f8, STATE, i8, f8)

@@ -23,6 +23,8 @@ from sim.kernel.state.tables import CAPACITY, STATE, annex
 
 TRANSFER_LIMIT, CROSSINGS = min(MAX_TRANSFERS, CAPACITY["transfer"]), CAPACITY["crossing"]
 MATHIS_FACTOR = 1.5
+JUST_AFTER = 1.0 + 1e-15
+"""The gauges are last read at the next floating-point number after the measured time."""
 UNLIMITED_RATE = 1e18
 """Bytes per second. Finite rates keep the sums of loads meaningful."""
 link_crossing, unlink_crossing = doubly_linked_list("first", "last", "next", "previous")
@@ -72,7 +74,8 @@ def charge_progress(S, t):
     """Charge what a transfer has sent since the last call, if that was in the measured time."""
     transfer = annex(S).transfer[t]
     sent = transfer.size - max(transfer.left - transfer.rate * (S.now - transfer.updated), 0.0)
-    c = transfer.crossings if S.cohort_start < S.now <= S.cohort_end and sent > transfer.charged else NONE
+    is_measured = S.cohort_start < S.now <= S.cohort_end * JUST_AFTER
+    c = transfer.crossings if is_measured and sent > transfer.charged else NONE
     while c != NONE:
         usage.charge(S, annex(S).crossing[c].usage, sent - transfer.charged)
         c = annex(S).crossing[c].sibling

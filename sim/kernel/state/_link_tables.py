@@ -49,7 +49,7 @@ RESOURCE = row(
     ("last", "i4"),
     ("next_dirty", "i4"),  # 1 + the next resource; 0: none
     ("is_dirty", "i2"),
-    ("is_draining", "i2"),  # 1: its transfers pause until the backlog is gone
+    ("is_draining", "i2"),  # 1: its transfers are throttled until the backlog is gone
     ("capacity", "f8"),  # bytes/s
     ("level", "f8"),  # bytes/s, the rate of the transfers that it limits; inf: it limits none
     ("load", "f8"),  # bytes/s, the sum of the rates of its transfers
@@ -128,6 +128,13 @@ ENVELOPE = row(
 )
 """What the model of bandwidth needs to know about a packet, by packet row."""
 NO_EVENT, SIGNAL = -1, -2
+
+PEER_STREAM = row(
+    ("is_busy", "i4"),  # 1: one of its messages is a transfer
+    ("first", "i4"),  # 1 + the first packet that waits behind it; 0: none
+    ("last", "i4"),
+)
+"""The connection from one member of a replica group to another, by the row of that peer."""
 
 EDGE_MESSAGES = row(
     ("max_rate", "f8"),  # bytes/s; 0: unlimited

@@ -134,6 +134,7 @@ LOAD_REPORT = 26  # a load report reaches a client
 _DEPARTURE = 27  # a packet has passed the shared resources of its path
 _TRANSFER_DUE = 28  # events of `sim.kernel._links`: a transfer may end, or its window may grow
 _DRAINED = 29  # a resource has sent its backlog
+_STREAM_FREE = 30  # the transfer of a replication stream has ended
 
 (
     SEND_REQUEST,

@@ -348,6 +348,7 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "usage": (_link_tables.USAGE, 1 << 20),
     "usage_bucket": ("i4", 1 << 16),
     "envelope": (_link_tables.ENVELOPE, TABLES["packet"][1]),
+    "peer_stream": (_link_tables.PEER_STREAM, TABLES["peer"][1]),
     "task_transfer": ("i4", TASKS),  # 1 + the transfer of its request or response; 0: none
     "edge_messages": (_link_tables.EDGE_MESSAGES, TABLES["edge"][1]),
     "disk_job": (_link_tables.DISK_JOB, TASKS),

@@ -79,11 +79,11 @@ def first_failed_exchange(address, times, exchanges, legs, count, limit):
 
 @KERNEL.entry(f8, u8, u8, i8)
 def max_message_time(address, locations, count):
-    """Return the longest transit time in seconds between any two `locations`, int64 (count,), if no latency is
-    random."""
+    """Return the longest transit time in seconds of one segment between any two `locations`, int64 (count,), if no
+    latency is random."""
     S, rows = state_at(address), integers_at(locations, count)
-    longest = 0.0
+    longest, bytes_ = 0.0, S.transport[0].segment if S.links_unit else 0.0
     for one in range(count):
         for other in range(count):
-            longest = max(longest, message_time(S, rows[one], rows[other], 0.0, np.uint64(0), 0))
+            longest = max(longest, message_time(S, rows[one], rows[other], bytes_, np.uint64(0), 0))
     return longest

@@ -49,7 +49,14 @@ def scenario(case, transport="ideal"):
         steps = [{"parallel": calls} if len(calls) > 1 else calls[0] for _, calls in sorted(rounds.items())]
         traffic["t0"] = {"to": endpoint("sw", "job", steps=steps), "arrivals": {"once": f"{START_S}s"}}
     run = {"duration": "45s", "warmup": "0s", "drain": "60s", "replications": 1, "record": "all"}
-    found = {"scenario": "case", "run": run, "network": network, "nodes": nodes, "services": services, "traffic": traffic}
+    found = {
+        "scenario": "case",
+        "run": run,
+        "network": network,
+        "nodes": nodes,
+        "services": services,
+        "traffic": traffic,
+    }
     if down := case.get("down"):
         link = {"between": [down["a"], down["b"]]}
         found["failures"] = {"cut": {"at": f"{START_S + down['at']}s", "link_down": link}}

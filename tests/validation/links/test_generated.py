@@ -1,0 +1,172 @@
+"""On generated topologies, no link carries more than its bandwidth, bytes are conserved, and rates are max-min fair."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import NamedTuple
+
+import numpy as np
+import pytest
+
+from sim.engine import Simulation
+from sim.engine.observed._link_usage import link_users
+from sim.kernel._links.resources import SHARE_WHILE_DRAINING
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.tables import annex
+from tests.validation.links import runs
+from tests.validation.links.systems import REGISTRY_NAMES, REPLICATING, STORE_NAMES, STORE_USES, system
+
+SEEDS = range(2 * max(len(STORE_NAMES), len(REGISTRY_NAMES)))
+
+
+class Flow(NamedTuple):
+    resources: frozenset[int]
+    limit: float
+
+
+def max_min_rates(flows, capacities):
+    """The reference: raise all rates together, and freeze each flow when it reaches its limit or fills a resource."""
+    rates, free, rising = {}, dict(capacities), dict(flows)
+    while rising:
+        users = Counter(resource for flow in rising.values() for resource in flow.resources)
+        shares = {resource: free[resource] / count for resource, count in users.items()}
+        bounds = {name: min([flow.limit, *map(shares.get, flow.resources)]) for name, flow in rising.items()}
+        name = min(bounds, key=bounds.get)
+        rates[name] = bounds[name]
+        for resource in rising.pop(name).resources:
+            free[resource] -= rates[name]
+    return rates
+
+
+def check_rates(state):
+    """Compare the rates of the kernel's transfers with the reference. Return how many share their bottleneck."""
+    tables, flows = annex(state), {}
+    for row in tables["transfer_heap"][: state["transfers"]["used"]].tolist():
+        resources, crossing = set(), int(tables["transfer"][row]["crossings"])
+        while crossing != NONE:
+            resources.add(int(tables["crossing"][crossing]["resource"]))
+            crossing = int(tables["crossing"][crossing]["sibling"])
+        flows[row] = Flow(frozenset(resources), float(tables["transfer"][row]["limit"]))
+    rows = tables["resource"][: state["resources"]["length"]]
+    capacities = dict(enumerate((rows["capacity"] * np.where(rows["is_draining"], SHARE_WHILE_DRAINING, 1.0)).tolist()))
+    expected = max_min_rates(flows, capacities)
+    assert {row: float(tables["transfer"][row]["rate"]) for row in flows} == pytest.approx(expected, rel=1e-6, abs=1.0)
+    return sum(
+        0.0 < rate < min([flows[row].limit, *map(capacities.get, flows[row].resources)])
+        for row, rate in expected.items()
+    )
+
+
+def test_the_generator_has_every_store_and_registry():
+    assert set(STORE_USES) == set(STORE_NAMES)
+    assert len(SEEDS) >= max(len(STORE_NAMES), len(REGISTRY_NAMES))
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_generated_system_respects_its_bandwidths(seed):
+    scenario, store = system(seed)
+    simulation, shared = Simulation(scenario.resolve(scenario.baseline)), 0
+    for time_s in np.linspace(0.5, 11.9, 25):
+        simulation.env.run(time_s)
+        shared += check_rates(simulation.tables.state)
+    assert shared >= 25
+    names = [" → ".join(ends) for ends in simulation.tables.wires.stations]
+    simulation.env.run(12.0)
+    resources = annex(simulation.tables.state)["resource"][: len(names)].copy()
+    finished = simulation.run()
+    users, utilizations = link_users(finished), runs.utilizations(finished)
+    sent = {name: sum(user.size_bytes for user in users.get(name, ())) for name in names}
+    for name, resource in zip(names, resources, strict=True):
+        unsent_bytes = sent[name] - utilizations[name] * 12.0 * resource["capacity"]
+        assert utilizations[name] <= 1.0 + 1e-9 and -20.0 < unsent_bytes < resource["buffer"] + runs.FIRST_WINDOW_BYTES
+    for switch in {end for name in names for end in name.split(" → ") if end.startswith("switch")}:
+        arriving = sum(size for name, size in sent.items() if name.endswith(f"→ {switch}"))
+        leaving = sum(size for name, size in sent.items() if name.startswith(f"{switch} →"))
+        assert arriving == pytest.approx(leaving, abs=100.0)
+    kinds = {(user.kind, user.name) for own in users.values() for user in own}
+    assert store not in REPLICATING or ("store", "s") in kinds
+
+
+def test_the_bytes_on_a_link_are_those_of_the_messages():
+    sizes = {"services.api.request": "40kB", "services.api.response": "3kB", "run.duration": "40s"}
+    for transport in ("ideal", "tcp", "udp"):
+        arrivals = {"steps": [{"at": "0s", "rate": "50/s"}, {"at": "35s", "rate": "0/s"}]}
+        finished = runs.run(changes=sizes | {"network.transport": transport, "traffic.users.arrivals": arrivals})
+        calls = finished.scope("source", "users").cohort.outcomes["ok"]
+        sent = {link: sum(user.size_bytes for user in users) for link, users in link_users(finished).items()}
+        assert sent == pytest.approx({"a → b": 200e6 + 40e3 * calls, "b → a": 1 + 3e3 * calls}, abs=2.0)
+
+
+def test_rates_on_a_busy_fat_tree_agree_with_the_reference():
+    text = """
+    run: {duration: 3s, warmup: 0s}
+    network: {topology: {fat_tree: {k: 6, latency: 10us, bandwidth: 1Gbps}}}
+    nodes: {hosts: {count: 54, cores: 2}}
+    services:
+      reader: {nodes: hosts, instances: 54, cores: 1, steps: [{call: files, balance: random}]}
+      files: {nodes: hosts, instances: 54, cores: 1, io: 0s, response: exponential(5MB)}
+    traffic: {users: {to: reader, balance: random, arrivals: {closed: {users: 120, think: 0s}}}}
+    """
+    simulation, shared = runs.simulation(text), 0
+    for time_s in (0.01, 0.5, 1.0, 2.0):
+        simulation.env.run(time_s)
+        shared += check_rates(simulation.tables.state)
+    assert shared > 400
+
+
+THIN_LINKS = """
+run: {duration: 8s, warmup: 5s}
+nodes: {db: {count: 3, zones: [a, b, c], cores: 8}, app: {zones: [x], cores: 8}}
+network:
+  across_zones: {latency: 1ms}
+  between:
+    - {zones: [a, b], latency: 1ms, bandwidth: 1Mbps}
+    - {zones: [a, c], latency: 1ms, bandwidth: 1Mbps}
+    - {zones: [b, c], latency: 1ms, bandwidth: 1Mbps}
+services: {api: {nodes: app, io: 0s}}
+traffic: {users: {to: api, arrivals: {closed: {users: 32, think: 1ms}}, key: uniform(10000)}}
+"""
+
+
+WAITS_FOR_REPLICAS = {
+    "postgres": {"synchronous": "on"},
+    "redis": {"replicas": 2, "wait": {"replicas": 1}},
+    "kafka": {"topics": {"q": {}}},
+}
+
+
+def on_thin_links(store, settings):
+    changes = {"stores.s": {store: settings | {"nodes": "db"}}, "services.api.io": None}
+    changes |= {"services.worker": {"nodes": "app", "io": "1ms", "consume": {"s.q": {}}}} if store == "kafka" else {}
+    return changes | {"services.api.steps": STORE_USES[store][1][:1]}
+
+
+@pytest.mark.parametrize("store", sorted(REPLICATING))
+def test_replication_is_limited_by_its_links(store):
+    """Each write of 1 kB must cross one of six links of 125 kB/s. Real etcd confirmed 99 a second."""
+    finished = runs.run(THIN_LINKS, on_thin_links(store, WAITS_FOR_REPLICAS.get(store, {})))
+    per_s = finished.scope("source", "users").throughput_per_s
+    assert max(runs.utilizations(finished).values()) > 0.8
+    assert 50.0 < per_s < 6 * 125.0
+    assert store != "etcd" or per_s == pytest.approx(99.2, rel=0.2)
+
+
+@pytest.mark.parametrize("store, settings", [("postgres", {}), ("redis", {"replicas": 1})])
+def test_a_replica_that_lags_is_one_transfer(store, settings):
+    simulation = runs.simulation(THIN_LINKS, on_thin_links(store, settings))
+    simulation.env.run(7.0)
+    assert simulation.tables.state["transfers"]["length"] == 1
+    assert runs.utilizations(simulation.run())["a → b"] > 0.99
+
+
+@pytest.mark.parametrize("registry", REGISTRY_NAMES)
+def test_a_bandwidth_adds_no_work_to_an_idle_registry(registry):
+    """Each message that is simulated takes one more event. Those that are skipped take none."""
+
+    def control_events(bandwidth):
+        changes = {"registry": registry, "run.duration": "10min", "traffic.users.arrivals": "poisson(1/min)"}
+        changes |= {"traffic.backup": None, "services.blob": None, "services.api.response": None}
+        link = {"zones": ["a", "b"], "latency": "1ms"} | ({"bandwidth": bandwidth} if bandwidth else {})
+        return runs.run(changes=changes | {"network.between": [link]}).control_events
+
+    assert control_events("100Mbps") <= 1.5 * control_events(None)
