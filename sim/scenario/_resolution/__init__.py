@@ -2,6 +2,7 @@
 
 - `load_files`: Warnings about the files from which a scenario's load comes.
 - `validation`: Validate the document of one variant, and return its form, its model and all its errors.
+- `repeated_errors`: Report a mistake once if many links or vertices of a graph have it.
 - `resolver`: Resolve the validated form of one variant into a `Model`: check names, apply defaults and place
   instances.
 - `plan`: Resolve the `run` section: duration, warm-up and time windows, with their defaults and checks.

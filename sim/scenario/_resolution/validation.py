@@ -19,6 +19,7 @@ from sim.core.words import listed
 from sim.model import Model
 from sim.model.forms import Form, mistakes_in
 from sim.model.forms.base import READ, InputProblem, Location
+from sim.scenario._resolution.repeated_errors import without_repeats
 from sim.scenario._resolution.resolver import resolve, resolve_with_shards
 from sim.scenario._resolution.shards import ShardPlan
 from sim.scenario._sections.document import AUTO, ScenarioForm
@@ -199,7 +200,8 @@ def merge_findings(problems: Iterable[Problem], by_variant: Mapping[str, Iterabl
         everywhere = len(set(variants)) == len(by_variant) or finding.mark.path[:1] == ("variants",)
         note = "" if everywhere else f" (in variant{'s' if len(variants) > 1 else ''} {listed(variants)})"
         result.append(Finding(finding.mark, finding.text + note))
-    return sorted(result, key=lambda finding: (finding.mark.origin, finding.mark.file, finding.mark.line))
+    result.sort(key=lambda finding: (finding.mark.origin, finding.mark.file, finding.mark.line))
+    return without_repeats(result)
 
 
 def _validate_remainder(
