@@ -7,6 +7,7 @@ from typing import Literal
 
 from sim.core.distributions import Distribution
 from sim.core.numbers import format_configured_duration
+from sim.model._sites import Site
 
 DEFAULT_BUFFER_S = 0.02
 SMALLEST_DEFAULT_BUFFER_BYTES, LARGEST_DEFAULT_BUFFER_BYTES = 64_000.0, 1_500_000.0
@@ -66,3 +67,5 @@ class Network:
     routed: bool = False
     convergence_s: float = 0.0
     """The time after a link has failed or recovered until the routes change."""
+    sites: dict[str, Site] = field(default_factory=dict)
+    """All vertices of a graph, or the zones and racks that have a location. They do not affect a run."""

@@ -7,6 +7,7 @@ polymorphic value is a mapping from its kind to its fields: `{"exponential": {"m
 
 from __future__ import annotations
 
+import math
 import re
 from dataclasses import fields, is_dataclass
 from functools import cache
@@ -16,7 +17,7 @@ import numpy as np
 import yaml
 
 from sim.core.parameters import Parameterized
-from sim.model import Component, EventLoop, Fault, Goroutines, Model, Network, Once, Renewal, Threads
+from sim.model import Component, EventLoop, Fault, Goroutines, Link, Model, Network, Once, Renewal, Threads
 from sim.model.steps.step import Step
 
 KINDS: tuple[type, ...] = (Threads, EventLoop, Goroutines, Step, Once, Renewal, Fault, Component)
@@ -63,14 +64,10 @@ def _to_plain_data(value: Any) -> Any:
         case Parameterized():
             return _plain_parameterized(value)
         case Network():  # pairs of sites do not fit a plain key: a list of links
-            links = [{"from": sender, "to": to, **_to_plain_data(link)} for (sender, to), link in value.links.items()]
-            same_node = _to_plain_data(value.same_node)
-            return {
-                "links": links,
-                "same_node": same_node,
-                "routed": value.routed,
-                "convergence_s": value.convergence_s,
-            }
+            links = [{"from": sender, "to": to, **_plain_link(link)} for (sender, to), link in value.links.items()]
+            same_node, sites = _to_plain_data(value.same_node), _to_plain_data(value.sites)
+            routing = {"routed": value.routed, "convergence_s": value.convergence_s}
+            return {"links": links, "same_node": same_node, **routing, "sites": sites}
     if not is_dataclass(value) or isinstance(value, type):
         assert value is None or isinstance(value, bool | int | float), f"no plain form of {type(value).__name__}"
         return value
@@ -78,6 +75,16 @@ def _to_plain_data(value: Any) -> Any:
     if isinstance(value, Fault):
         written |= {"condition": value.condition, "takes_down": _to_plain_data(value.takes_down)}
     return {_kind_name(type(value)): written} if isinstance(value, KINDS) else written
+
+
+def _plain_link(link: Link) -> dict[str, Any]:
+    """Export a link with the means of its delays (None if infinite), which plain distributions do not always show."""
+    written: dict[str, Any] = _to_plain_data(link)
+    for name, delay in (("latency_mean_s", link.latency), ("jitter_mean_s", link.jitter)):
+        mean_s = delay.mean() if delay else 0.0
+        # Rounding keeps saved models independent of the last bits of the platform's mathematical functions.
+        written[name] = float(f"{mean_s:.12g}") if math.isfinite(mean_s) else None
+    return written
 
 
 def _plain_parameterized(value: Parameterized) -> dict[str, Any]:

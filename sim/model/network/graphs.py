@@ -1,25 +1,37 @@
 """Convert networkx graphs and graph files to the topology syntax of scenarios.
 
-Edge attributes are the keys of a link (`latency: 1ms`, `bandwidth: 10Gbps` …), and vertex attributes are `zone` and
-`rack`. `_maps` reads labels and coordinates; other attributes are ignored.
+Edge attributes are the keys of a link (`latency: 1ms`, `bandwidth: 10Gbps` …), and vertex attributes are `zone`,
+`rack` and `host`. `_maps` reads labels and coordinates; other attributes are ignored, unless they look misspelt.
 """
 
 from __future__ import annotations
 
 import os
+import warnings
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from sim.core.encodings import encoding_of
 from sim.core.errors import DsimError
+from sim.core.words import listed
+from sim.model.network._attributes import (
+    MAP_KEYS,
+    first_of,
+    host_flag,
+    hosts_among,
+    misspellings,
+    number_pair,
+    place_of,
+)
 from sim.model.network._gml import read_gml
+from sim.model.network._maps import SPEED, location_attribute, with_parallel_cables_merged
 
 if TYPE_CHECKING:
     import networkx as nx
 
 EDGE_KEYS = ("latency", "jitter", "loss", "bandwidth", "sharing")
-VERTEX_KEYS = ("zone", "rack")
+VERTEX_KEYS = ("zone", "rack", "host")
 SUFFIXES = (".graphml", ".gml", ".edgelist")
 _ENDS = frozenset((("from", "to"), ("source", "target"), ("src", "dst"), ("source", "destination")))
 """Accepted pairs of names for the first two columns (the two ends of an edge) of an edge list."""
@@ -80,19 +92,79 @@ def _is_separator(sign: str, line: str) -> bool:
     return sign in before and (len(before.split()) != 2 or f"{sign} " in before or sign == "\t")
 
 
-def from_graph(graph: nx.Graph) -> dict[str, Any]:
-    """Return the value of `network.topology` for a networkx graph.
+def from_graph(graph: nx.Graph, *, geographic: bool | None = None, **defaults: Any) -> dict[str, Any]:
+    """Return the value of `network.topology` for a networkx graph, which is read as a graph file would be.
 
     An edge of an undirected graph is a link in both directions. Attributes of edges are those of a link as a scenario
-    writes them, with units: `latency="1ms"`, `bandwidth="10Gbps"`; attributes of vertices `zone` and `rack`.
-    Raises: GraphError for parallel edges.
+    writes them, with units: `latency="1ms"`, `bandwidth="10Gbps"`. Vertices may have `zone`, `rack`, `host`, `latitude`
+    and `longitude` (or `city`), and `pos`. A misspelt attribute, or a vertex without edges, gives a warning.
+
+    Args:
+        geographic: whether to use the labels, coordinates and link speeds of a map from the Internet Topology Zoo; by
+            default only if an edge would otherwise have no latency.
+        defaults: link keys for the edges that lack them, such as `latency="1ms"`.
+
+    Raises: GraphError for parallel edges and loops, except in a map, and for a default that is not a link key.
     """
+    if wrong := [key for key in defaults if key not in EDGE_KEYS]:
+        raise GraphError(f"from_graph: got the keyword {wrong[0]}; must be {listed(['geographic', *EDGE_KEYS], 'or')}")
+    graph = with_parallel_cables_merged(graph, EDGE_KEYS)
     check_simple(graph)
-    links = [{**_link_ends(graph, a, b), **attributes} for a, b, attributes in edges_of(graph)]
-    vertices = {
-        str(name): found for name, data in graph.nodes(data=True) if (found := _select_attributes(data, VERTEX_KEYS))
-    }
-    return {"graph": {"links": links} | ({"vertices": vertices} if vertices else {})}
+    for text in _ignored_parts(graph):
+        warnings.warn(f"from_graph: {text}", stacklevel=2)
+    is_map = geographic
+    if is_map is None:
+        is_incomplete = "latency" not in defaults and any("latency" not in found for *_, found in edges_of(graph))
+        is_map = is_incomplete and any(place_of(data) for _, data in graph.nodes(data=True))
+    links = []
+    for a, b, data in graph.edges(data=True):
+        speed = {"bandwidth": f"{data[SPEED]}bps"} if is_map and data.get(SPEED) else {}
+        links.append(_link_ends(graph, str(a), str(b)) | speed | _select_attributes(data, EDGE_KEYS))
+    vertices = _written_vertices(graph, with_labels=is_map)
+    has_map_keys = any("location" in keys or "label" in keys for keys in vertices.values())
+    settings = defaults | ({"geographic": geographic} if geographic is not None and has_map_keys else {})
+    return {"graph": settings | {"links": links} | ({"vertices": vertices} if vertices else {})}
+
+
+def _written_vertices(graph: nx.Graph, *, with_labels: bool) -> dict[str, dict[str, Any]]:
+    """Return the entries of `vertices` in a scenario. A vertex without edges has none, since only links define one."""
+    linked = {str(name): data for name, data in graph.nodes(data=True) if graph.degree[name]}
+    flags = {name: host_flag(data) for name, data in linked.items()}
+    hosts = set(hosts_among(flags) if set(flags.values()) != {None} else ())
+    vertices = {}
+    for name, data in linked.items():
+        place, pos = place_of(data), number_pair(data.get("pos"))
+        optional = {
+            "host": name in hosts,
+            "label": with_labels and str(data.get("label", "")).strip(),
+            "location": place and [place.latitude, place.longitude],
+            "pos": pos and list(pos),
+        }
+        if keys := _select_attributes(data, ("zone", "rack")) | {key: one for key, one in optional.items() if one}:
+            vertices[name] = keys
+    return vertices
+
+
+def _ignored_parts(graph: nx.Graph) -> Iterator[str]:
+    """Yield one sentence for each kind of thing that seems meant for the network, but is not used."""
+    edges = ((f"{a} – {b}", data) for a, b, data in graph.edges(data=True))
+    yield from (text for _, text in misspellings("edge", edges, EDGE_KEYS))
+    yield from (text for _, text in _ignored_vertex_attributes(graph))
+    if isolated := [str(name) for name, degree in graph.degree if not degree]:
+        yield f"{first_of('vertex', isolated)} {'are' if isolated[1:] else 'is'} left out, since no edge leads there"
+
+
+def _ignored_vertex_attributes(graph: nx.Graph) -> Iterator[tuple[str, str]]:
+    """Yield each attribute of vertices that is misspelt or has an unusable value, with a sentence about it."""
+    vertices = [(str(name), data) for name, data in graph.nodes(data=True)]
+    yield from misspellings("vertex", vertices, (*VERTEX_KEYS, *MAP_KEYS))
+    if names := [name for name, data in vertices if "host" in data and host_flag(data) is None]:
+        yield "host", f"the attribute host of {first_of('vertex', names)} is not a flag; write true or false"
+    if vertices and all(host_flag(data) is False for _, data in vertices):
+        yield "host", "the attribute host is false at every vertex; set it to true where nodes may be placed"
+    if names := [name for name, data in vertices if location_attribute(data) is not None and not place_of(data)]:
+        advice = "give a latitude and a longitude in degrees"
+        yield "location", f"the location of {first_of('vertex', names)} is not a known place; {advice}"
 
 
 def check_simple(graph: nx.Graph) -> None:

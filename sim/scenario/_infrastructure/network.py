@@ -7,6 +7,7 @@ from dataclasses import replace
 from itertools import product
 
 from sim.model import Link, Network, Node, Service, Source, clients_site
+from sim.model._sites import Site
 from sim.model.forms.base import MistakeError, inside, unknown
 from sim.scenario._infrastructure.distances import geographic_links
 from sim.scenario._infrastructure.sites import NodePosition, Sites, node_zones
@@ -96,7 +97,8 @@ class ZoneSites(Sites):
             areas = {site: (zone, *filter(None, [self.region_of.get(zone)])) for site, zone in site_zones.items()}
             links |= geographic_links(network, areas, links, explicit, self.findings)
         links = self._with_shared_bandwidths(links | explicit, site_zones, explicit)
-        return Network(links, network.same_node.latency if network.same_node else None)
+        same_node = network.same_node.latency if network.same_node else None
+        return Network(links, same_node, sites=self._located_sites(site_zones))
 
     def _with_shared_bandwidths(
         self, links: dict[tuple[str, str], Link], site_zones: dict[str, str], explicit: Collection[tuple[str, str]]
@@ -106,13 +108,18 @@ class ZoneSites(Sites):
         def shared(sites: tuple[str, str], link: Link) -> Link:
             zones = site_zones[sites[0]], site_zones[sites[1]]
             is_within_rack = self.form.network.same_rack is not None and sites[0] == sites[1] and sites not in explicit
-            return (
-                link
-                if link.bandwidth_bps is None or zones == sites or is_within_rack
-                else replace(link, shared_as=zones)
-            )
+            is_shared = link.bandwidth_bps is not None and zones != sites and not is_within_rack
+            return replace(link, shared_as=zones) if is_shared else link
 
         return {sites: shared(sites, link) for sites, link in links.items()}
+
+    def _located_sites(self, site_zones: dict[str, str]) -> dict[str, Site]:
+        """Return the sites whose zone, or else whose region, has a location."""
+        locations, sites = self.form.network.locations, {}
+        for site, zone in site_zones.items():
+            if place := locations.get(zone) or locations.get(self.region_of.get(zone, "")):
+                sites[site] = Site(host=site in self.zone_of, latitude=place.latitude, longitude=place.longitude)
+        return sites
 
     def _default_links(self, site_zones: dict[str, str]) -> dict[tuple[str, str], Link]:
         """Return the links that `same_rack`, `same_zone` and the like define. `site_zones` has the zone of each

@@ -91,9 +91,9 @@ class GraphSites(Sites):
             raise MistakeError(f"got a region, but the network is a graph; write e.g. vertex: {host}")
 
     def network(self) -> Network:
-        same_node = self.form.network.same_node
+        same_node, sites = self.form.network.same_node, self.topology.sites(self.form.network.locations)
         convergence_s = self.form.network.convergence or 0.0
-        return Network(self.topology.links, same_node.latency if same_node else None, True, convergence_s)
+        return Network(self.topology.links, same_node.latency if same_node else None, True, convergence_s, sites)
 
     def check(self, nodes: Iterable[Node], services: Iterable[Service], sources: Iterable[Source]) -> None:
         for sender, receiver in self.topology.links:
@@ -103,6 +103,8 @@ class GraphSites(Sites):
                 break
         self._check_reachability(nodes, services, sources)
         self._check_locations()
+        for attribute, text in self.topology.ignored.items():
+            self.findings.record_setting_effect(self.form, (*TOPOLOGY_PATH, "graph"), False, text, part=attribute)
         for name, pool in self.form.nodes.items():
             for i in range(len(pool.at or ())):
                 number = f"{pool.max_nodes} node{'s' if pool.count > 1 else ''}"

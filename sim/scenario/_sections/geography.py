@@ -22,6 +22,7 @@ from sim.model.forms.fields import (
 )
 from sim.model.forms.named_files import resolve_allowed_file
 from sim.model.forms.names import read_vertex
+from sim.model.network._attributes import number_pair
 from sim.model.network._geography import Place, cities_by_name, find_cities, plain_name
 from sim.model.network._latency_columns import ColumnChoice
 from sim.model.network._latency_matrix import LatencyMatrix, read_latency_matrix
@@ -66,8 +67,16 @@ def _read_locations(value: Any) -> dict[str, Place]:
     return places
 
 
+def _read_position(value: Any) -> tuple[float, float]:
+    if (position := number_pair(value)) is None:
+        raise MistakeError(f"got {show(value)}; must be two numbers, such as [0.5, 2]")
+    return position
+
+
 _DEGREES = {"type": "array", "items": {"type": "number"}, "minItems": 2, "maxItems": 2}
 _PLACES = {"type": "object", "propertyNames": LABEL_SCHEMA, "additionalProperties": {"anyOf": [LABEL_SCHEMA, _DEGREES]}}
+Location = Annotated[Place, *custom_parser_metadata(read_place, {"anyOf": [LABEL_SCHEMA, _DEGREES]})]
+Position = Annotated[tuple[float, float], *custom_parser_metadata(_read_position, _DEGREES)]
 Locations = Annotated[dict[str, Place], *custom_parser_metadata(_read_locations, _PLACES)]
 
 

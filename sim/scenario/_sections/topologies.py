@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple
 
 from pydantic import ValidationInfo
@@ -12,12 +12,14 @@ from sim.core.distributions import Constant
 from sim.core.errors import ScenarioErrors
 from sim.core.words import listed
 from sim.model import Link
+from sim.model._sites import Site
 from sim.model.forms import Form, MistakeError, MistakesError, inside, show, suggestion, unknown
 from sim.model.forms.base import InputProblem, not_one_kind_message, validate_form
 from sim.model.forms.fields import (
     LABEL_SCHEMA,
     Flag,
     Identifier,
+    Text,
     count_field,
     custom_parser_metadata,
     declare_optional,
@@ -27,11 +29,18 @@ from sim.model.forms.fields import (
 from sim.model.forms.named_files import resolve_allowed_file
 from sim.model.forms.names import read_vertex
 from sim.model.forms.schemas import Rules, exactly_one_key_rule, one_key_schema
-from sim.model.network import EDGE_KEYS, VERTEX_KEYS, GraphError, fat_tree, leaf_spine, read_graph, ring, star
+from sim.model.network import EDGE_KEYS, GraphError, fat_tree, leaf_spine, read_graph, ring, star
+from sim.model.network._attributes import host_flag, hosts_among, number_pair, place_of
 from sim.model.network._geography import ALONG_EDGES, LatencyEstimator, Place
-from sim.model.network._maps import SPEED, location_attribute, with_labels_as_names, with_parallel_cables_merged
-from sim.model.network.graphs import check_simple, edges_of
-from sim.scenario._sections.geography import read_place
+from sim.model.network._maps import (
+    SPEED,
+    distinct_names,
+    location_attribute,
+    with_labels_as_names,
+    with_parallel_cables_merged,
+)
+from sim.model.network.graphs import _ignored_vertex_attributes, check_simple, edges_of
+from sim.scenario._sections.geography import Location, Position, read_place
 from sim.scenario._sections.links import EdgeForm, LinkForm, LinkKeys, merge_link_layers
 from sim.scenario._yaml.reader import parse_yaml_value
 
@@ -46,10 +55,13 @@ MAX_PORTS = 16
 
 
 class VertexLocation(NamedTuple):
-    """The zone and rack of a vertex, if the graph gives them."""
+    """The zone, rack, host flag and coordinates of a vertex, if the graph gives them."""
 
     zone: str | None = None
     rack: str | None = None
+    host: bool | None = None
+    place: Place | None = None
+    pos: tuple[float, float] | None = None
 
 
 @dataclass(frozen=True)
@@ -60,15 +72,40 @@ class Topology:
     vertices: dict[str, VertexLocation] = field(default_factory=dict)
     hosts: tuple[str, ...] = ()
     links: dict[tuple[str, str], Link] = field(default_factory=dict)
+    ignored: dict[str, str] = field(default_factory=dict)
+    """The attributes of a file's vertices that are misspelt or unusable, each with a sentence about it."""
+
+    def sites(self, locations: Mapping[str, Place]) -> dict[str, Site]:
+        """Return the vertices for the model. `locations` take precedence over their own coordinates."""
+        hosts, sites = set(self.hosts), {}
+        for name, vertex in self.vertices.items():
+            sites[name] = Site(vertex.zone, vertex.rack, name in hosts, pos=vertex.pos)
+            if place := locations.get(name, vertex.place):
+                sites[name] = replace(sites[name], latitude=place.latitude, longitude=place.longitude)
+        return sites
 
 
 class VertexForm(Form):
-    """The zone and rack of a vertex."""
+    """The zone, rack, role and coordinates of a vertex."""
 
     shape = "a mapping such as {zone: a, rack: r1}"
 
     zone: Identifier | None = declare_optional("the zone of the nodes at this vertex", "a")
     rack: Identifier | None = declare_optional("the rack of the nodes at this vertex", "r1")
+    host: Flag | None = declare_optional(
+        "whether nodes without `at` are placed here", True, left_out="true, unless another vertex has `host: true`"
+    )
+    location: Location | None = declare_optional("a city, or [latitude, longitude] in degrees", "[50.1, 8.7]")
+    label: Text | None = declare_optional("its name, if `links` are read as a geographic map", "Frankfurt")
+    pos: Position | None = declare_optional("[x, y] in a plot, in any unit", "[0.5, 2]")
+
+    def applied_to(self, vertex: VertexLocation) -> VertexLocation:
+        """Return a vertex with these keys. The zone and the rack are replaced together."""
+        others = {"host": self.host, "place": self.location, "pos": self.pos}
+        given: dict[str, Any] = {key: value for key, value in others.items() if value is not None}
+        if self.zone or self.rack or not given:
+            given |= {"zone": self.zone, "rack": self.rack}
+        return vertex._replace(**given)
 
 
 class GeneratedForm(LinkForm):
@@ -207,9 +244,9 @@ class GraphForm(LinkKeys):
 
     file: GraphFile | None = declare_optional("GraphML, GML or an edge list", "network.graphml")
     links: list[EdgeForm] | None = declare_optional("the links, instead of a file", "[{between: [a, b], latency: 1ms}]")
-    vertices: VerticesField = declare_optional("the zones and racks of the vertices", "{a: {zone: x}}", {})
+    vertices: VerticesField = declare_optional("the zones, racks, hosts and coordinates", "{a: {zone: x}}", {})
     geographic: Flag | None = declare_optional(
-        "use the labels, coordinates and link speeds of the file", True, left_out="if an edge would have no latency"
+        "use the labels, coordinates and link speeds of a map", True, left_out="if an edge would have no latency"
     )
 
     def problems(self) -> Iterator[InputProblem]:
@@ -218,8 +255,12 @@ class GraphForm(LinkKeys):
             yield InputProblem(
                 (), f"got {'both file and links' if self.file else 'neither file nor links'}; must have {choices}"
             )
-        if self.geographic is not None and self.file is None:
+        has_map_keys = any(vertex.location or vertex.label for vertex in self.vertices.values())
+        if self.geographic is not None and self.file is None and not has_map_keys:
             yield InputProblem(("geographic",), "the graph has no file; remove it", is_idle=True)
+        for name in (name for name, vertex in self.vertices.items() if vertex.label and self.file is not None):
+            text = "the labels of a graph file come from that file; remove it"
+            yield InputProblem(("vertices", name, "label"), text, is_idle=True)
         if self.links == []:
             yield InputProblem(
                 ("links",), "got an empty list; must have at least one; write e.g. {between: [a, b], latency: 1ms}"
@@ -229,23 +270,56 @@ class GraphForm(LinkKeys):
         self, places: Mapping[str, Place] | None = None, estimator: LatencyEstimator = ALONG_EDGES
     ) -> Topology:
         """Return the topology. An edge between two `places` needs no latency. Raises: MistakesError."""
-        read = self._graph_from_file if self.file is not None else self._graph_from_links
-        vertices, links = read(_EdgeLinks(self, dict(places or {}), estimator))
-        for name, form in self.vertices.items():
-            if name not in vertices:
-                with inside("vertices", name):
+        edges = _EdgeLinks(self, dict(places or {}), estimator)
+        is_map = self._is_map()
+        names = self._labels_as_names() if is_map and self.file is None else {}
+        for name, form in self.vertices.items() if is_map else ():
+            if form.location:
+                edges.places.setdefault(names.get(name, name), form.location)
+        vertices, links = self._graph_from_links(edges, names) if self.file is None else self._graph_from_file(edges)
+        for written, form in self.vertices.items():
+            if (name := names.get(written, written)) not in vertices:
+                with inside("vertices", written):
                     raise MistakeError(unknown("vertex", name, vertices))
-            vertices[name] = VertexLocation(form.zone, form.rack)
+            vertices[name] = form.applied_to(vertices[name])
         if len(links) > MAX_LINKS:
             raise MistakeError(f"has {len(links):,} links, each direction counted; must have at most {MAX_LINKS:,}")
-        return Topology(vertices, tuple(vertices), links)
+        ignored = dict(_ignored_vertex_attributes(self.file)) if self.file is not None else {}
+        return Topology(vertices, self._hosts(vertices, names), links, ignored)
 
-    def _graph_from_links(self, edges: _EdgeLinks) -> tuple[dict[str, VertexLocation], dict[tuple[str, str], Link]]:
+    def _is_map(self) -> bool:
+        """Return whether labels, coordinates and link speeds are used."""
+        if self.geographic is not None or self.latency is not None:
+            return bool(self.geographic)
+        if self.file is None:
+            return any(edge.latency is None for edge in self.links or ())
+        return any("latency" not in found for *_, found in edges_of(self.file))
+
+    def _labels_as_names(self) -> dict[str, str]:
+        """Return the new name of each vertex of `links`."""
+        labels = {name: "" for edge in self.links or () for pair in edge.pairs() for name in pair}
+        return distinct_names(labels | {name: form.label for name, form in self.vertices.items() if form.label})
+
+    def _hosts(self, vertices: Mapping[str, VertexLocation], names: Mapping[str, str]) -> tuple[str, ...]:
+        """Return the hosts: first those that `vertices` marks, in that order. Raises: MistakesError."""
+        marked = {names.get(name, name): form.host for name, form in self.vertices.items() if form.host}
+        hosts = hosts_among(marked | {name: vertex.host for name, vertex in vertices.items()})
+        if not hosts and any(form.host is False for form in self.vertices.values()):
+            with inside("vertices"):
+                raise MistakeError("every vertex has host: false; write host: true where nodes may be placed")
+        return tuple(hosts or vertices)
+
+    def _graph_from_links(
+        self, edges: _EdgeLinks, names: Mapping[str, str]
+    ) -> tuple[dict[str, VertexLocation], dict[tuple[str, str], Link]]:
         links: dict[tuple[str, str], Link] = {}
         for i, edge in enumerate(self.links or ()):
             with inside("links", i):
-                link = edges.link(*next(iter(edge.pairs())), edge)
-                for sender, receiver in edge.pairs():
+                pairs = [(names.get(a, a), names.get(b, b)) for a, b in edge.pairs()]
+                if edge.latency is None and self.latency is None and any(v.location for v in self.vertices.values()):
+                    _check_located(pairs[0], edges.places)
+                link = edges.link(*pairs[0], edge)
+                for sender, receiver in pairs:
                     if sender == receiver:
                         raise MistakeError(f"leads from {sender} to itself; remove it")
                     if (sender, receiver) in links:
@@ -263,8 +337,7 @@ class GraphForm(LinkKeys):
         assert graph is not None
         with inside("file"):
             _check_vertex_count(len(graph))
-            is_incomplete = self.latency is None and any("latency" not in found for *_, found in edges_of(graph))
-            if is_incomplete if self.geographic is None else self.geographic:
+            if self._is_map():
                 graph = _read_map(graph, edges.places)
             vertices = {name: _vertex_location(name, data) for name, data in graph.nodes(data=True)}
             lacking = [
@@ -316,11 +389,17 @@ def _attribute_value(given: Any) -> Any:
 def _vertex_location(name: str, data: Mapping[str, Any]) -> VertexLocation:
     try:
         read_vertex(name)
-        form = validate_form(VertexForm, {key: data[key] for key in VERTEX_KEYS if key in data})
+        form = validate_form(VertexForm, {key: data[key] for key in ("zone", "rack") if key in data})
     except MistakesError as error:
         where = ".".join(map(str, error.found[0].location))
         raise MistakeError(f"the vertex {show(name)}: {where}: {error.found[0].text}") from None
-    return VertexLocation(form.zone, form.rack)
+    return VertexLocation(form.zone, form.rack, host_flag(data), place_of(data), number_pair(data.get("pos")))
+
+
+def _check_located(ends: tuple[str, str], places: Mapping[str, Place]) -> None:
+    if places and (lacking := [end for end in ends if end not in places]):
+        advice = "give it one, or write geographic: true and a default latency, such as 1ms, for such links"
+        raise MistakeError(f"has no latency, and {lacking[0]} has no location to estimate one from; {advice}")
 
 
 def _check_vertex_count(vertices: int) -> None:

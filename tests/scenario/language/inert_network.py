@@ -20,6 +20,10 @@ traffic:
   users: {to: api, from: {vertex: v1}, arrivals: poisson(150/s)}
 """
 """From v2 and v3 the shortest way to the other leads over a link that holds a message for 3 ms."""
+MAP = GRAPH.replace(
+    "      latency: 1ms\n",
+    "      latency: 1ms\n      geographic: true\n      vertices: {v1: {location: [0, 0]}, v2: {location: [0, 9]}}\n",
+)
 RACKS = (
     SYSTEM.replace("count: 2, zones: [a, b], cores: 2}", "count: 2, zones: b, racks: 1, cores: 2}")
     .replace("zones: [b, c], cores: 2}", "zones: [b, c], cores: 2, racks: 1}")
@@ -132,6 +136,10 @@ NETWORK = {
         also=f"{TOPOLOGY}.graph.vertices.v3.rack=r1;{OUTAGE % 'rack: r1'}",
         as_is=False,
     ),
+    "VertexForm.host": case(GRAPH, f"{TOPOLOGY}.graph.vertices.v1.host", "false"),
+    "VertexForm.location": case(MAP, f"{TOPOLOGY}.graph.vertices.v1.location", "[0, 5]"),
+    "VertexForm.label": case(MAP, f"{TOPOLOGY}.graph.vertices.v4.label", "v5", shows="models"),
+    "VertexForm.pos": case(GRAPH, f"{TOPOLOGY}.graph.vertices.v1.pos", "[0, 1]", shows="models"),
     "LeafSpineForm.spines": case(
         GRAPH,
         TOPOLOGY,
