@@ -15,6 +15,7 @@ from sim.engine.observed._flow_scopes import flows_of_run
 from sim.engine.observed.backlog_growth import _outbox_backlogs
 from sim.engine.observed.run import Run
 from sim.experiment._metrics.replications import Replications
+from sim.experiment._selection.names import with_standard_arrows
 from sim.experiment.bottleneck._activity import Activity, activities, window_lengths_s
 from sim.experiment.bottleneck._occupancy import measure_occupancy
 from sim.experiment.bottleneck._table import ResourceUse
@@ -176,7 +177,8 @@ def _is_meant(station: MeasuredStation, words: str) -> bool:
     """A group with a skewed load is named after its busiest members, and also answers to the name of its service."""
     starts = [station.what.partition(member)[0] for member in station.members if member in station.what]
     names = [start + service for start in starts for service in station.services]
-    return any(f" {words} " in f" {name} " for name in (station.what, *names))
+    spellings = {words, with_standard_arrows(words)}
+    return any(f" {typed} " in f" {name} " for typed in spellings for name in (station.what, *names))
 
 
 def resource_series(results: Replications, variant: str, words: str) -> TimeSeries | None:

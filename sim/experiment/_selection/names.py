@@ -20,14 +20,15 @@ def find_named(keyword: str, names: Sequence[str], candidates: Iterable[Named]) 
     found: list[Named] = []
     for name in names:
         if not (matches := _matches(name, spellings)):
-            has_arrow = "→" in _normalized(name)
+            has_arrow = "→" in with_standard_arrows(name)
             valid = {_suggested(known, has_arrow) for known in spellings.values()}
             raise DsimError(f"{keyword}: {unknown(keyword, name.replace('→', '->'), valid)}")
         found += matches
     return list(dict.fromkeys(found))
 
 
-def _normalized(name: str) -> str:
+def with_standard_arrows(name: str) -> str:
+    """Return `a → b` for `a -> b` or `a->b`."""
     return re.sub(r"\s*(?:->|→)\s*", " → ", name.strip())
 
 
@@ -38,7 +39,7 @@ def _suggested(spellings: Sequence[str], has_arrow: bool) -> str:
 
 def _matches(name: str, spellings: dict[Named, list[str]]) -> list[Named]:
     """Return the candidates that the strictest fitting rule finds."""
-    typed = _normalized(name)
+    typed = with_standard_arrows(name)
     pattern = re.sub(r"[\[?]", r"[\g<0>]", typed)
     without_size = re.sub(r"^[\d,]+ ", "", typed)  # other tables say `3 workers of api`
     rules: list[Callable[[Named], bool]] = [
