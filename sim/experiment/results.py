@@ -219,6 +219,19 @@ class Results(Replications, NotebookDisplay):
         runs = self.of(self.variants[0] if variant is None else variant)
         return measured_graph(self.models[runs[0].variant], runs)
 
+    def network_graph(self, variant: str | None = None) -> nx.DiGraph:
+        """Return the network of a variant, by default the first, with its loads over all runs after the warm-up.
+
+        Vertices are zones, racks or those of a topology, with `nodes`, `sources`, `host`, and where known `zone` and
+        coordinates. Each direction of a link is an edge with `latency_s`, `bandwidth_bps`, `utilization` (0 to 1),
+        `carried_bps` and `queue_mean`; loads are nan without a bandwidth. docs/guide/network-graphs.md lists all.
+
+        Raises: DsimError if the variant has no network.
+        """
+        from sim.experiment._selection.network_graph import loaded_network
+
+        return loaded_network(self, variant)
+
     def control(self) -> pd.DataFrame:
         """Return the log of control-plane events, one row per event.
 

@@ -34,6 +34,7 @@ from sim.experiment.display import NotebookDisplay
 from sim.model.forms import unknown
 
 if TYPE_CHECKING:
+    import networkx as nx
     import pandas as pd
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
@@ -183,6 +184,27 @@ class Selection(NotebookDisplay):
 
         chosen = choose_request(self._paths, request, variant)
         drawn: Figure | Axes | Sequence[Axes] = plot_waterfall(chosen, replay_request(self._paths, chosen), ax=ax)
+        return drawn
+
+    def network_graph(self, variant: str | None = None) -> nx.DiGraph:
+        """Return the network with its loads in the selected runs and time, as `Results.network_graph` does for all.
+
+        Raises: DsimError if the selection has subjects, since a link's load is measured for all its traffic together.
+        """
+        from sim.experiment._selection.network_graph import loaded_network
+
+        if subjects := [key for key in self._criteria.names if key not in ("variant", "replication")]:
+            raise DsimError(
+                f"network: got a selection by {subjects[0]}; the graph has all links with all their traffic, so select "
+                "only variants, replications and times"
+            )
+        return loaded_network(self._results, variant, self._timing)
+
+    def plot_network(self, variant: str | None = None, *, ax: Axes | None = None) -> Figure | Axes:
+        """Draw `network_graph` as `Results.plot.network` does, and return the new figure, or `ax` if it is given."""
+        from sim.ui.report._network_loads import simulated_loads
+
+        drawn: Figure | Axes = simulated_loads(self.network_graph(variant), self._results.title, ax=ax)
         return drawn
 
     @cached_property

@@ -5,6 +5,7 @@ Nothing is simulated: link utilization at the declared load comes from `sim.scen
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping, Sequence
 from textwrap import wrap
 from typing import Any
@@ -14,9 +15,14 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import FancyArrowPatch, FancyBboxPatch
 
 from sim.core.errors import DsimError
+from sim.experiment._selection.network_graph import declared_network
 from sim.model import Model, clients_site
-from sim.scenario.analysis import explain, words
+from sim.scenario.analysis import Explanation, explain, words
+from sim.scenario.resolved import model_to_plain_data
 from sim.ui.report import style
+from sim.ui.report._load_content import MAP_IN, MOST_VERTICES, apart_in
+from sim.ui.report._map_layout import map_layout, spread
+from sim.ui.report._network_loads import draw_loads
 from sim.ui.report.arrangement import Positions, graph_layout, zone_layout
 from sim.ui.report.network_content import DrawnLink, NetworkLocation, drawn_links, graph_locations, zone_locations
 from sim.ui.report.sheet import BOXES, LARGE, LINES, NORMAL, SMALL, DrawingCanvas
@@ -29,6 +35,8 @@ MOST_LABELS, MAX_LINK_KINDS = 24, len(style.COLOURS) - 1
 """Maximum numbers of individually labelled links, and of link kinds with their own colour."""
 MOST_NAMED = 90
 """Maximum number of vertices whose names are drawn."""
+MOST_LINKS = 400
+"""Maximum number of links that are drawn with their kinds. A larger network shows only its loads."""
 LEAST_SHOWN = 0.005
 """A link's label omits its utilization if it is below this value."""
 COLOURS = tuple(colour for colour in style.COLOURS if colour != style.VERMILLION)
@@ -38,19 +46,30 @@ COLOURS = tuple(colour for colour in style.COLOURS if colour != style.VERMILLION
 def network(model: Model) -> style.Picture:
     """Plot a model's network. A link without an arrow goes both ways; thicker links have a higher utilization.
 
-    The link that saturates first is vermillion.
+    The link that saturates first is vermillion. A graph with coordinates is drawn as a map, and a large one in groups.
 
     Raises: DsimError if the model has no network.
     """
     if not model.network.links:
         raise DsimError(f"{model.scenario}: has no network to draw; add network: {{across_zones: {{latency: 1ms}}}}")
-    drawn = drawn_links(model, explain(model))
+    found = explain(model)
+    drawn, graph = drawn_links(model, found), declared_network(model_to_plain_data(model))
+    if len(drawn) > MOST_LINKS or len({end for wire in drawn for end in wire.ends}) > MOST_VERTICES:
+        return _large_network(model, graph, found)
+    on_map = map_layout(graph, MAP_IN) if model.network.routed else None
+    if on_map and len(drawn) > MOST_LABELS and len({wire.look for wire in drawn}) > MAX_LINK_KINDS:
+        return _large_network(model, graph, found)
     if model.network.routed:
         places = graph_locations(model)
-        positions = graph_layout(nx.Graph([wire.ends for wire in drawn]))
+        if on_map:
+            positions = spread({name: on_map.positions[name] for name in places}, apart_in(len(places)))
+        else:
+            positions = graph_layout(nx.Graph([wire.ends for wire in drawn]))
         lowest = min(y for _, y in positions.values())
         below = max(len(place.lines) + 1 for name, place in places.items() if positions[name][1] == lowest)
         picture = _NetworkDrawing(positions, (1.0, 0.4), max(0.3 + 0.11 * below, 1.0), drawn, places)
+        if on_map and on_map.projection:
+            on_map.projection.draw_map(picture.sheet, *picture.corners)
         picture.draw_vertices(model)
     else:
         places = zone_locations(model)
@@ -61,6 +80,16 @@ def network(model: Model) -> style.Picture:
     picture.draw_links()
     picture.draw_title(model)
     return picture.sheet.figure
+
+
+def _large_network(model: Model, graph: nx.DiGraph, found: Explanation) -> style.Picture:
+    """Plot only the loads of a network whose links are too many to describe."""
+    utilizations = {station.name: station.utilization for station in found.stations if station.kind == "link"}
+    for a, b, link in graph.edges(data=True):
+        if math.isfinite(link["bandwidth_bps"]):
+            link["utilization"] = utilizations.get(" → ".join(link.get("shared_as", (a, b))), 0.0)
+    subtitle = f"{model.scenario}, variant {model.variant}; computed utilization at the declared load"
+    return draw_loads(graph, model.title or model.scenario, subtitle)
 
 
 class _NetworkDrawing:
@@ -84,6 +113,8 @@ class _NetworkDrawing:
         self.left, self.right = low[0] - spare, high[0] + spare
         self.bottom, self.top = low[1] - self._legend_height_in(), high[1]
         self.sheet = DrawingCanvas(self.left, self.bottom, self.right, self.top)
+        self.corners = (self.left + 0.1, low[1] + 0.45), (self.right - 0.1, self.top - HEADER_IN)
+        """The lower left and upper right corners of the area between the title and the legend."""
 
     @property
     def link_colours(self) -> dict[str, str]:

@@ -7,6 +7,7 @@ from types import MethodType, SimpleNamespace
 from typing import Any
 
 from sim.experiment import Results
+from sim.ui.report import _network_loads
 from sim.ui.report._over_time import over_time
 from sim.ui.report.answer import answer
 from sim.ui.report.availability_timeline import availability
@@ -57,4 +58,5 @@ def plots_of(results: Results) -> ResultPlots:
         return forest(results.compare(baseline, corners=False), ax=ax)
 
     functions = answer, availability, elections, lag, latency_ccdf, over_time, overview, system, time_series, views
-    return ResultPlots(forest=compared, **{draw.__name__: MethodType(draw, results) for draw in functions})
+    bound = {draw.__name__: MethodType(draw, results) for draw in functions}
+    return ResultPlots(forest=compared, network=MethodType(_network_loads.network, results), **bound)

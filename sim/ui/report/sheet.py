@@ -26,6 +26,11 @@ class DrawingCanvas:
         if given:
             self.axes.set_aspect("equal")
 
+    @property
+    def scale(self) -> float:
+        """Return the factor for sizes in points, which is not 1 in axes that the caller gave."""
+        return self._text_scale
+
     def draw_text(self, x: float, y: float, text: str, size: float = SMALL, **look: Any) -> None:
         """Draw text that starts at x and is vertically centred on y."""
         look = {"color": style.GREY, "ha": "left", "va": "center", "zorder": LABELS, **look}
