@@ -30,7 +30,7 @@ from sim.model.network._maps import SPEED, location_attribute, with_parallel_cab
 if TYPE_CHECKING:
     import networkx as nx
 
-EDGE_KEYS = ("latency", "jitter", "loss", "bandwidth", "sharing")
+EDGE_KEYS = ("latency", "jitter", "loss", "bandwidth", "sharing", "buffer")
 VERTEX_KEYS = ("zone", "rack", "host")
 SUFFIXES = (".graphml", ".gml", ".edgelist")
 _ENDS = frozenset((("from", "to"), ("source", "target"), ("src", "dst"), ("source", "destination")))
