@@ -64,6 +64,8 @@ def mean_wait_s(usage: Usage, demand: Demand | None) -> float:
 def _arrivals(usage: Usage, demand: Demand | None, measured_s: float) -> float:
     family, windows = usage.family, usage.windows
     runs, masks = windows.grid.runs, windows.grid.masks(windows.whole)
+    if family.kind == "link" and (link := _station(usage)):  # the wait is per message
+        return measured_s * sum(share.arrivals_per_s for share in _use(usage, link, masks, MOST_RUNS).by_flow.values())
     if family.kind in WITHOUT_USERS:  # the wait is per user request of the traffic classes that need it
         sources = [source.name for source in windows.outline.sources]
         share = demand.traffic_share if demand else float(len(sources) == 1)

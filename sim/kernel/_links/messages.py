@@ -295,11 +295,12 @@ def start_stream(S, p):
     if is_receiver_gone(S, p) or not transfers.has_room_for_path(S):
         return False
     rules, last_bytes = S.transport[packet.transport], _routes.first_window_bytes(S, packet.transport)
-    window_bytes = annex(S).connection[packet.connection].flow[direction_of(S, p)].window * rules.segment
+    flow = annex(S).connection[packet.connection].flow[direction_of(S, p)]
     envelope.is_stream = 1
-    t = start_transfer(S, p, packet.bytes - last_bytes, min(window_bytes, rules.window))
+    t = start_transfer(S, p, packet.bytes - last_bytes, min(flow.window * rules.segment, rules.window))
     transfer = annex(S).transfer[t]
-    if transfer.window > last_bytes:
+    transfer.is_warm = flow.window != rules.initial
+    if transfer.window > last_bytes and S.path.survival == 1.0:
         transfer.is_bursting = 1
         transfer.grows = S.now + (transfer.window - last_bytes) / min(S.path.capacity, envelope.max_rate)
     packets._trace_wait(S, p, _path_codes.BANDWIDTH)

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import numpy as np
-
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.state import codes
 from sim.kernel.state._link_tables import RESOURCE
@@ -36,6 +34,7 @@ def settle(resource, now):
     if elapsed_s > 0.0:
         resource.busy_area += busy_time(resource, elapsed_s)
         resource.present_area += resource.count * elapsed_s
+        resource.waiting_area += resource.waiting * elapsed_s
         resource.backlog, resource.settled = backlog_after(resource, elapsed_s), now
 
 
@@ -101,6 +100,7 @@ def enqueue_on_path(S, size_bytes):
         longest_s, standing_s = max(longest_s, backlog_s), standing_s + own_standing_s
         if size_bytes > 0.0:
             resource.present_area += backlog_s + own_standing_s
+            resource.waiting_area += backlog_s + own_standing_s - size_bytes / resource.capacity
             check_backlog(S, r)
     return longest_s + standing_s
 
@@ -134,4 +134,4 @@ def write_gauges(S):
             station, elapsed_s = S.instance[resource.station], S.now - resource.settled
             station.busy_area = resource.busy_area + busy_time(resource, elapsed_s)
             station.in_system_area = resource.present_area + resource.count * elapsed_s
-            station.queue_area = np.maximum(station.in_system_area - station.busy_area, station.queue_area)
+            station.queue_area = resource.waiting_area + resource.waiting * elapsed_s

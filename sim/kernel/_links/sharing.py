@@ -102,7 +102,7 @@ def balance(S, r):
     resource = annex(S).resource[r]
     settle(resource, S.now)
     level = resource.level = filling_level(S, r)
-    load, queued, left, c = 0.0, 0.0, 0.0, resource.first
+    load, queued, left, limited, c = 0.0, 0.0, 0.0, 0, resource.first
     for position in range(resource.count):
         t = annex(S).crossing[c].transfer
         transfer, rate = annex(S).transfer[t], min(annex(S).demand[position], level)
@@ -112,9 +112,11 @@ def balance(S, r):
             own_left = transfer.left - rate * (S.now - transfer.updated)
             queued += max(min(transfer.max_window, own_left) - rate * transfer.round_trip, 0.0)
             left += own_left
+            limited += 1
         load += rate
         c = annex(S).crossing[c].next
     resource.load = load
+    resource.waiting = limited * (1.0 - min(level / resource.capacity, 1.0))
     if not resource.is_draining:
         if resource.standing == 0.0:
             resource.limits_since = S.now

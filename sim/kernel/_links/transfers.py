@@ -44,7 +44,7 @@ def new_transfer(S, p, size_bytes, window_bytes):
     """Allocate the transfer of a packet. It has no path yet."""
     t = allocate_row(S.transfers, annex(S).transfer)
     transfer = annex(S).transfer[t]
-    transfer.packet, transfer.crossings, transfer.is_bursting = p, NONE, 0
+    transfer.packet, transfer.crossings, transfer.is_bursting, transfer.is_warm = p, NONE, 0, 0
     transfer.size = transfer.left = size_bytes
     transfer.rate = transfer.charged = transfer.earliest = 0.0
     transfer.updated, transfer.window = S.now, window_bytes
@@ -98,7 +98,7 @@ def detach(S, t):
         resource.count -= 1
         resource.load -= transfer.rate
         if resource.count == 0:
-            resource.load, resource.level, resource.standing = 0.0, np.inf, 0.0
+            resource.load, resource.level, resource.standing, resource.waiting = 0.0, np.inf, 0.0, 0.0
         else:
             mark_dirty(S, r)
         unlink_crossing(resource, annex(S).crossing, c)
@@ -139,7 +139,8 @@ def apply_window(S, t):
     transfer.limit = min(min(max_rate, 2.0 * transfer.capacity), UNLIMITED_RATE)
     if transfer.round_trip > 0.0 and not transfer.is_bursting:
         useful_window = min(transfer.max_window, transfer.round_trip * min(transfer.capacity, max_rate))
-        expects_loss = (transfer.size - transfer.left) * transfer.loss >= segment_bytes(S, t)
+        lost_bytes = (transfer.size - transfer.left) * transfer.loss
+        expects_loss = lost_bytes >= segment_bytes(S, t) or (transfer.is_warm != 0 and transfer.loss > 0.0)
         is_growing = transfer.window < useful_window and not expects_loss
         transfer.grows = min(transfer.grows, S.now + transfer.round_trip) if is_growing else np.inf
         window = transfer.window if is_growing else steady_window(S, t)

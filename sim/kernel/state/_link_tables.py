@@ -58,6 +58,8 @@ RESOURCE = row(
     ("settled", "f8"),  # s
     ("busy_area", "f8"),  # s at full capacity
     ("present_area", "f8"),  # message-s
+    ("waiting", "f8"),  # the transfers that it limits, less the share of its capacity that they have
+    ("waiting_area", "f8"),  # message-s, with the waits in its buffer
     ("standing", "f8"),  # bytes that the transfers which it limits keep in its buffer at most
     ("limits_since", "f8"),  # s
     ("limits_until", "f8"),  # s, when these transfers would all be complete
@@ -70,6 +72,7 @@ TRANSFER = row(
     ("crossings", "i4"),  # the first
     ("position", "i4"),  # in `transfer_heap`
     ("is_bursting", "i4"),  # 1: it sends the window that its connection had at its start
+    ("is_warm", "i4"),  # 1: its connection has sent before, and so has had the losses of its path
     ("sender_deaths", "i4"),  # of the sending process at its start
     ("rate", "f8"),  # bytes/s
     ("limit", "f8"),  # bytes/s that its window and its caller allow

@@ -68,7 +68,7 @@ class _SwitchForm(Form):
     switch: Vertex = require("a vertex of the topology: all its links, both ways", "spine-1")
 
     def __str__(self) -> str:
-        return f"switch {self.switch}"
+        return f"{self.switch} ↔ all neighbours"
 
 
 def _read_link(value: Any) -> LinkNameForm | _SwitchForm:

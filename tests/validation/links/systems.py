@@ -35,6 +35,7 @@ def random_graph(rng):
     graph = nx.relabel_nodes(nx.cycle_graph(switches), "switch-{}".format)
     graph.add_edges_from([("switch-0", f"switch-{switches // 2}")] if rng.random() < 0.5 else [])
     graph.add_edges_from((f"switch-{rng.integers(switches)}", f"host-{number}") for number in range(HOSTS))
+    nx.set_node_attributes(graph, {name: name.startswith("host") for name in graph}, "host")
     for *_, link in graph.edges(data=True):
         link |= {"latency": "1ms", "bandwidth": f"{rng.choice([10, 20, 50])}Mbps"}
     return graph

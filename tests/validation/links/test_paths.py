@@ -161,4 +161,4 @@ def test_a_client_that_gives_up_releases_the_worker():
 
 def test_an_upload_has_its_row_in_the_breakdown():
     parts = results(SYNC_WORKER).select(source="slow").breakdown().table().reset_index()
-    assert parts.set_index("detail").mean_s["upload"] == pytest.approx((1e6 - 14_600) / 250e3)
+    assert parts.set_index("detail").value["upload"] == pytest.approx((1e6 - 14_600) / 250e3)

@@ -119,6 +119,18 @@ def test_losses_limit_the_rate_as_mathis_says():
     assert 200 * 8 / mean_s(finished, "backup") == pytest.approx(4.5236, rel=0.02)
 
 
+def test_a_reused_connection_keeps_the_window_that_its_losses_allow():
+    """At 0.1 % and 50 ms, Mathis's rate moves 1 MB in 0.884 s."""
+    changes = {f"{LINK}.latency": "25ms", f"{LINK}.loss": "0.1%", "network.transport": "tcp", **ALONE}
+    changes |= {"services.blob.request": "1MB", "traffic.backup.arrivals": {"closed": {"users": 1, "think": "0s"}}}
+    assert mean_s(run(changes=changes), "backup") == pytest.approx(0.884 + 0.05, rel=0.1)
+
+
+def test_a_transfer_that_a_link_does_not_limit_does_not_wait_there():
+    finished = run(changes=ALONE | {"traffic.backup.bandwidth": "50Mbps"})
+    assert finished.gauge_of["link", "a → b"].queue_mean == pytest.approx(0.0, abs=1e-9)
+
+
 HTTP2 = {"network.transport": {"tcp": {"streams": 100, "receive_window": "250kB", "max_connections": 1}}}
 ONE_SERVER = {
     "services.blob": None,
@@ -211,6 +223,6 @@ def test_a_link_is_charged_by_bytes():
 
 def test_the_breakdown_separates_bandwidth_from_latency():
     parts = results(changes=WAN).select(source="backup").breakdown().table().reset_index()
-    by_detail = parts[parts.activity == "network"].groupby("detail").mean_s.sum()
+    by_detail = parts[parts.activity == "network"].groupby("detail").value.sum()
     assert by_detail["from backup"] == pytest.approx(0.1)
     assert by_detail["bandwidth, from backup"] == pytest.approx(BACKUP_S + 0.6, abs=0.1)
