@@ -7,10 +7,10 @@ predict: >-
   tasks of 500 ms. One of the ten machines runs at a fifth of its speed, so the cluster loses 8 % of its capacity. How
   much longer does the job take?
 look_at: >-
-  Look at the job duration. With equal machines it is ten map tasks in a row (1 s), 100 MB over a link of 10 Gbps twice
-  (0.16 s), and a reduce task (0.5 s). The slow machine makes the tasks five times as long, and everybody waits for it.
-  MapReduce starts backup copies of tasks that are still running when most are done. They cost little work and save more
-  than half of the time.
+  Look at the job duration. With equal machines it is ten map tasks in a row (1 s), 100 MB to the reducers over a link
+  of 10 Gbps (0.08 s), and a reduce task (0.5 s). The results of map tasks travel while later tasks run. The slow machine
+  makes the tasks five times as long, and everybody waits for it. MapReduce starts backup copies of tasks that are still
+  running when most are done. They cost little work and save more than half of the time.
 judge_by: {p50: time of a job}
 
 run: {duration: 3min, warmup: 10s, replications: 3, seed: 9}
