@@ -6,6 +6,7 @@ GALLERY_FOLDERS = {
     "availability": "Availability",
     "correctness": "Correctness and isolation",
     "scale": "Shards and regions",
+    "networks": "Networks",
     "protocols": "Protocols",
     "applications": "Applications",
 }

@@ -101,6 +101,16 @@ regions:
     two: {network: &regions {regions: {eu: [a, c], us: [b]}, across_regions: {latency: 5ms}}}
     users: {network: *regions, users: {from: {zone: null, region: {eu: 60%, us: 40%}}}}
 
+bandwidth:
+  features:
+    links: {network: {same_zone: {bandwidth: 1Gbps}, across_zones: {bandwidth: 100Mbps, buffer: 100kB}}, api: &large {request: 40kB, response: 60kB}}
+    first come: {network: {across_zones: {bandwidth: 100Mbps, sharing: first_come}}, api: *large}
+    nodes: {nodes: {edge: {bandwidth: 100Mbps}, app: {bandwidth: 100Mbps}}, api: {request: exponential(40kB), response: {lognormal: {mean: 60kB, cv: 1}}}}
+    instances: {api: {<<: *large, bandwidth: 100Mbps}}
+    calls: {call: {bandwidth: 50Mbps}, users: {bandwidth: 5Mbps}, api: *large}
+    unbuffered: {call: {bandwidth: 50Mbps}, api: {<<: *large, buffering: false}}
+    iops: {nodes: {app: {disk: {access: 1ms, throughput: 1GB/s, iops: 3000}}}, steps: [{disk: 3MB}]}
+
 transport:
   fragment: {call: {transport: $value}}
   features:

@@ -43,6 +43,13 @@ class NetworkGenerator:
         self.transports = [self.transport() for _ in range(self.rng.randint(1, 3))]
         self.vertices = [f"v{number}" for number in range(self.rng.randint(2, 6))]
         self.has_disks = self.rng.random() < 0.3
+        self.limits = random.Random(f"swarm bandwidths {seed}")
+        self.has_interfaces = self.limits.random() < 0.4
+
+    def bandwidth(self) -> float | None:
+        """The rate of an interface or a call."""
+        is_limited = self.has_interfaces and self.limits.random() < 0.5
+        return 10.0 ** self.limits.uniform(6.0, 8.0) if is_limited else None
 
     def around(self, cut: int) -> Model:
         """The model in its network; `cut`: what clients send, or are sent, is lost from the beginning to the end."""
@@ -60,6 +67,7 @@ class NetworkGenerator:
         services = tuple(
             replace(
                 service,
+                bandwidth_bps=self.bandwidth(),
                 endpoints=tuple(
                     replace(
                         endpoint,
@@ -94,7 +102,8 @@ class NetworkGenerator:
 
     def placed(self, node: Node) -> Node:
         disk = Disk(self.duration(0.002), self.duration(0.001)) if self.has_disks else None
-        return replace(node, site=self.site(node.zone), disk=disk)
+        disk = disk and replace(disk, iops=self.limits.choice((None, 2000.0)))
+        return replace(node, site=self.site(node.zone), disk=disk, bandwidth_bps=self.bandwidth())
 
     def network(self, sites: list[str]) -> Network:
         same_node = self.duration(0.0001) if self.rng.random() < 0.5 else None
@@ -104,7 +113,7 @@ class NetworkGenerator:
         edges = {(self.rng.choice(self.vertices[:n]), self.vertices[n]) for n in range(1, len(self.vertices))}
         edges |= {pair for pair in combinations(self.vertices, 2) if self.rng.random() < 0.3}
         both = sorted(edges | {(b, a) for a, b in edges})
-        return Network({pair: self.link() for pair in both}, same_node, routed=True)
+        return Network({pair: self.link() for pair in both}, same_node, True, self.limits.choice((0.0, 0.1)))
 
     def link(self) -> Link:
         return Link(
@@ -113,6 +122,7 @@ class NetworkGenerator:
             self.rng.choice((0.0, 0.0, 0.0, 0.01, 0.1, 0.4)),
             10.0 ** self.rng.uniform(5.5, 8.0) if self.rng.random() < 0.4 else None,
             self.rng.choice(("first_come", "fair")),
+            buffer_bytes=self.limits.choice((None, 3000.0)),
         )
 
     def duration(self, scale_s: float) -> Distribution:
@@ -153,7 +163,7 @@ class NetworkGenerator:
         )
 
     def with_transport(self, policy: CallPolicy) -> CallPolicy:
-        return replace(policy, transport=self.rng.choice(self.transports))
+        return replace(policy, transport=self.rng.choice(self.transports), bandwidth_bps=self.bandwidth())
 
     def steps(self, steps: Any) -> Any:
         """The same steps, however deep, with transports; some waits are for the disk."""

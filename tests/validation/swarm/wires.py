@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 
 from sim.kernel.state.codes import (
+    _DEPARTURE,
     ACKED,
     CLOSED,
     CLOSING,
@@ -87,16 +88,17 @@ def rows_of_the_wire(t: Snapshot) -> Iterator[str]:
 
 
 def drivers_of_packets(t: Snapshot) -> Iterator[str]:
-    """Each packet waits for one thing: an event, an errand, a session, its turn in a backlog or behind a lost one."""
+    """Each packet waits for one thing: an event, an errand, a transfer, a session, or its turn."""
     pending: Counter[int] = Counter()
     for rows in (t.heap, t.ready):
         for order, slot, generation in zip(rows.order, rows.slot, rows.generation, strict=True):
-            if order & KIND_MASK in (HOP, ACKED, RESEND) and t.packet.generation[slot] == generation:
+            if order & KIND_MASK in (HOP, ACKED, RESEND, _DEPARTURE) and t.packet.generation[slot] == generation:
                 pending[slot] += 1
     for row in errand_rows(t):
         p = t.task.carries[row]
         if t.task.pc[row] == PACKET_PC and t.packet.generation[p] == t.task.carries_generation[row]:
             pending[p] += 1
+    pending.update(transferred_packets(t))
     in_turn = set(queued(t, "backlog_head"))
     in_turn |= {p for p in queued(t, "first") if t.packet.here[p] and t.packet.known[p]}
     in_turn |= {
@@ -105,6 +107,36 @@ def drivers_of_packets(t: Snapshot) -> Iterator[str]:
     for p in used_packets(t):
         if pending[p] != (p not in in_turn):
             yield f"packet {p}: {pending[p]} things will happen to it, in its turn: {p in in_turn}"
+
+
+def transferred_packets(t: Snapshot) -> list[int]:
+    tables = annex(t.state)
+    return tables["transfer"]["packet"][tables["transfer_heap"][: t.number("transfers.used")]].tolist()
+
+
+def outside_the_window(t: Snapshot) -> set[int]:
+    """Messages that have left a backlog as transfers, and have not yet returned to it."""
+    departing = {
+        slot
+        for rows in (t.heap, t.ready)
+        for order, slot in zip(rows.order, rows.slot, strict=True)
+        if order & KIND_MASK == _DEPARTURE
+    }
+    return {p for p in departing | set(transferred_packets(t)) if annex(t.state)["envelope"]["is_stream"][p]}
+
+
+def shared_resources(t: Snapshot) -> Iterator[str]:
+    """The load of each link and interface is the sum of its transfers' rates, and at most its capacity."""
+    tables, crossings = annex(t.state), 0
+    for row, resource in enumerate(tables["resource"][: t.number("resources.length")]):
+        own = chain(tables["crossing"]["next"], int(resource["first"]), t.number("crossings.length"))
+        load = float(tables["transfer"]["rate"][tables["crossing"]["transfer"][own]].sum())
+        crossings += len(own)
+        is_sum = abs(load - resource["load"]) <= 1e-6 * resource["capacity"]
+        if len(own) != resource["count"] or not is_sum or load > 1.004 * resource["capacity"]:
+            yield f"resource {row}: {len(own)} transfers send {load} B/s, its row is {resource}"
+    if crossings != t.number("crossings.used"):
+        yield f"crossings.used: {t.number('crossings.used')}, at resources are {crossings}"
 
 
 def queued(t: Snapshot, head: str) -> list[int]:
@@ -117,7 +149,7 @@ def flows(t: Snapshot) -> Iterator[str]:
     """Lists end where they say; what flies is what was sent and is not known to have arrived; windows are obeyed."""
     table = annex(t.state)["connection"]["flow"]
     used = used_packets(t)
-    waiting = set(queued(t, "backlog_head"))
+    waiting = set(queued(t, "backlog_head")) | outside_the_window(t)
     for c in used_connections(t):
         for way in (0, 1):
             flow = table[c][way]
@@ -249,6 +281,7 @@ def pools(t: Snapshot) -> Iterator[str]:
 CHECKS: tuple[Callable[[Snapshot], Iterator[str]], ...] = (
     rows_of_the_wire,
     drivers_of_packets,
+    shared_resources,
     flows,
     streams,
     doors,
