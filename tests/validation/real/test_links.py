@@ -1,0 +1,55 @@
+"""Transfers against Linux's TCP (docs/reference/accuracy.md). `links/measure.py` has the method."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from statistics import median
+
+import pytest
+
+from tests.validation.real.links.scenarios import simulate
+
+DATA = Path(__file__).with_name("data")
+RECORDED, FORECAST = (json.loads((DATA / name).read_text("utf-8")) for name in ("links.json", "links-forecast.json"))
+SEEDS = range(1, 6)
+
+
+def simulated(case, transport="ideal"):
+    """Return each measure. Where losses or the choice of paths are random, it is the median of five runs."""
+    is_random = any(link["loss"] for link in case["links"]) or len(case["links"]) > len(vertices(case))
+    runs = [simulate(case, transport, seed) for seed in (SEEDS if is_random else SEEDS[:1])]
+    return {name: median(run[name] for run in runs) for name in case["measures"]}
+
+
+def vertices(case):
+    return {link[end] for link in case["links"] for end in "ab"}
+
+
+def ratios(cases, transport):
+    """Return each simulated measure, divided by the median of the real runs."""
+    return [
+        value / median(case["truth"][name]["cubic"])
+        for case in cases.values()
+        for name, value in simulated(case, transport).items()
+    ]
+
+
+def test_most_recorded_measures_are_within_20_percent_and_none_is_off_by_a_factor_of_two():
+    found = ratios(RECORDED["cases"], "ideal")
+    assert len(found) == 54
+    assert sum(abs(ratio - 1.0) <= 0.2 for ratio in found) >= 40
+    assert min(found) > 0.5 and max(found) < 2.0
+
+
+@pytest.mark.parametrize(
+    "name", ["incast-shallow", "slow-start", "window-limit", "loss-1pc", "reroute", "after-timeout"]
+)
+def test_tcp_is_within_20_percent(name):
+    assert ratios({name: RECORDED["cases"][name]}, "tcp") == pytest.approx([1.0], abs=0.2)
+
+
+@pytest.mark.parametrize("name", FORECAST["cases"])
+def test_the_published_forecasts_are_what_dsim_says(name):
+    case = FORECAST["cases"][name]
+    assert simulated(case) == pytest.approx(case["forecast"], rel=0.02)
