@@ -19,9 +19,9 @@ from sim.kernel.state.tables import STATE, annex
 
 ROUNDING = 1e-9
 """The share of its capacity by which the load of a full resource may differ from it."""
-CROWD = 256
-"""A resource with more transfers than this may be off by 1 / CROWD. A change of one transfer then costs no more than
-with this many. The excess joins its backlog, so it still sends no more than its capacity."""
+CROWDED_RESOURCE, CROWDED_NETWORK, CROWDED_TOLERANCE = 256, 2000, 1.0 / 256
+"""With more transfers than this at a resource, or in all, a load may be off by this share of the capacity. Otherwise
+each start and end would change all their rates a little. An excess joins the backlog, so it is not sent any earlier."""
 MAX_UPDATES = 1 << 22
 """A bound on the work of one `rebalance`, so that rounding cannot keep it from ending."""
 
@@ -65,10 +65,11 @@ def available_rate(resource):
     return resource.capacity * (SHARE_WHILE_DRAINING if resource.is_draining else 1.0)
 
 
-@kernel(b1, RESOURCE, inline=True)
-def is_unbalanced(resource):
+@kernel(b1, STATE, RESOURCE, inline=True)
+def is_unbalanced(S, resource):
     excess = resource.load - available_rate(resource)
-    tolerance = resource.capacity * (ROUNDING if resource.count <= CROWD else 1.0 / CROWD)
+    is_crowded = resource.count > CROWDED_RESOURCE or S.transfers.used > CROWDED_NETWORK
+    tolerance = resource.capacity * (CROWDED_TOLERANCE if is_crowded else ROUNDING)
     return excess > tolerance or (resource.level < np.inf and excess < -tolerance)
 
 
@@ -132,7 +133,7 @@ def rebalance(S):
         r = S.network.first_dirty - 1
         resource = annex(S).resource[r]
         check_backlog(S, r)
-        if updates < MAX_UPDATES and is_unbalanced(resource):
+        if updates < MAX_UPDATES and is_unbalanced(S, resource):
             balance(S, r)
             updates += 1
         S.network.first_dirty, resource.is_dirty = resource.next_dirty, 0
