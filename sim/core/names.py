@@ -137,6 +137,21 @@ class _FlowName(NamedTuple):
         return origin == self.origin and any(handler in (str(one), one.name) for one in self.handlers)
 
 
+class _LinkName(NamedTuple):
+    """The gauge of a link or a network interface: `a → b`, `node app-1 → network`."""
+
+    sender: str
+    receiver: str
+
+    def __str__(self) -> str:
+        return f"{self.sender} → {self.receiver}"
+
+    @staticmethod
+    def parse(text: str) -> _LinkName:
+        sender, _, receiver = text.partition(" → ")
+        return _LinkName(sender, receiver)
+
+
 class NumberedName(NamedTuple):
     """Name of a node or instance, such as `app-3`, split into its group and number."""
 

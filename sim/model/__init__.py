@@ -11,6 +11,7 @@ the reasons for which a call can fail, and `_waits` names what a request can wai
 The other modules:
 
 - `_sites`: The zone, role and coordinates of a site of the network, for results and plots.
+- `_bandwidths`: List the bandwidths of a model, wherever they are set.
 - `billing`: The resources of a model that cost money, and their prices.
 - `cache_protection`: The settings that protect a shared cache against stampedes.
 - `claims`: Claims about a system's metrics, such as `shoppers.p99 < 400ms` or `p99 < 50% of no_cache`.

@@ -9,7 +9,7 @@ from statistics import fmean
 
 import numpy as np
 
-from sim.core.names import Endpoint
+from sim.core.names import Endpoint, _LinkName
 from sim.core.station_kinds import station_label
 from sim.engine.measures.instance_hours import running_instances
 from sim.engine.observed.cpu_load import (
@@ -62,15 +62,29 @@ def all_stations(inputs: StationInputs) -> list[MeasuredStation]:
 
 def _bounded(inputs: StationInputs, station: MeasuredStation) -> MeasuredStation:
     """Limit the load that a station carries. Below saturation, retries are part of the work of the offered load. A
-    saturated link or pool of channel workers, which counts no requests, carries at most its computed capacity."""
+    saturated link or pool of channel workers, which counts no requests, carries its computed capacity, unless the
+    run has disproved that."""
     most = math.inf if inputs.load.keeps_up or station.busy >= FULL else inputs.load.offered_per_s
     counts_requests = any(("instance", name) in inputs.runs[0].scope_of for name in station.members)
     if station.busy >= FULL and station.kind in ("link", "workers") and not counts_requests:
         for limit in inputs.computed_limits(only_if_shown=False):
             if limit.kind == station.kind and limit.name in station.members and limit.utilization > 1.0:
                 most = station.busy * limit.rate_per_s / limit.utilization
-                station = replace(station, finished_per_s=most) if station.kind == "link" else station
+                if station.kind == "link":  # balancers and caches can spare a link more than was calculated
+                    most = max(most, _served_in_proportion_per_s(inputs.runs))
+                    station = replace(station, finished_per_s=most)
     return replace(station, finished_per_s=most) if station.finished_per_s > most else station
+
+
+def _served_in_proportion_per_s(runs: Sequence[Run]) -> float:
+    """Return the highest rate of requests, in the offered mix of traffic classes, that has been seen to succeed."""
+    rates_per_s = []
+    for run in (run for run in runs if run.measured_s > 0.0):
+        sources = [scope for scope in run.scopes if scope.kind == "source" and scope.cohort.offered]
+        offered = sum(scope.cohort.offered for scope in sources)
+        served_per_s = (scope.throughput_per_s * offered / scope.cohort.offered for scope in sources)
+        rates_per_s.append(min(*served_per_s, offered / run.measured_s) if sources else 0.0)
+    return fmean(rates_per_s) if rates_per_s else 0.0
 
 
 def finished_per_s(runs: Sequence[Run], service: str) -> float:
@@ -262,7 +276,7 @@ def _link_stations(inputs: StationInputs) -> Iterator[MeasuredStation]:
             for end in outline.sites.get(place.node, ""), f"node {place.node}", f"instance {place.name}":
                 services_at.setdefault(end, set()).add(service.name)
     for link, busy in mean_utilization(inputs.runs, "link", links).items():
-        near = {name for end in link.split(" → ") for name in services_at.get(end, ())}
+        near = {name for end in _LinkName.parse(link) for name in services_at.get(end, ())}
         names = tuple(service.name for service in outline.services if service.name in near or not near)
         yield MeasuredStation(
             f"link {link}", busy, inputs.carried_per_s(names), kind="link", members=(link,), services=names

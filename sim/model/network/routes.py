@@ -59,6 +59,11 @@ class _ShortestRoutes:
             hops[site, site] = site
         return hops
 
+    def hop_counts(self, goals: int) -> np.ndarray:
+        """Return the number of links from each site to the first `goals` sites, 0 without a route: (sites, goals)."""
+        distance = self._distance[:, :goals]
+        return (np.where(np.isfinite(distance), distance, 0.0).astype(np.int64) % len(distance)).astype(np.int16)
+
     def routes_through(self, pair: tuple[str, str]) -> np.ndarray:
         """Return whether some shortest route between each two sites uses a link: bool (sites, sites)."""
         if pair not in self.links:

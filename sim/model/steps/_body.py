@@ -19,7 +19,7 @@ class BodyTransfer(Step):
     shares_draw = True
 
     def add_demand(self, to: DemandCollector, reached: float) -> None:
-        to.add_caveat("the time for which uploads and downloads hold a worker is not counted")
+        to.add_caveat("uploads and downloads hold a worker longer than calculated if they share a bandwidth")
 
     def _waits_for(self) -> _waits.Wait:
         return _waits.Wait(_waits.NETWORK, "upload" if self.is_upload else "download")

@@ -11,6 +11,7 @@ import numpy as np
 from sim.core.traffic import Closed
 from sim.core.traffic._once import OneJob
 from sim.model import Model, Source
+from sim.model._bandwidths import bandwidths_bps
 from sim.model.steps._server_cpu import stated_costs
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
@@ -38,7 +39,11 @@ def with_default_drain(model: Model, used: Collection[EndpointName]) -> Model:
     plan = model.run
     running = replace(model, services=tuple(without_unused_steps(service, used) for service in model.services))
     users = {source.name: source.arrivals.users for source in model.sources if isinstance(source.arrivals, Closed)}
-    bound_s = MOST_STEPS * _longest_step_s(running) * max(QUEUEING_FACTOR, sum(users.values()))
+    bound_s = (
+        MOST_STEPS
+        * max(_longest_step_s(running), _longest_message_s(running))
+        * max(QUEUEING_FACTOR, sum(users.values()))
+    )
     if min(bound_s, plan.duration_s) <= plan.drain_s:
         return model
     needed_s = math.ceil(min(_longest_response_s(running, users), plan.duration_s))
@@ -57,7 +62,8 @@ def _with_time_for_jobs(model: Model) -> Model:
 
 
 def _job_work_s(model: Model, source: Source, *, can_fail: bool = True) -> float:
-    """Return the summed mean time of all handlers and channel work that one job causes, without infinite means."""
+    """Return the summed mean time of all handlers, transfers and channel work that one job causes, without infinite
+    means."""
     from sim.scenario.analysis.handlers import failing_endpoints, handler_demands, source_edges
     from sim.scenario.analysis.latency import UncontendedLatency
     from sim.scenario.analysis.traffic import TrafficFlows
@@ -74,6 +80,9 @@ def _job_work_s(model: Model, source: Source, *, can_fail: bool = True) -> float
         times = UncontendedLatency(model, failing)
         for number, edge in enumerate(traffic.edges):
             own_s = times._residence_of(edge.callee, edge.policy).mean.max(initial=0.0)
+            is_root = traffic.source_index_of_edge(number) is not None
+            callers = times.client_locations(source) if is_root else times.locations[edge.client]
+            own_s += times.transmissions_s(callers, edge.callee, edge.policy).max(initial=0.0)
             sent = handlers[edge.callee].work
             queued_s = sum(count * times.mean_steps_duration_s(edge.service, case.work) for count, case in sent)
             parts_s.append(float(traffic.attempts_per_request(number)[0] * (own_s + queued_s)))
@@ -88,20 +97,31 @@ def _longest_step_s(model: Model) -> float:
     return max((time.mean() for time in times), default=0.0)
 
 
+def _longest_message_s(model: Model) -> float:
+    """Return the time that the largest message takes at the lowest bandwidth."""
+    sizes_bytes = (
+        max(one.request_bytes, one.response_bytes) for service in model.services for one in service.endpoints
+    )
+    return 8.0 * max(sizes_bytes, default=0.0) / min(bandwidths_bps(model), default=math.inf)
+
+
 def _longest_response_s(model: Model, users: dict[str, int]) -> float:
     """Return a generous response time, queueing included. A closed-loop user may have to wait for all the others."""
     from sim.scenario.analysis.handlers import failing_endpoints
     from sim.scenario.analysis.latency import UncontendedLatency
 
     with np.errstate(invalid="ignore", over="ignore"):  # means may be infinite
-        residence = UncontendedLatency(model, failing_endpoints(model)).residence
+        times = UncontendedLatency(model, failing_endpoints(model))
     times_s = {}
-    for endpoint, moments in residence.items():
+    for endpoint, moments in times.residence.items():
         parts_s = float(moments.mean.max(initial=0.0)), math.sqrt(moments.variance.max(initial=0.0))
         times_s[endpoint] = sum(filter(math.isfinite, parts_s))
-    all_users_s = sum(
-        users.get(source.name, 0) * target.weight * times_s[target.service, target.endpoint]
-        for source in model.sources
-        for target in source.targets
-    )
-    return max(QUEUEING_FACTOR * max(times_s.values()), all_users_s)
+    all_users_s, longest_s = 0.0, max(times_s.values())
+    for source in model.sources:
+        for target in source.targets:
+            endpoint = target.service, target.endpoint
+            transmissions_s = times.transmissions_s(times.client_locations(source), endpoint, source.policy)
+            response_s = times_s[endpoint] + float(transmissions_s.max(initial=0.0))
+            all_users_s += users.get(source.name, 0) * target.weight * response_s
+            longest_s = max(longest_s, response_s)
+    return max(QUEUEING_FACTOR * longest_s, all_users_s)

@@ -30,7 +30,7 @@ StationKind = Literal[
 - `instance`, `event loop`: the cores that one instance may use, if fewer.
 - `workers`: a thread pool.
 - `disk`: a node's disk.
-- `link`: the bandwidth of a link in one direction.
+- `link`: the bandwidth of a link, or of a node's or an instance's network interface, in one direction.
 - `queue`: the messages that consumers may hold at once.
 - `rate limit`: the request rate that an instance accepts, or that its callers send.
 - `pool`: the calls that callers may have in flight at once, or that a function platform runs at once.
@@ -106,6 +106,8 @@ class CallLoad:
     timeout_s: float | None
     hits: float = 0.0
     """The steady-state hit ratio of the caller's cache."""
+    bandwidth_bps: float | None = None
+    """The highest rate of each call, or the bandwidth of each client of a traffic source."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,6 +142,8 @@ class InstancePlacement:
     cores: float
     share: float
     saturated_share: float
+    bandwidth_bps: float | None = None
+    """The bandwidth of the instance's own network interface."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -148,6 +152,7 @@ class NodeSummary:
     zone: str
     cores: float
     speed: float
+    bandwidth_bps: float | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -162,6 +167,9 @@ class LinkSummary:
     loss: float = 0.0
     estimated_range_s: tuple[float, float] | None = None
     """The plausible range of a latency that was estimated from distance, without jitter."""
+    sharing: str = "fair"
+    buffer_bytes: float | None = None
+    """The size of the queue, if the scenario gives it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -222,6 +230,8 @@ class Explanation:
     uncertain values. None if a model was explained without its scenario."""
     _unseen_code: str = ""
     """A phrase that names the processes and handlers in Python. With any, `factor` is only an upper bound."""
+    convergence_s: float = 0.0
+    """The time after a link has failed or recovered until the routes change."""
 
     def __repr__(self) -> str:
         return str(self)

@@ -1,8 +1,8 @@
 """Compute the latency of handlers and requests without contention, when they have every core and worker to themselves.
 
-Messages take the network's latency. A CPU burst runs at its node's speed, on at most one core or the instance's share
-of one. A call that fails by design is retried after its backoff. Instances are weighted as the balancing policy would
-at low load.
+Messages take the network's latency and their transmission time. A CPU burst runs at its node's speed, on at most one
+core or the instance's share of one. A call that fails by design is retried after its backoff. Instances are weighted as
+the balancing policy would at low load.
 """
 
 from __future__ import annotations
@@ -17,16 +17,18 @@ from typing import Any
 import numpy as np
 
 from sim.core.distributions import Distribution
-from sim.model import CallPolicy, Disk, EventLoop, Model, Node, Retry, Service, Source
+from sim.kernel.resources.io_jobs import _BLOCK_BYTES
+from sim.model import CallPolicy, Disk, EventLoop, Ideal, Model, Node, Retry, Service, Source
 from sim.model.steps._items import items_by_handler
 from sim.model.steps._server_cpu import cost_key, stated_costs, steps_with_cpu
 from sim.model.steps.call import Call
 from sim.model.steps.disk import DiskOperation
 from sim.model.steps.step import EndpointName, FailureRates, Step, sequence_failure_rate, walk_steps
+from sim.scenario.analysis._transmission import IdlePath, first_window_bytes, transmission_s
 from sim.scenario.analysis.locality import InstanceRouting
 from sim.scenario.analysis.moments import Moments, mixture, order_statistic
 from sim.scenario.analysis.network_latency import NetworkPaths
-from sim.scenario.analysis.placement import InstanceLocations
+from sim.scenario.analysis.placement import InstanceLocations, Interfaces
 
 MAX_ROUNDS = 200
 CONVERGENCE_TOLERANCE = 1e-9
@@ -52,6 +54,8 @@ class UncontendedLatency:
             (s.name, e.name): (e.request_bytes, e.response_bytes) for s in model.services for e in s.endpoints
         }
         """The request and response size of each endpoint, in bytes."""
+        self._has_links = bool(self.paths.per_bit.any())
+        """Whether some link has a bandwidth."""
         nodes = {node.name: (number, node) for number, node in enumerate(model.nodes)}
         self.locations = {service.name: self._locate_instances(service, nodes) for service in model.services}
         programs = {(s.name, e.name): e.steps for s in model.services for e in s.endpoints}
@@ -83,7 +87,7 @@ class UncontendedLatency:
     def round_trips_s(self, client: str, server: str) -> np.ndarray:
         """Return the mean round-trip times between the instances of two services, with shape (clients, servers)."""
         ends = self.locations[client], self.locations[server]
-        return np.asarray(self._transit_moments(*ends, 0.0)[0] + self._transit_moments(ends[1], ends[0], 0.0)[0].T)
+        return np.asarray(self._latency_moments(*ends)[0] + self._latency_moments(ends[1], ends[0])[0].T)
 
     def commit_s(self, service: str, *, is_write: bool = True) -> float:
         """Return the time that a service's replicated log needs for a write or a linearizable read, if its first
@@ -103,15 +107,50 @@ class UncontendedLatency:
         """Return the time from an attempt's start to its response, for each of the caller's instances."""
         to = self.locations[callee[0]]
         weights = self.routing.instance_shares(caller, callee, to, policy)
-        request_bytes, response_bytes = self.sizes[callee]
-        away, back = self._transit_moments(caller, to, request_bytes), self._transit_moments(to, caller, response_bytes)
+        away, back = self._latency_moments(caller, to), self._latency_moments(to, caller)
         residence = self._residence_of(callee, policy)
         self._asked.add(callee)
-        mean = away[0] + residence.mean + back[0].T
+        mean = away[0] + residence.mean + back[0].T + self.transmissions_s(caller, callee, policy)
         variance = away[1] + residence.variance + back[1].T
         if weights.ndim > 1:
             return Moments((mean * weights).sum(axis=1), ((variance + mean**2) * weights).sum(axis=1))
         return Moments(mean @ weights, (variance + mean**2) @ weights)
+
+    def transmissions_s(self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy) -> np.ndarray:
+        """Return the time that bandwidths and windows add to a request and its response of the mean sizes, with shape
+        (callers, instances)."""
+        return self._exchange_s(caller, self.locations[callee[0]], self.sizes[callee], policy)
+
+    def body_transfers_s(self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy) -> np.ndarray:
+        """Return the part of `transmissions_s` after the first window of each message. For so long, a service with
+        `buffering: false` holds a worker."""
+        first_bytes = [min(size_bytes, first_window_bytes(policy)) for size_bytes in self.sizes[callee]]
+        first_s = self._exchange_s(caller, self.locations[callee[0]], first_bytes, policy)
+        return np.asarray(self.transmissions_s(caller, callee, policy) - first_s)
+
+    def _exchange_s(
+        self, caller: InstanceLocations, server: InstanceLocations, sizes_bytes: Sequence[float], policy: CallPolicy
+    ) -> np.ndarray:
+        has_window = isinstance(policy.transport, Ideal) and policy.transport.receive_window_bytes is not None
+        if not (self._has_links or caller._interfaces or server._interfaces or policy.bandwidth_bps or has_window):
+            return np.zeros((len(caller.site), len(server.site)))
+        request_s = transmission_s(self._idle_path(caller, server), sizes_bytes[0], policy)
+        return np.asarray(request_s + transmission_s(self._idle_path(server, caller), sizes_bytes[1], policy).T)
+
+    def _idle_path(self, sender: InstanceLocations, receiver: InstanceLocations) -> IdlePath:
+        """Return the paths between two sets of instances. Within a node there are no links and no interfaces, and
+        clients without a location use only the interfaces."""
+        away, back = (self.paths.delays_between(a.site, b.site) for a, b in ((sender, receiver), (receiver, sender)))
+        round_trip_s = np.nan_to_num(away.mean_s + back.mean_s.T, posinf=0.0)
+        leaves_node = ~same_node_mask(sender, receiver)
+        uses_links = leaves_node & (sender.site[:, None] >= 0) & (receiver.site[None, :] >= 0)
+        of_links = away.s_per_bit, round_trip_s, *self.paths.fair_links_between(sender.site, receiver.site)
+        first_come, round_trip_s, fair, slowest, loss = (np.where(uses_links, values, 0.0) for values in of_links)
+        outbound = [interfaces.s_per_bit[:, None] for interfaces in sender._interfaces]
+        for s_per_bit in (*outbound, *(interfaces.s_per_bit for interfaces in receiver._interfaces)):
+            used = np.where(leaves_node, s_per_bit, 0.0)
+            fair, slowest = fair + used, np.maximum(slowest, used)
+        return IdlePath(8.0 * first_come, 8.0 * fair, 8.0 * slowest, round_trip_s, loss)
 
     def _solve_residence_times(self, programs: Mapping[EndpointName, Sequence[Any]]) -> None:
         """Compute all residence times. One pass suffices for acyclic calls; cycles are iterated to convergence."""
@@ -152,21 +191,32 @@ class UncontendedLatency:
             rows.append((self.paths.number[node.site], number, 1.0 / speed))
         site, number_of, burst_s = zip(*rows, strict=True)
         disks = tuple(nodes[instance.node][1].disk for instance in service.instances)
-        return InstanceLocations(np.array(site), np.array(number_of), np.array(burst_s), disks)
+        interfaces = _interfaces_of(service, [nodes[instance.node][1] for instance in service.instances])
+        return InstanceLocations(np.array(site), np.array(number_of), np.array(burst_s), disks, interfaces)
 
-    def _transit_moments(
-        self, sender: InstanceLocations, receiver: InstanceLocations, size_bytes: float
-    ) -> tuple[np.ndarray, np.ndarray]:
-        """Return the mean and variance of a message's transit time, each of shape (senders, receivers)."""
+    def _latency_moments(self, sender: InstanceLocations, receiver: InstanceLocations) -> tuple[np.ndarray, np.ndarray]:
+        """Return the mean and variance of a message's latency, each of shape (senders, receivers)."""
         path = self.paths.delays_between(sender.site, receiver.site)
         outside = (sender.site[:, None] < 0) | (receiver.site[None, :] < 0)
-        mean = np.where(outside, 0.0, path.mean_s + 8.0 * size_bytes * path.s_per_bit)
+        mean = np.where(outside, 0.0, path.mean_s)
         variance = np.where(outside, 0.0, path.variance_s2)
         if self.same_node is not None:
             same = same_node_mask(sender, receiver)
             mean = np.where(same, self.same_node.mean(), mean)
             variance = np.where(same, self.same_node.variance(), variance)
         return mean, variance
+
+
+def _interfaces_of(service: Service, nodes: Sequence[Node]) -> tuple[Interfaces, ...]:
+    """Return the interfaces with a bandwidth of a service's instances, given the node of each."""
+    found = []
+    if service.bandwidth_bps:
+        names = tuple(instance.name for instance in service.instances)
+        found.append(Interfaces("instance", names, np.full(len(names), 1.0 / service.bandwidth_bps)))
+    if any(node.bandwidth_bps for node in nodes):
+        s_per_bit = np.array([1.0 / (node.bandwidth_bps or math.inf) for node in nodes])
+        found.append(Interfaces("node", tuple(node.name for node in nodes), s_per_bit))
+    return tuple(found)
 
 
 @dataclass(frozen=True, slots=True)
@@ -229,7 +279,27 @@ def disk_service_time(step: DiskOperation, disks: Sequence[Disk | None]) -> Mome
         ]
         total = total.followed_by(Moments(*np.array(moments).T))
     moved = transfer_s(step.bytes, disks)
+    moved = np.maximum(moved, _operations_s(step, disks) - _access_s(step, disks))
     return total.followed_by(Moments(moved, moved**2))
+
+
+def _disk_busy_s(step: DiskOperation, disks: Sequence[Disk | None]) -> np.ndarray:
+    """Return the mean time for which an operation occupies each of some disks. With `iops`, access times overlap."""
+    operations_s = _operations_s(step, disks)
+    flush_s = np.array([disk.fsync.mean() if step.sync and disk and disk.fsync else 0.0 for disk in disks])
+    overlapping_s = np.maximum(operations_s, transfer_s(step.bytes, disks)) + flush_s
+    return np.where(operations_s > 0.0, overlapping_s, disk_service_time(step, disks).mean)
+
+
+def _operations_s(step: DiskOperation, disks: Sequence[Disk | None]) -> np.ndarray:
+    """Return the time that the blocks of an operation need at each disk's `iops`; 0 without that limit."""
+    blocks = max(math.ceil(step.bytes / _BLOCK_BYTES), 1)
+    return np.array([blocks / disk.iops if disk and disk.iops else 0.0 for disk in disks])
+
+
+def _access_s(step: DiskOperation, disks: Sequence[Disk | None]) -> np.ndarray:
+    is_accessed = bool(step.bytes) or not step.sync
+    return np.array([disk.access.mean() if is_accessed and disk and disk.access else 0.0 for disk in disks])
 
 
 def transfer_s(size_bytes: float, disks: Sequence[Disk | None]) -> np.ndarray:

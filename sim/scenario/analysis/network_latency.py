@@ -1,24 +1,25 @@
-"""Compute the latency, jitter and serialization time of messages between sites, without queueing."""
+"""Compute the latency, jitter and bandwidth of the paths between sites, without queueing."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import math
 from dataclasses import dataclass
 
 import numpy as np
 
 from sim.model import Model
-from sim.model.network.routes import next_hops
+from sim.scenario.analysis._routes import Routes
 
 
 @dataclass(frozen=True, slots=True)
 class PathDelay:
-    """The delay of the paths between two sets of sites. All arrays have shape (senders, receivers)."""
+    """The delay of the paths between two sets of sites, as a mean over equal routes. All arrays have shape (senders,
+    receivers)."""
 
     mean_s: np.ndarray
     variance_s2: np.ndarray
     s_per_bit: np.ndarray
-    """Serialization time per bit, summed over the path's links, since each stores and forwards the whole message."""
+    """Serialization time per bit, summed over the `first_come` links, since each stores and forwards a message."""
 
 
 Pairs = tuple[np.ndarray, ...]
@@ -34,30 +35,39 @@ class NetworkPaths:
         self.all = [*sorted(ends), *sorted({site for pair in network.links for site in pair} - ends)]
         self.number = {site: number for number, site in enumerate(self.all)}
         self.routed = network.routed
-        size = len(self.all), len(self.all)
-        mean, variance, self.per_bit = np.zeros(size), np.zeros(size), np.zeros(size)
-        for (sender, receiver), link in network.links.items():
-            at = self.number[sender], self.number[receiver]
-            delays = [link.latency] if link.jitter is None else [link.latency, link.jitter]
-            mean[at] = float(sum(delay.mean() for delay in delays))
-            variance[at] = float(sum(delay.variance() for delay in delays))
-            if link.bandwidth_bps is not None:
-                self.per_bit[at] = 1.0 / link.bandwidth_bps
-        if self.routed:
-            self._next = next_hops(self.all, {pair: link.latency.mean() for pair, link in network.links.items()})
         self.ends = len(ends)
         """Number of network locations that have nodes or clients. These locations have the lowest indices."""
-        shape = self.ends, self.ends
-        self._delays = PathDelay(np.zeros(shape), np.zeros(shape), np.zeros(shape))
-        for pairs, passed in self._iter_path_hops(np.nonzero(np.ones(shape))):
-            self._delays.mean_s[pairs] += mean[passed]
-            self._delays.variance_s2[pairs] += variance[passed]
-            self._delays.s_per_bit[pairs] += self.per_bit[passed]
+        links = network.links.values()
+        delays = [[link.latency] if link.jitter is None else [link.latency, link.jitter] for link in links]
+        self._link_s_per_bit = np.array([1.0 / (link.bandwidth_bps or math.inf) for link in links])
+        self._link_names = [" → ".join(link.shared_as or pair) for pair, link in network.links.items()]
+        self._link_ends = tuple(np.array([self.number[pair[end]] for pair in network.links], int) for end in (0, 1))
+        self.per_bit = np.zeros((len(self.all), len(self.all)))
+        self.per_bit[self._link_ends] = self._link_s_per_bit
+        fair_s_per_bit = np.where([link.sharing == "fair" for link in links], self._link_s_per_bit, 0.0)
+        self._routes = Routes(network, self.all, self.ends)
+        *moments, self._fair_s_per_bit, self._slowest_s_per_bit, self._loss_exponent = self._routes.along_routes(
+            [
+                (np.array([float(sum(part.mean() for part in parts)) for parts in delays]), np.add),
+                (np.array([float(sum(part.variance() for part in parts)) for parts in delays]), np.add),
+                (self._link_s_per_bit - fair_s_per_bit, np.add),
+                (fair_s_per_bit, np.add),
+                (fair_s_per_bit, np.maximum),
+                (np.array([-math.log1p(-link.loss) for link in links]), np.add),
+            ]
+        )
+        self._delays = PathDelay(*moments)
 
     def delays_between(self, senders: np.ndarray, receivers: np.ndarray) -> PathDelay:
         """Return the delays from each of the senders to each of the receivers."""
         grid = np.ix_(senders, receivers)
         return PathDelay(self._delays.mean_s[grid], self._delays.variance_s2[grid], self._delays.s_per_bit[grid])
+
+    def fair_links_between(self, senders: np.ndarray, receivers: np.ndarray) -> tuple[np.ndarray, ...]:
+        """Return the seconds per bit of all fairly shared links of each path and of the slowest one, and the path's
+        packet loss. Each has shape (senders, receivers)."""
+        grid = np.ix_(senders, receivers)
+        return self._fair_s_per_bit[grid], self._slowest_s_per_bit[grid], -np.expm1(-self._loss_exponent[grid])
 
     def link_busy_time_s(self, bits: np.ndarray) -> np.ndarray:
         """Return how long messages occupy each link, with shape (all sites, all sites).
@@ -65,21 +75,14 @@ class NetworkPaths:
         `bits` is the traffic between the sites of nodes and clients, with shape (ends, ends).
         """
         found = np.zeros_like(self.per_bit)
-        for pairs, link in self._iter_path_hops(np.nonzero(bits)):
-            np.add.at(found, link, bits[pairs] * self.per_bit[link])
+        found[self._link_ends] = self._routes.link_loads(bits) * self._link_s_per_bit
         return found
 
-    def _iter_path_hops(self, pairs: Pairs) -> Iterator[tuple[Pairs, Pairs]]:
-        """Walk all network paths in step, and yield for each hop the (sender, receiver) pairs and the link that each
-        pair crosses. Pairs without a path are dropped."""
-        if not self.routed:
-            yield pairs, pairs
-            return
-        senders, receivers = pairs
-        here = senders
-        while len(senders):
-            following = self._next[here, receivers]
-            onward = (here != receivers) & (following >= 0)
-            senders, receivers, here, following = (part[onward] for part in (senders, receivers, here, following))
-            yield (senders, receivers), (here, following)
-            here = following
+    def busy_time_by_gauge_s(self, bits: np.ndarray) -> dict[str, float]:
+        """Return the same for the links in use, by the names of their gauges. Racks share the link of their zones."""
+        found: dict[str, float] = {}
+        limited = np.flatnonzero(self._link_s_per_bit)
+        busy_s = self._routes.link_loads(bits)[limited] * self._link_s_per_bit[limited] if len(limited) else limited
+        for link, seconds in zip(limited[busy_s > 0].tolist(), busy_s[busy_s > 0].tolist(), strict=True):
+            found[self._link_names[link]] = found.get(self._link_names[link], 0.0) + seconds
+        return found

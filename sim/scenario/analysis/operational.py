@@ -155,9 +155,10 @@ class OperationalAnalysis:
             endpoints=loads.endpoints,
             calls=loads.calls,
             placement=self._instance_placements(),
-            nodes=tuple(NodeSummary(n.name, n.zone, n.cores, n.speed) for n in model.nodes),
+            nodes=tuple(NodeSummary(n.name, n.zone, n.cores, n.speed, n.bandwidth_bps) for n in model.nodes),
             links=_summarize_links(model),
             routed=model.network.routed,
+            convergence_s=model.network.convergence_s,
             faults=tuple(
                 FaultSummary(f.name, f.subject, f.condition, words.describe_schedule(f.when))
                 for f in model.faults
@@ -299,6 +300,7 @@ class OperationalAnalysis:
             attempt_s=float(callers @ self.times.attempt_latency(locations, edge.callee, edge.policy).mean),
             timeout_s=edge.policy.timeout_s,
             hits=_hit_ratio_of(edge, self.hits),
+            bandwidth_bps=edge.policy.bandwidth_bps,
         )
 
     def _instance_placements(self) -> tuple[InstancePlacement, ...]:
@@ -307,7 +309,16 @@ class OperationalAnalysis:
         for service in self.model.services:
             low, high = self._instance_shares(service.name, len(service.instances))
             found += [
-                InstancePlacement(i.name, service.name, i.node, zones[i.node], i.cores, float(low[n]), float(high[n]))
+                InstancePlacement(
+                    i.name,
+                    service.name,
+                    i.node,
+                    zones[i.node],
+                    i.cores,
+                    float(low[n]),
+                    float(high[n]),
+                    service.bandwidth_bps,
+                )
                 for n, i in enumerate(service.instances)
             ]
         return tuple(found)
@@ -347,7 +358,18 @@ def _summarize_links(model: Model) -> tuple[LinkSummary, ...]:
     found = []
     for (sender, receiver), link in model.network.links.items():
         latency_s = link.latency.mean() + (0.0 if link.jitter is None else link.jitter.mean())
-        found.append(LinkSummary(sender, receiver, latency_s, link.bandwidth_bps, link.loss, link.estimated_range_s))
+        found.append(
+            LinkSummary(
+                sender,
+                receiver,
+                latency_s,
+                link.bandwidth_bps,
+                link.loss,
+                link.estimated_range_s,
+                link.sharing,
+                link.buffer_bytes,
+            )
+        )
     same = model.network.same_node
     return (*found, *([] if same is None else [LinkSummary(None, None, same.mean())]))
 

@@ -3,10 +3,21 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import NamedTuple
 
 import numpy as np
 
 from sim.model import Disk
+
+
+class Interfaces(NamedTuple):
+    """One network interface for each instance of a service: its own, or that of its node."""
+
+    kind: str
+    """`node` or `instance`."""
+    names: tuple[str, ...]
+    s_per_bit: np.ndarray
+    """0 for an interface without a bandwidth."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,3 +32,5 @@ class InstanceLocations:
     """Wall-clock seconds per core-second of work."""
     disks: tuple[Disk | None, ...] = ()
     """The disk of each instance's node."""
+    _interfaces: tuple[Interfaces, ...] = ()
+    """The network interfaces of the instances and of their nodes, unless none of a kind has a bandwidth."""

@@ -16,6 +16,7 @@ from sim.core.traffic import Renewal
 from sim.core.traffic.keys import Keys
 from sim.core.words import listed
 from sim.model import Model, Tcp
+from sim.model._bandwidths import bandwidths_bps
 from sim.model.filters import FILTERS
 from sim.model.limits import LIMITS
 from sim.model.steps.step import EndpointName, calls_in
@@ -422,13 +423,23 @@ def _network_sentences(model: Model, handlers: Mapping[EndpointName, HandlerDema
     links = model.network.links.values()
     if any(link.loss > 0.0 for link in links):
         yield "Messages that links lose, and the time until they are sent again, are not counted."
-    if any(link.bandwidth_bps is not None for link in links):
-        yield "Bandwidth use counts only messages: no headers, acknowledgements or connection setup."
+    if bandwidths_bps(model):
+        yield from _bandwidth_sentences(model)
     policies = [source.policy for source in model.sources]
     policies += [edge.policy for handler in handlers.values() for edge in handler.edges]
     tcps = [policy.transport for policy in policies if isinstance(policy.transport, Tcp)]
     if tcps:
         yield "TCP connection setup and windows are not counted: latencies are lower bounds."
+
+
+def _bandwidth_sentences(model: Model) -> Iterator[str]:
+    yield "Bandwidth use counts only messages: no headers, acknowledgements or connection setup."
+    if any(service.log or service.has_primary or service.replicas for service in model.services):
+        yield "The replication of databases and caches also uses bandwidth, which is not counted."
+    if model.network.routed:
+        yield "Traffic is split evenly over equally short routes; a few large transfers can load them unevenly."
+    if any(one._request_sizes or one._response_sizes for service in model.services for one in service.endpoints):
+        yield "Transfer times are those of a message of the mean size."
 
 
 def name_stations(stations: Sequence[StationLoad]) -> str:

@@ -22,7 +22,7 @@ from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.demand import ModelFlows, StationDemand
 from sim.scenario.analysis.explanation import StationKind
 from sim.scenario.analysis.handlers import HandlerDemand
-from sim.scenario.analysis.latency import UncontendedLatency, disk_service_time, transfer_s, usable_cores
+from sim.scenario.analysis.latency import UncontendedLatency, _disk_busy_s, transfer_s, usable_cores
 from sim.scenario.analysis.limit_demand import busiest_consumer_share, limit_demands
 from sim.scenario.analysis.link_demand import link_demands, queue_replica_counts
 from sim.scenario.analysis.load_spread import _attempt_shares_by_edge
@@ -316,6 +316,7 @@ def _balancer_channels(
 
     sizes = {service.name: len(service.instances) for service in model.services}
     copies = queue_replica_counts(model)
+    unbuffered = {service.name for service in model.services if not service.buffering}
     roles = {(service.name, e.name): e.role for service in model.services for e in service.endpoints}
     for number, edge in enumerate(traffic.edges):
         flow = np.nan_to_num(traffic.attempts_per_request(number), nan=0.0)
@@ -334,13 +335,28 @@ def _balancer_channels(
         found[key].core_s += _safe_product(flow, handlers[edge.callee]._cpu_s_of(edge.policy))
         if not edge.policy.in_transaction:  # else it uses the worker of its transaction
             found[key].held_s += _safe_product(flow[:, None], times._residence_of(edge.callee, edge.policy).mean)
+        if edge.service in unbuffered:
+            found[key].held_s += _safe_product(flow[:, None], _body_transfers_s(model, traffic, times, number))
         for reached, operation in handlers[edge.callee].disk:
-            once = disk_service_time(operation, times.locations[edge.service].disks)
-            found[key].disk_s += _safe_product(flow[:, None], reached * once.mean)
+            busy_s = _disk_busy_s(operation, times.locations[edge.service].disks)
+            found[key].disk_s += _safe_product(flow[:, None], reached * busy_s)
         if edge.callee in copies:
             once_s = transfer_s(copies[edge.callee] * times.sizes[edge.callee][0], times.locations[edge.service].disks)
             found[key].disk_s += _safe_product(flow[:, None], once_s)
     return list(found.values())
+
+
+def _body_transfers_s(model: Model, traffic: TrafficFlows, times: UncontendedLatency, number: int) -> np.ndarray:
+    """Return the mean time for which the upload and the download of a call hold a worker of each instance."""
+    edge, source = traffic.edges[number], traffic.source_index_of_edge(number)
+    callers = times.locations[edge.client] if source is None else times.client_locations(model.sources[source])
+    shares = np.array([*model.sources[source].sites.values()] if source is not None else [])
+    shares = shares if len(shares) else np.ones(len(callers.site))
+    weights = shares[:, None] * times.routing.instance_shares(
+        callers, edge.callee, times.locations[edge.service], edge.policy
+    )
+    held_s = (weights * times.body_transfers_s(callers, edge.callee, edge.policy)).sum(axis=0)
+    return np.asarray(held_s / np.maximum(weights.sum(axis=0), 1e-300))
 
 
 def _safe_product(flow: np.ndarray, amount: float | np.ndarray) -> np.ndarray:

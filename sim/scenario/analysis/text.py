@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import groupby
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from rich.console import Console
 from rich.markup import escape
@@ -15,8 +15,8 @@ from rich.markup import escape
 from sim.core.grid import TextTable, split_to_width, to_rich
 from sim.core.numbers import format_configured_duration
 from sim.core.station_kinds import resource_kind
-from sim.core.units import format_bit_rate
-from sim.model.links import _latency_text
+from sim.core.units import format_bit_rate, format_size
+from sim.model.links import _default_buffer_bytes, _latency_text
 from sim.scenario.analysis import words
 
 if TYPE_CHECKING:
@@ -54,6 +54,9 @@ def print_explanation(found: Explanation, console: Console) -> None:
         )
         for part in parts if grid.rows else ():
             console.print(to_rich(part, console.width))
+    if found.convergence_s:
+        delay = format_configured_duration(found.convergence_s)
+        _print_lines(console, (f"Routes change {delay} after a link has failed or recovered.",))
     if found.directories:
         console.print("\nService discovery", highlight=False, style="italic")
         _print_lines(console, found.directories)
@@ -137,6 +140,7 @@ def _endpoint_table(found: Explanation) -> TextTable:
 def _call_table(found: Explanation) -> TextTable:
     """Return the table of calls, with the filters of each in order."""
     has_filters = any(call.filters for call in found.calls)
+    has_bandwidths = any(call.bandwidth_bps for call in found.calls)
     repeats = any(call.attempts_per_s != call.calls_per_s for call in found.calls)
     columns = {
         "from": lambda call: call.caller,
@@ -147,6 +151,7 @@ def _call_table(found: Explanation) -> TextTable:
         "attempts": (lambda call: words.format_rate(call.attempts_per_s)) if repeats else None,
         "uncontended attempt": lambda call: format_configured_duration(call.attempt_s),
         "timeout": lambda call: "–" if call.timeout_s is None else format_configured_duration(call.timeout_s),
+        "bandwidth": (lambda call: _bandwidth_text(call.bandwidth_bps)) if has_bandwidths else None,
     }
     return TextTable.of("Calls", found.calls, columns, names=3 + has_filters, most=ROWS_SHOWN, more="more calls")
 
@@ -156,6 +161,7 @@ def _placement_table(found: Explanation) -> TextTable:
     for placed in found.placement:
         on.setdefault(placed.node, []).append(placed)
     counts = Counter(placed.service for placed in found.placement)
+    has_bandwidths = any(node.bandwidth_bps for node in found.nodes)
     columns = {
         "node": lambda node: node.name,
         "zone": lambda node: node.zone,
@@ -164,20 +170,35 @@ def _placement_table(found: Explanation) -> TextTable:
         ),
         "cores": lambda node: words.format_number(node.cores),
         "speed": lambda node: words.format_number(node.speed),
+        "bandwidth": (lambda node: _bandwidth_text(node.bandwidth_bps)) if has_bandwidths else None,
     }
     return TextTable.of("Placement", found.nodes, columns, names=3, most=ROWS_SHOWN, more="more nodes")
 
 
 def _link_table(found: Explanation) -> TextTable:
     groups = list(_graph_link_rows(found.links) if found.routed else _zone_link_rows(found.links))
-    bandwidths, losses = (any(look[i] for _, look in groups) for i in (1, 2))
+    bandwidths, losses = any(link.bandwidth_bps for link in found.links), any(link.loss for link in found.links)
+    has_first_come = any(link.bandwidth_bps and link.sharing != "fair" for link in found.links)
+    has_buffers = any(link.bandwidth_bps and link.buffer_bytes for link in found.links)
     columns = {
         "link" if found.routed else "between": lambda row: row[0],
-        "latency": lambda row: _latency_text(row[1][0], row[1][3]),
-        "bandwidth": (lambda row: "∞" if row[1][1] is None else format_bit_rate(row[1][1])) if bandwidths else None,
-        "loss": (lambda row: words.format_percentage(row[1][2])) if losses else None,
+        "latency": lambda row: _latency_text(row[1].latency_s, row[1].estimated_range_s),
+        "bandwidth": (lambda row: _bandwidth_text(row[1].bandwidth_bps)) if bandwidths else None,
+        "sharing": (lambda row: row[1].sharing if row[1].bandwidth_bps else "–") if has_first_come else None,
+        "buffer": (lambda row: _buffer_text(row[1])) if has_buffers else None,
+        "loss": (lambda row: words.format_percentage(row[1].loss)) if losses else None,
     }
     return TextTable.of("Network, one way", groups, columns, most=ROWS_SHOWN, more="more pairs")
+
+
+def _bandwidth_text(bandwidth_bps: float | None) -> str:
+    return "∞" if bandwidth_bps is None else format_bit_rate(bandwidth_bps)
+
+
+def _buffer_text(link: LinkProperties) -> str:
+    if link.bandwidth_bps is None or link.sharing != "fair":
+        return "–"
+    return format_size(link.buffer_bytes or _default_buffer_bytes(link.bandwidth_bps), 3)
 
 
 def _print_lines(console: Console, lines: Iterable[str]) -> None:
@@ -207,13 +228,23 @@ def _station_saturation_text(found: Explanation, station: StationLoad) -> str:
 
 def _instance_text(placed: InstancePlacement, instances: int) -> str:
     low, full = words.format_percentage(placed.share), words.format_percentage(placed.saturated_share)
+    details = [format_bit_rate(placed.bandwidth_bps)] if placed.bandwidth_bps else []
     if abs(placed.saturated_share - placed.share) > 5e-4:
-        return f"{placed.instance} ({low}, {full} at saturation)"
-    return f"{placed.instance} ({low})" if abs(placed.share * instances - 1.0) > 1e-6 else placed.instance
+        details = [low, f"{full} at saturation", *details]
+    elif abs(placed.share * instances - 1.0) > 1e-6:
+        details = [low, *details]
+    return f"{placed.instance} ({', '.join(details)})" if details else placed.instance
 
 
-LinkProperties = tuple[float, float | None, float, tuple[float, float] | None]
-"""The latency, bandwidth and loss of a link, and the range of an estimated latency."""
+class LinkProperties(NamedTuple):
+    """The values that must be equal for two links to share a table row."""
+
+    latency_s: float
+    bandwidth_bps: float | None
+    loss: float
+    estimated_range_s: tuple[float, float] | None
+    sharing: str = "fair"
+    buffer_bytes: float | None = None
 
 
 def _graph_link_rows(links: Sequence[LinkSummary]) -> Iterator[tuple[str, LinkProperties]]:
@@ -260,4 +291,6 @@ def _zone_link_rows(links: Sequence[LinkSummary]) -> Iterator[tuple[str, LinkPro
 
 
 def _link_properties(link: LinkSummary) -> LinkProperties:
-    return link.latency_s, link.bandwidth_bps, link.loss, link.estimated_range_s
+    return LinkProperties(
+        link.latency_s, link.bandwidth_bps, link.loss, link.estimated_range_s, link.sharing, link.buffer_bytes
+    )

@@ -56,9 +56,13 @@ def busy(found: Explanation) -> dict[str, float]:
     ],
 )
 def test_route_latency_is_the_sum_over_its_links(topology: str, api: str, client: str, links: int) -> None:
-    """1 ms and 0.5 ms ± 0.5 ms a link and direction, and 1 ms for the request, 2 ms for the response on each link."""
+    """1 ms and 0.5 ms ± 0.5 ms a link and direction, and 1 ms for the request on each link. The response takes 2 ms on
+    each `first_come` link; fair links after the first add only the 1.46 ms of a segment."""
     mean, variance = request_moments(model_of(topology.replace("LINK", LINK), api=api, client=client))
-    assert mean == pytest.approx(0.005 + links * (2 * 0.0015 + 0.001 + 0.002))
+    assert mean == pytest.approx(0.005 + links * (2 * 0.0015 + 0.001 + 0.00146) + min(links, 1) * 0.00054)
+    stored = topology.replace("LINK", f"{LINK}, sharing: first_come")
+    stored_mean, _ = request_moments(model_of(stored, api=api, client=client))
+    assert stored_mean == pytest.approx(0.005 + links * (2 * 0.0015 + 0.001 + 0.002))
     assert variance == pytest.approx(links * 2 * 0.0005**2, abs=1e-15)
 
 
@@ -103,7 +107,7 @@ traffic: {users: {to: api, arrivals: poisson(100/s)}}
     with_same_node = load_text(text, "f.yaml").resolve("baseline")
     without = load_text(text, "f.yaml", {"network.same_node": "null"}).resolve("baseline")
     assert busy(explain(with_same_node)) == pytest.approx({"default → default": 0.5})
-    assert busy(explain(without)) == pytest.approx({"default → default": 1.0})
+    assert busy(explain(without)) == pytest.approx({"default → default": 0.5})
 
 
 def test_uncounted_traffic_is_reported() -> None:
