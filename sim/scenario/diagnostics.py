@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from sim.core.numbers import format_configured_duration
+from sim.core.units import format_bit_rate
 from sim.engine.sampling.eligibility import sampling_obstacle
 from sim.model import CallPolicy, Model, Threads
 from sim.model._default_health import services_with_default_health
@@ -16,7 +17,8 @@ from sim.scenario._infrastructure.billing import only_waits
 from sim.scenario._infrastructure.matrix_notes import matrix_notes
 from sim.scenario._resolution.estimates import ADVICE, estimate_caveats
 from sim.scenario._resolution.load_files import load_file_caveats
-from sim.scenario.notes import Caveat, Note
+from sim.scenario._sections.machines import NetworkForm
+from sim.scenario.notes import Caveat, Note, _Clarification
 from sim.systems._sharding.steps import Broadcast
 from sim.systems.base import System
 from sim.systems.scaling import Autoscaling
@@ -42,14 +44,24 @@ def scenario_notes(scenario: Scenario, variants: Sequence[str] = ()) -> tuple[No
 
 
 def _file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Caveat]:
-    """Yield the warnings about traces, rate tables and latency matrices."""
+    """Yield the warnings about traces, rate tables, latency matrices and the link within a zone."""
     affected: dict[Caveat, list[str]] = {}
     for variant in (variant for variant in variants if variant in scenario.forms):
         model = scenario.models[variant]
-        for note in dict.fromkeys((*load_file_caveats(model), *matrix_notes(scenario.forms[variant].network, model))):
+        network = scenario.forms[variant].network
+        notes = *load_file_caveats(model), *matrix_notes(network, model), *_shared_zone_link_notes(network, model)
+        for note in dict.fromkeys(notes):
             affected.setdefault(note, []).append(variant)
     for note, names in affected.items():
         yield note if len(names) == len(variants) else replace(note, variants=tuple(names))
+
+
+def _shared_zone_link_notes(network: NetworkForm, model: Model) -> Iterator[Caveat]:
+    """Yield a note on `same_zone.bandwidth`, which is easily taken for the bandwidth of each node."""
+    if network.same_zone and network.same_zone.bandwidth and not any(node.bandwidth_bps for node in model.nodes):
+        text = "network.same_zone.bandwidth is one link that all nodes of a zone share, so more nodes add no bandwidth"
+        example = f"bandwidth: {format_bit_rate(network.same_zone.bandwidth)}"
+        yield _Clarification(text, "", f"To give each node its own, write {example} in its entry of nodes instead")
 
 
 def _ineffective_sampling(model: Model) -> Iterator[str]:

@@ -68,6 +68,14 @@ class Caveat(Note):
         return f"Warning: {self.what}{self._location_text}. {self.advice}."
 
 
+@dataclass(frozen=True, slots=True)
+class _Clarification(Caveat):
+    """A note on what a setting means, where that is easily misread."""
+
+    def __str__(self) -> str:
+        return f"Note: {self.what}{self._location_text}. {self.advice}."
+
+
 def describe_location(path: Path, value: object) -> str:
     """Describe the value at a path in words, such as `start of web` or `app-2 in crash of night`."""
     if isinstance(value, str) and path and isinstance(path[-1], int):

@@ -13,8 +13,8 @@ from sim.core.distributions import Distribution, Parameter
 from sim.core.words import listed
 from sim.model.forms.base import MistakeError, show
 from sim.model.forms.fields import custom_parser_metadata
-from sim.model.forms.number_schemas import pattern_schema
-from sim.model.forms.parameters import _ARE_SIZES, LARGEST_NUMBER, read_value, value_schema
+from sim.model.forms.number_schemas import LARGEST_NUMBER, pattern_schema
+from sim.model.forms.parameters import _ARE_SIZES, read_value, value_schema
 from sim.model.forms.schemas import any_of, one_key_schema, shared_schema
 
 SIZE = Parameter("size", at_least=1.0, at_most=LARGEST_NUMBER)
@@ -45,7 +45,8 @@ def _read_message_size(value: Any, info: ValidationInfo) -> float | Distribution
     finally:
         _ARE_SIZES.reset(token)
     if not 1.0 <= sizes.mean() < math.inf:
-        raise MistakeError(f"got {show(value)}; must have a finite mean of at least 1B; write e.g. {EXAMPLE}")
+        mean = "an infinite mean" if sizes.mean() == math.inf else f"a mean of {sizes.mean():g}B"
+        raise MistakeError(f"got {name} with {mean}; must have a finite mean of at least 1B; write e.g. {EXAMPLE}")
     return sizes
 
 

@@ -260,7 +260,8 @@ def _build(cls: type[Parameterized], given: Mapping[str, Any], folder: Path | No
     except DsimError as error:
         problem = _locate_error(cls, str(error))
         lacks_unit = problem.text.startswith("got ") and not re.match(r"got [\d.,]+ ?[a-zµ]+;", problem.text)
-        unit = " (the numbers are seconds)" if lacks_unit and not (_ARE_PLAIN.get() or _ARE_SIZES.get()) else ""
+        units = "bytes" if _ARE_SIZES.get() else "seconds"
+        unit = f" (the numbers are {units})" if lacks_unit and not _ARE_PLAIN.get() else ""
         raise MistakesError([problem._replace(text=problem.text + unit)]) from None
 
 

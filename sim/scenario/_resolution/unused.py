@@ -53,6 +53,7 @@ def check_unused_settings(
     _check_zones(form, findings)
     _check_network(form, called, placement, findings)
     _check_zone_links(form, placement, findings)
+    _check_convergence(form, faults, findings)
     _check_arrivals(form, sources, findings)
     _check_caches(form, services, sources, findings)
     _check_slowdowns(form, services, findings)
@@ -163,7 +164,8 @@ def _check_message_sizes(
     transports, and caches sized in bytes."""
     policies = [policy for _, _, policy in iter_calls_with_policies(services, sources)]
     sizes_matter = any(link.bandwidth_bps is not None or link.loss > 0.0 for link in network.links.values())
-    limits_ends = any(part.bandwidth for part in (*form.nodes.values(), *form.services.values()))
+    limits_ends = any(pool.bandwidth for pool in form.nodes.values())
+    limits_ends |= any(service.bandwidth for service in form.services.values())
     limits_ends |= any(policy.bandwidth_bps for policy in policies)
     limits_ends |= any(isinstance(p.transport, Ideal) and p.transport.receive_window_bytes for p in policies)
     sizes_matter |= limits_ends or bool(form.failures or form.chaos)
@@ -336,6 +338,13 @@ def _check_zone_links(form: ScenarioForm, placement: Placement, findings: Findin
             findings.record_setting_effect(
                 form, ("network", "between", i, *between.location_of(zone)), zone in inhabited, text
             )
+
+
+def _check_convergence(form: ScenarioForm, faults: Sequence[Fault], findings: Findings) -> None:
+    if form.network.convergence is not None and form.network.topology is not None:
+        may_change = bool(form.chaos) or any(fault.touches_network for fault in faults)
+        text = "no link fails, so no route changes; remove it, or add a failure with link_down"
+        findings._record_visible_effect(form, ("network", "convergence"), may_change, text)
 
 
 def _check_arrivals(form: ScenarioForm, sources: Sequence[Source], findings: Findings) -> None:

@@ -43,18 +43,24 @@ def generated(form: str, name: str, **others: tuple[str, str]) -> dict[str, Case
         "jitter": ("exponential(1ms)", "exponential(2ms)"),
         "loss": ("1%", "5%"),
         "bandwidth": ("3Mbps", "2Mbps"),
-        "sharing": ("first_come", "fair"),
+        "sharing": ("fair", "first_come"),
+        "buffer": ("", "1kB"),
         **others,
     }
 
     def written(changed: str = "") -> str:
-        inner = ", ".join(f"{key}: {two[key == changed]}" for key, two in base.items())
+        keys = [key for key in base if key != "buffer" or key == changed]  # a first_come link has none
+        inner = ", ".join(f"{key}: {base[key][key == changed]}" for key in keys)
         return f"{{{name}: {{{inner}}}}}"
 
     text = text.replace("VERTEX", vertex)
     head, _, tail = text.partition("network:\n")
     text = f"{head}network: {{topology: {written()}}}\n{tail[tail.index('services:') :]}"
-    return {f"{form}.{key}": case(text, TOPOLOGY, written(), written(key), as_is=False) for key in base}
+    also = dict.fromkeys(("sharing", "buffer"), "services.db.response=20kB")
+    return {
+        f"{form}.{key}": case(text, TOPOLOGY, written(), written(key), as_is=False, also=also.get(key, ""))
+        for key in base
+    }
 
 
 def link(form: str, text: str, place: str) -> dict[str, Case]:
@@ -64,7 +70,8 @@ def link(form: str, text: str, place: str) -> dict[str, Case]:
         f"{form}.jitter": case(text, f"{place}.jitter", "2ms", "exponential(1ms)"),
         f"{form}.loss": case(text, f"{place}.loss", "1%", "5%"),
         f"{form}.bandwidth": case(text, f"{place}.bandwidth", "1Mbps", "3Mbps"),
-        f"{form}.sharing": case(text, f"{place}.sharing", "fair"),
+        f"{form}.sharing": case(text, f"{place}.sharing", "first_come"),
+        f"{form}.buffer": case(text, f"{place}.buffer", "1kB", "20kB", also="services.db.response=20kB"),
     }
 
 
@@ -103,6 +110,30 @@ NETWORK = {
     ),
     "NetworkForm.topology": case(
         GRAPH, TOPOLOGY, "{graph: {links: [{between: [v1, v2], latency: 2ms}]}}", "{graph: graph.edgelist}"
+    ),
+    "NetworkForm.convergence": case(
+        GRAPH,
+        "network.convergence",
+        "100ms",
+        "500ms",
+        also="failures={f: {at: 800ms, link_down: {between: [v2, v3]}}};"
+        f"{TOPOLOGY}.graph.links.3={{between: [v4, v1]}}",
+    ),
+    "_SwitchForm.switch": case(
+        GRAPH,
+        "failures.f.link_down.switch",
+        "v2",
+        "v4",
+        also="failures={f: {at: 800ms, link_down: {switch: v1}}}",
+        as_is=False,
+    ),
+    "PoolForm.bandwidth": case(SYSTEM, "nodes.far.bandwidth", "2Mbps", "5Mbps"),
+    "ServiceForm.bandwidth": case(SYSTEM, "services.db.bandwidth", "2Mbps", "5Mbps"),
+    "ServiceForm.buffering": case(
+        SYSTEM, "services.api.buffering", "false", also="services.api.response=30kB;traffic.users.bandwidth=10Mbps"
+    ),
+    "Ideal.receive_window": case(
+        SYSTEM, "network.transport.ideal.receive_window", "4kB", "8kB", also="services.db.response=30kB", as_is=False
     ),
     "PoolForm.racks": case(RACKS, "nodes.far.racks", "null", also="network.same_rack={latency: 0.1ms}"),
     "PoolForm.at": case(GRAPH, "nodes.app.at", "v3", "[v4, v2]"),
@@ -152,7 +183,7 @@ NETWORK = {
 NETWORK |= {
     key.replace("GraphForm", "LinkKeys"): of_graph
     for key, of_graph in NETWORK.items()
-    if key in ("GraphForm.latency", "GraphForm.jitter", "GraphForm.loss", "GraphForm.bandwidth", "GraphForm.sharing")
+    if key.removeprefix("GraphForm.") in ("latency", "jitter", "loss", "bandwidth", "sharing", "buffer")
 }
 GRAPH_FILES = {
     "ping.csv": "from,to,rtt_ms,max_ms,via,exit\na,b,20,50,a,b\nc,b,60,70,a,b\na,c,80,90,a,b\n",
