@@ -1,11 +1,12 @@
 """Who occupies a shared resource, and what for: the endpoint, its callee, and where that call's time goes.
 
-The holders of workers, pools, locks and consumers come from the table of resources. Runs do not measure CPU time,
-bytes or disk time by endpoint, so those clauses quote the scenario's settings.
+The holders of workers, pools, locks and consumers come from the table of resources, and those of links from the bytes
+that runs have logged. Runs do not measure CPU time or disk time by endpoint, so those clauses quote the scenario.
 """
 
 from __future__ import annotations
 
+from collections import Counter, defaultdict
 from collections.abc import Sequence
 
 import numpy as np
@@ -15,7 +16,7 @@ from sim.accounting.phrases import duration, percent
 from sim.accounting.settings import Edge
 from sim.core.names import Endpoint
 from sim.core.units import format_size
-from sim.engine.observed.run import CALLS
+from sim.engine.observed._link_usage import logged_link_users, users_from_json
 from sim.experiment.bottleneck import MeasuredStation
 from sim.experiment.bottleneck._table import MAJORITY, ResourceUse, majority
 from sim.model.steps.cpu import Cpu
@@ -140,27 +141,17 @@ def _costed_call_suffix(account: Account, name: str) -> str:
 
 
 def link_holder(account: Account, sender: str, receiver: str) -> tuple[str, str]:
-    """Return the call that sends most bytes from one site to another, and a clause about it; "" for both if there is
-    none, or if routes and replication make that unknown."""
-    model, volumes, messages = account.model, dict[str, float](), dict[str, str]()
-    site_of = {node.name: node.site for node in model.nodes}
-    sites = {("call", one.name): {site_of[at.node] for at in one.all_instances} for one in model.services}
-    sites |= {("request", one.name): {group.site or "" for group in one.client_groups} for one in model.sources}
-    endpoints = {(service.name, one.name): one for service in model.services for one in service.endpoints}
-    for scope in (one for one in account.runs[0].scopes if one.kind in CALLS and not model.network.routed):
-        caller, to, cached, _ = scope.call
-        client, server = sites.get((scope.kind, caller.client), set()), sites["call", to.service]
-        if not (endpoint := endpoints.get(cached or to)):
-            continue
-        for noun, size, start, end in (
-            ("request", endpoint.request_bytes, client, server),
-            ("response", endpoint.response_bytes, server, client),
-        ):
-            volume = scope.attempts.get("started", 0) * size / (len(start) * len(end) or 1)
-            if sender in start and receiver in end and volume > volumes.get(scope.name, 0.0):
-                volumes[scope.name], messages[scope.name] = volume, f"{noun}s of {format_size(size, 3)}"
-    holder = majority(volumes)
-    return holder, f"; of the calls on it, {holder} sends most bytes, in {messages[holder]}" if holder else ""
+    """Return the call or store that sends most bytes over a link or an interface, and a clause about it; "" for both if
+    there is none. `sender` and `receiver` are the ends in the name of its gauge."""
+    sent_bytes, messages = defaultdict[str, float](float), Counter[str]()
+    for run in account.runs:
+        for user in users_from_json(logged_link_users(run).get(f"{sender} → {receiver}", "[]")):
+            sent_bytes[user.name or user.kind] += user.size_bytes
+            messages[user.name or user.kind] += user.messages
+    if not (holder := majority(sent_bytes)):
+        return "", ""
+    sizes = f", in messages of {format_size(sent_bytes[holder] / messages[holder], 3)}" if messages[holder] else ""
+    return holder, f"; {holder} sends most of its bytes{sizes}"
 
 
 def disk_holder(account: Account, users: Sequence[str]) -> tuple[str, str]:

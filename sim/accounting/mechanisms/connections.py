@@ -22,9 +22,10 @@ from sim.accounting.resource import (
     Resource,
     pressure,
 )
-from sim.accounting.settings import Edge
+from sim.accounting.settings import Edge, with_parameters
 from sim.core.units import ascii_duration, format_size
-from sim.model import Tcp
+from sim.model import CallPolicy, Ideal, Tcp
+from sim.model._bandwidths import bandwidths_bps
 from sim.scenario._resolution.discovery import declared_registries
 
 _BACKOFF_CAPS_S = 10.0, 1.0
@@ -195,6 +196,28 @@ def windows(account: Account) -> Iterator[Resource]:
             receiving = account.calls.change_parameters(edges, "transport", {"receive_window": wide["receive_window"]})
             larger = [Relaxation("a larger receive window", receiving)] if size > tcp.receive_window_bytes else []
             yield MeasuredResource((name,), [*larger, whole], STRUCTURAL * account.share([name], "way", "silent"))
+    yield from _ideal_windows(account)
+
+
+def _ideal_windows(account: Account) -> Iterator[Resource]:
+    """Yield the receive windows of the default transport. Unless it is given, that applies only with a bandwidth."""
+    default_bytes = Tcp().receive_window_bytes if bandwidths_bps(account.model) else math.inf
+
+    def window_bytes(policy: CallPolicy) -> float:
+        if not isinstance(policy.transport, Ideal):
+            return math.inf
+        return policy.transport.receive_window_bytes or default_bytes
+
+    for name, edges in account.edges_by_callee(lambda policy: window_bytes(policy) < math.inf):
+        endpoints = account.services[name].endpoints if name in account.services else ()
+        size = max((max(one.request_bytes, one.response_bytes) for one in endpoints), default=0.0)
+        if limited := [edge for edge in edges if size > window_bytes(edge.policy)]:
+            wide, changes = {"receive_window": format_size(2 * size, 3)}, dict[str, object]()
+            for edge in limited:
+                transport = with_parameters(account.calls.written(edge, "transport") or "ideal", wide)
+                changes |= account.calls.change([edge], "transport", transport)
+            priority = STRUCTURAL * account.share([name], "way", "silent")
+            yield MeasuredResource((name,), [Relaxation("a larger receive window", changes)], priority, f"{name} ideal")
 
 
 @mechanism("keep-alive race", keys="service.keep_alive")

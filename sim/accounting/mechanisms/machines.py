@@ -326,6 +326,8 @@ def disks(account: Account) -> Iterator[Resource]:
         changes = {f"{key}.{name}": scaled_time(written[name], 0.1) for name in times}
         if "throughput" in written and disk.bytes_per_s:
             changes[f"{key}.throughput"] = f"{format_size(10 * disk.bytes_per_s)}/s"
+        if disk.iops:
+            changes[f"{key}.iops"] = round(10 * disk.iops)
         users = (
             tuple(one for one in hosted if account.outline.service(one).uses_disk or account.services[one].log)
             or hosted

@@ -1,8 +1,9 @@
-"""Network links: bandwidth, packet loss and distance."""
+"""The network: bandwidths of links, interfaces and calls, slow clients, packet loss, distance and routes."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from functools import partial
 from typing import Any
 
 from sim.accounting._measured import MeasuredResource
@@ -11,13 +12,31 @@ from sim.accounting.account import Account
 from sim.accounting.holders import link_holder
 from sim.accounting.mechanisms._placement import colocations
 from sim.accounting.registry import mechanism
-from sim.accounting.resource import CONTENDED, HELD, INHERENT, POSSIBLE, STRUCTURAL, Relaxation, Resource, pressure
-from sim.accounting.settings import scaled_time
-from sim.core.units import format_bit_rate, parse_bandwidth
+from sim.accounting.resource import (
+    CONTENDED,
+    HELD,
+    INHERENT,
+    LIKELY,
+    POSSIBLE,
+    SATURATED,
+    STRUCTURAL,
+    Relaxation,
+    Resource,
+    pressure,
+)
+from sim.accounting.settings import Edge, scaled_time
+from sim.core.units import ascii_duration, format_bit_rate, format_size, parse_bandwidth, parse_size
 from sim.model import Udp
+from sim.model.links import DEFAULT_BUFFER_S, _default_buffer_bytes, _interface_ends
 
 DISTANT_S = 0.005
 """The one-way latency from which a link is also tested as the reason why another resource is held for long."""
+_EQUALLY_BUSY = 0.95
+"""Links and interfaces with this share of the highest utilization are relaxed together, since each hides the others."""
+_NOTABLE_WAIT = 0.1
+"""A smaller buffer is tried if a full one takes this share of the latency objective or timeout."""
+_LEAST_BUFFER_BYTES = 15_000.0
+"""A buffer must hold a first window of ten segments."""
 
 
 def _written_links(part: Any, key: str = "network") -> Iterator[tuple[str, Mapping[str, Any]]]:
@@ -38,23 +57,110 @@ def _delayed_services(account: Account) -> tuple[str, ...]:
     return tuple(sorted(shares, key=lambda name: -shares[name])[:1])
 
 
-@mechanism("network bandwidth", stations=["link"], keys="link.bandwidth link.sharing service.request service.response")
+@mechanism(
+    "network bandwidth",
+    stations=["link"],
+    keys="link.bandwidth link.sharing link.buffer node.bandwidth service.bandwidth service.request service.response",
+)
 def bandwidth(account: Account) -> Iterator[Resource]:
     busy = {one.name: account.during_harm("link", [one.name]) for one in account.runs[0].gauges if one.kind == "link"}
     if not busy:
         return
     name = max(busy, key=busy.__getitem__)
-    rates = {key: parse_bandwidth(link["bandwidth"]) for key, link in _links_with(account, "bandwidth")}
-    sender, _, receiver = name.partition(" → ")
-    own_bps = link.bandwidth_bps if (link := account.model.network.links.get((sender, receiver))) else None
-    own = {f"{key}.bandwidth": bps for key, bps in rates.items() if own_bps in (None, bps)}
+    busiest = {gauge for gauge in busy if busy[gauge] >= _EQUALLY_BUSY * busy[name]}
+    links = _links_behind(account, busiest)
+    own = {f"{key}.bandwidth": parse_bandwidth(link["bandwidth"]) for key, link in links}
+    own |= _interface_bandwidths(account, busiest)
     *smaller, ample = (
         Relaxation("a higher bandwidth", {key: format_bit_rate(factor * bps) for key, bps in own.items()})
         for factor in (2, 4, 10)
     )
     priority = max(CONTENDED * pressure(busy[name]), STRUCTURAL * account.share(None, "way"), POSSIBLE)
+    sender, _, receiver = name.partition(" → ")
     holder, _ = link_holder(account, sender, receiver)
-    yield MeasuredResource((), [ample], priority, name, busy[name], holder=holder, remedies=smaller)
+    remedies = [*_queue_remedies(account, links), *smaller]
+    yield MeasuredResource((), [ample], priority, name, busy[name], holder=holder, remedies=remedies)
+
+
+def _links_behind(account: Account, gauges: Collection[str]) -> list[tuple[str, Mapping[str, Any]]]:
+    """Return the declared links that have the bandwidth of one of these gauges."""
+    links = account.model.network.links.items()
+    rates_bps = {link.bandwidth_bps for pair, link in links if " → ".join(link.shared_as or pair) in gauges}
+    return [one for one in _links_with(account, "bandwidth") if parse_bandwidth(one[1]["bandwidth"]) in rates_bps]
+
+
+def _interface_bandwidths(account: Account, gauges: Collection[str]) -> dict[str, float]:
+    """Return the bandwidths of those gauges that are interfaces of nodes or instances, by their scenario keys."""
+
+    def has_gauge(kind: str, name: str) -> bool:
+        return any(" → ".join(ends) in gauges for ends in _interface_ends(kind, name))
+
+    found = {}
+    for group, nodes, _ in account.node_groups():
+        if (rate_bps := account.form.nodes[group].bandwidth) and any(has_gauge("node", node) for node in nodes):
+            found[f"nodes.{group}.bandwidth"] = rate_bps
+    for name, service, _ in account.written_services():
+        if service.bandwidth_bps and any(has_gauge("instance", one.name) for one in service.all_instances):
+            found[f"services.{name}.bandwidth"] = service.bandwidth_bps
+    return found
+
+
+def _queue_remedies(account: Account, links: Iterable[tuple[str, Mapping[str, Any]]]) -> Iterator[Relaxation]:
+    """Yield the changes that keep small messages from waiting long behind large ones, without more bandwidth."""
+    fair, shorter = {}, {}
+    for key, link in links:
+        rate_bps = parse_bandwidth(link["bandwidth"])
+        buffer_bytes = parse_size(link["buffer"]) if "buffer" in link else _default_buffer_bytes(rate_bps)
+        smaller_bytes = max(min(buffer_bytes / 4, DEFAULT_BUFFER_S * rate_bps / 8.0), _LEAST_BUFFER_BYTES)
+        wait_s = 8.0 * buffer_bytes / rate_bps
+        if link.get("sharing") == "first_come":
+            fair[f"{key}.sharing"] = "fair"
+        elif wait_s >= _NOTABLE_WAIT * account._patience_s and smaller_bytes < buffer_bytes:
+            shorter[f"{key}.buffer"] = format_size(smaller_bytes, 3)
+    if fair:
+        yield Relaxation("fair sharing of that link", fair)
+    if shorter:
+        yield Relaxation("a smaller buffer on that link", shorter)
+
+
+@mechanism("call bandwidth", keys="call.bandwidth")
+def _call_bandwidths(account: Account) -> Iterator[Resource]:
+    """In `traffic`, this is the bandwidth of the clients: a fact, which a rerun may test but no fix may change."""
+    for name, edges in account.edges_by_callee(lambda policy: policy.bandwidth_bps):
+        *smaller, ample = (
+            Relaxation(
+                f"a higher bandwidth of each call to {name}",
+                account.calls.change(edges, "bandwidth", partial(_scaled_bandwidth, factor)),
+            )
+            for factor in (2, 4, 10)
+        )
+        evidence = account.share([name], "way", "silent")
+        if name in account.services and not account.services[name].buffering:
+            evidence = max(evidence, account.share([name], "work", "queue"))
+        yield MeasuredResource((name,), [ample], LIKELY * evidence, remedies=smaller)
+
+
+def _scaled_bandwidth(factor: float, edge: Edge) -> str:
+    return format_bit_rate(factor * (edge.policy.bandwidth_bps or 0.0))
+
+
+@mechanism("unbuffered transfers", keys="service.buffering")
+def _unbuffered_transfers(account: Account) -> Iterator[Resource]:
+    for name, service, _ in account.written_services():
+        if not service.buffering:
+            busy = account.workers.get(name, 0.0)
+            evidence = max(pressure(busy), account.share([name], "queue", "barred"))
+            proxy = Relaxation(f"a buffering proxy in front of {name}", {f"services.{name}.buffering": True})
+            yield MeasuredResource((name,), [proxy], SATURATED * evidence, waiting_s=account.waiting_s([name], "queue"))
+
+
+@mechanism("slow route convergence", "protection")
+def _route_convergence(account: Account) -> Iterator[Resource]:
+    delay_s = account.model.network.convergence_s
+    if delay_s and any(fault.touches_network for fault in account.model.faults):
+        sooner = Relaxation("routes that converge sooner", {"network.convergence": ascii_duration(delay_s / 10)})
+        priority = HELD * account.share(None, "way", "silent", "line")
+        yield MeasuredResource(_delayed_services(account), [sooner], max(priority, POSSIBLE), "network.convergence")
 
 
 @mechanism("packet loss", keys="link.loss")

@@ -40,6 +40,7 @@ PHRASES = {
 }
 STANDING = {
     **dict.fromkeys(["network latency", "geographic distance", "cross-zone routing", "TCP window"], ("way",)),
+    "call bandwidth": ("way", "work", "queue"),
     **dict.fromkeys(["sequential calls", "distant leader", "heavy-tailed service time"], ("way", "work")),
     **dict.fromkeys(["service time", "varying machine speed", "store concurrency", "cache misses"], ("work", "queue")),
     "no redundancy": ("dead", "silent", "work", "queue"),

@@ -23,7 +23,7 @@ from sim.search.causes._fix_trials import FixTrials
 from sim.search.causes._judging import Pair, cost_text
 
 MONTHLY_COST = "monthly_cost"
-HARDWARE_KEYS = ("cores", "memory", "speed", "disk")
+HARDWARE_KEYS = ("cores", "memory", "speed", "disk", "bandwidth")
 """The keys of a node group that make its nodes other machines, to which the group's price does not apply."""
 
 
@@ -86,7 +86,7 @@ def unpriced_parts(trials: FixTrials, plan: Plan) -> list[str]:
             found.append(f"the nodes of {name}")
     for key in (key for part in plan if part.costs_money or "memory" in str(part.changes) for key in part.changes):
         section, name, *_ = *key.split("."), ""
-        if section == "network":
+        if section == "network" or (section == "services" and key.endswith(".bandwidth")):
             found.append("bandwidth")
         elif section != "nodes" and name in billing.unpriced and billing.has_prices:
             found.append(name)

@@ -344,6 +344,29 @@ def network_bandwidth(at: Site) -> None:
     )
 
 
+@plant("call bandwidth")
+def call_bandwidth(at: Site) -> None:
+    at.serve(io="3ms", response="100kB")
+    at.policy(bandwidth=f"{at.dice.randint(1200, 1800)}kbps")
+
+
+@plant("unbuffered transfers", "thread pool", "call bandwidth")
+def unbuffered_transfers(at: Site) -> None:
+    at.serve(io="3ms", response="100kB", concurrency=threads(2), buffering=False)
+    at.policy(bandwidth="10Mbps")
+
+
+@plant("slow route convergence", "fault", is_local=False)
+def slow_route_convergence(at: Site) -> None:
+    links = [{"between": pair} for pair in (["a", "b"], ["a", "c"], ["c", "b"])]
+    at.tree["network"] = {"topology": {"graph": {"latency": "0.25ms", "links": links}}, "convergence": "3s"}
+    near, far = (at.add("nodes", site, {"at": site, "cores": 32}) for site in "ab")
+    for service in at.tree["services"].values():
+        service["nodes"] = near
+    at.serve(io="3ms", nodes=far)
+    at.fault(link_down={"between": ["a", "b"]})
+
+
 @plant("packet loss")
 def packet_loss(at: Site) -> None:
     at.serve(io="3ms", zone=at.link(latency="1ms", loss=f"{at.dice.randint(20, 35)}%"))

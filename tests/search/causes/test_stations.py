@@ -23,6 +23,7 @@ WITHOUT_STATION = {
     "add time for which a station is held": "connection setup, network latency, packet loss, producer batching, "
     "cut-over pause, geographic distance, "
     "retry backoff, sequential calls, synchronous replication, TCP window, DNS lookups, "
+    "call bandwidth, unbuffered transfers, "
     "blocking two-phase commit, cache lock",
     "concern correctness": "dual write, incomplete compensation, no safe idempotency key, rejected duplicates, "
     "asynchronous replication, no fencing, stale cache entries, no backoff in consumers",

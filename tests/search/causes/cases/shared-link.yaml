@@ -1,7 +1,7 @@
-# Right: Backup transfers fill the link that api calls use.
+# Right: Backup transfers fill the link that api calls use, which sends one message at a time.
 scenario: shared-link
 nodes: {near: {zones: [a], cores: 4}, far: {zones: [b], cores: 4}}
-network: {across_zones: {latency: 1ms, bandwidth: 100Mbps}}
+network: {across_zones: {latency: 1ms, bandwidth: 100Mbps, sharing: first_come}}
 services:
   web: {nodes: near, steps: [{cpu: 1ms}, {call: api}]}
   api: {nodes: far, cpu: 1ms}
