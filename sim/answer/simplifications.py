@@ -8,6 +8,8 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
+import numpy as np
+
 from sim.engine.observed.outline import FaultOutline, Outline
 from sim.engine.observed.run import Run
 
@@ -15,6 +17,8 @@ SIMPLIFIED = "Simplified"
 MOST_LINES = 2
 BUSY = 0.7
 """Utilization above which a resource's simplified model is likely to affect the result, so that a caveat is shown."""
+FULL, LEAST_FULL_S = 0.95, 1.0
+"""A link or disk also counts as busy if it has this utilization in windows that add up to this time."""
 LONG_OUTAGE_S = 300.0
 """An orchestrator would have replaced the instances of a node that is down for this long."""
 
@@ -58,6 +62,20 @@ def _is_busy(runs: Sequence[Run], kind: str, names: Collection[str] | None = Non
     return any(names is None or gauge.name in names for gauge in gauges)
 
 
+def _is_busy_at_times(runs: Sequence[Run], kind: str) -> bool:
+    """Return whether a resource of a kind is busy on average, or full for a part of the measured time."""
+    return _is_busy(runs, kind) or any(_longest_full_s(run, kind) >= LEAST_FULL_S for run in runs)
+
+
+def _longest_full_s(run: Run, kind: str) -> float:
+    starts_s = run.windows.start_s
+    measured_s = np.where(starts_s >= run.warmup_s, np.diff(starts_s, append=run.end_s).clip(min=0.0), 0.0)
+    blocks = (block for block in run.windows.blocks if block.kind == kind)
+    return max(
+        (float((measured_s @ (one.columns["utilization"] >= FULL)).max(initial=0.0)) for one in blocks), default=0.0
+    )
+
+
 def _log_broker_is_busy(outline: Outline, runs: Sequence[Run]) -> bool:
     """Return whether a broker that replicates each message over links and disks is close to its CPU or disk limit."""
     brokers = [instance for service in outline.services if service.carries for instance in service.instances]
@@ -75,10 +93,12 @@ def _slows_node_with_disk(outline: Outline, runs: Sequence[Run]) -> bool:
 RULES: dict[str, Callable[[Outline, Sequence[Run]], bool]] = {
     "Instances on lost nodes are not rescheduled: they stay down until their node returns.": _loses_instances,
     "The brokers' throughput is an upper bound: CPU times are assumed, and disks are ideal.": _log_broker_is_busy,
-    "A busy link is shared evenly here; real TCP is less fair, and has timeouts.": lambda _, runs: _is_busy(
+    "A busy link is shared evenly here; real TCP is less fair, and has timeouts.": lambda _, runs: _is_busy_at_times(
         runs, "link"
     ),
-    "A busy disk has no page cache here, and a read costs as much as a write.": lambda _, runs: _is_busy(runs, "disk"),
+    "A busy disk has no page cache here, and a read costs as much as a write.": lambda _, runs: _is_busy_at_times(
+        runs, "disk"
+    ),
     "A slow node has slower cores only; its disk and links keep their speed.": _slows_node_with_disk,
 }
 """The caveats about the model, each with the condition under which it applies, the most consequential first. Each fits

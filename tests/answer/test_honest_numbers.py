@@ -109,6 +109,18 @@ def test_a_busy_broker_mentions_that_its_throughput_is_an_upper_bound() -> None:
     assert "upper bound" in answer(results, "baseline").simplifications[0]
 
 
+@pytest.mark.parametrize("kind, work", [("link", "io: 1ms, response: 30MB"), ("disk", "steps: [{disk: 30MB}]")])
+def test_a_resource_that_is_full_for_a_short_time_mentions_its_simplification(kind: str, work: str) -> None:
+    text = f"""
+    run: {{duration: 30s, replications: 1}}
+    nodes: {{store: {{bandwidth: 80Mbps, disk: {{throughput: 10MB/s}}}}}}
+    services: {{blob: {{nodes: store, {work}}}}}
+    traffic: {{backup: {{to: blob, arrivals: {{once: 10s}}}}}}
+    """
+    (sentence,) = answer(sim.run(sim.load_text(text, "f.yaml"), workers=1), "baseline").simplifications
+    assert sentence.startswith(f"A busy {kind}")
+
+
 def test_a_simplification_that_does_not_matter_is_not_mentioned() -> None:
     assert answered("failures.reboot={at: 2s, crash: app-1, for: 1s}").simplifications == ()
     assert answered("failures.gone={at: 2s, crash: app-1}").simplifications

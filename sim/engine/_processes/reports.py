@@ -21,6 +21,7 @@ from sim.engine.cluster import Cluster
 from sim.engine.observed._processes import COMPONENT, RECORDED, WARNING, Recorded
 from sim.engine.observed.run import Run
 from sim.model import Service
+from sim.model._bandwidths import bandwidths_bps
 from sim.model.steps._effects.reach import handlers_of, reachable_steps
 from sim.model.steps._process import RunProcess
 from sim.model.steps.cpu import Cpu
@@ -104,7 +105,7 @@ class Reports:
             self._cluster.record(COMPONENT, RECORDED, name, json.dumps(asdict(summary)))
         for service in self._model.services:
             self._check_fan_out(service)
-        if any(link.bandwidth_bps for link in self._model.network.links.values()):
+        if bandwidths_bps(self._model):
             self._check_sizes()
         if self.forwarded:
             self._check_caches()

@@ -39,7 +39,7 @@ def link_label(link: Link) -> str:
     """Return a link's label: `1 ms ± 0.1 ms, 10Gbps, 0.01 % lost`."""
     parts = [_latency_text(link.latency.mean() + (link.jitter.mean() if link.jitter else 0.0), link.estimated_range_s)]
     if link.bandwidth_bps is not None:
-        parts.append(format_bit_rate(link.bandwidth_bps, 3) + (", shared" if link.sharing == "fair" else ""))
+        parts.append(format_bit_rate(link.bandwidth_bps, 3) + (", FIFO" if link.sharing == "first_come" else ""))
     return ", ".join([*parts, *([f"{words.format_percentage(link.loss)} lost"] if link.loss else [])])
 
 
