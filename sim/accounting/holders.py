@@ -16,7 +16,7 @@ from sim.accounting.phrases import duration, percent
 from sim.accounting.settings import Edge
 from sim.core.names import Endpoint
 from sim.core.units import format_size
-from sim.engine.observed._link_usage import logged_link_users, users_from_json
+from sim.engine.observed._link_usage import link_users
 from sim.experiment.bottleneck import MeasuredStation
 from sim.experiment.bottleneck._table import MAJORITY, ResourceUse, majority
 from sim.model.steps.cpu import Cpu
@@ -145,7 +145,7 @@ def link_holder(account: Account, sender: str, receiver: str) -> tuple[str, str]
     there is none. `sender` and `receiver` are the ends in the name of its gauge."""
     sent_bytes, messages = defaultdict[str, float](float), Counter[str]()
     for run in account.runs:
-        for user in users_from_json(logged_link_users(run).get(f"{sender} → {receiver}", "[]")):
+        for user in link_users(run).get(f"{sender} → {receiver}", ()):
             sent_bytes[user.name or user.kind] += user.size_bytes
             messages[user.name or user.kind] += user.messages
     if not (holder := majority(sent_bytes)):
