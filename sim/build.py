@@ -53,6 +53,7 @@ def broadcast(
     on_timeout: Literal['abandon', 'cancel'] | None = None,
     retry: Retry | None = None,
     transport: Transport | None = None,
+    bandwidth: str | None = None,
     health: Health | None = None,
     filters: Filters | None = None,
     need: Literal['all'] | Integer | str | Number | None = None,
@@ -83,6 +84,7 @@ def broadcast(
         on_timeout: what happens to a call after its timeout or deadline; in YAML e.g. `cancel`
         retry: repeats attempts that failed; in YAML e.g. `{attempts: 3}`
         transport: how messages travel; in YAML e.g. `tcp`
+        bandwidth: the highest rate of each call; in `traffic`, the bandwidth of each client; in YAML e.g. `5Mbps`
         health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
         filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
         need: the replies without which the step fails: a number or a share; in YAML e.g. `90%`
@@ -150,6 +152,7 @@ def call(
     on_timeout: Literal['abandon', 'cancel'] | None = None,
     retry: Retry | None = None,
     transport: Transport | None = None,
+    bandwidth: str | None = None,
     health: Health | None = None,
     filters: Filters | None = None,
     optional: bool | str | None = None,
@@ -180,6 +183,7 @@ def call(
         on_timeout: what happens to a call after its timeout or deadline; in YAML e.g. `cancel`
         retry: repeats attempts that failed; in YAML e.g. `{attempts: 3}`
         transport: how messages travel; in YAML e.g. `tcp`
+        bandwidth: the highest rate of each call; in `traffic`, the bandwidth of each client; in YAML e.g. `5Mbps`
         health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
         filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
         optional: in YAML e.g. `true`
@@ -978,6 +982,7 @@ def scatter(
     on_timeout: Literal['abandon', 'cancel'] | None = None,
     retry: Retry | None = None,
     transport: Transport | None = None,
+    bandwidth: str | None = None,
     health: Health | None = None,
     filters: Filters | None = None,
     need: Literal['all'] | Integer | str | Number | None = None,
@@ -1011,6 +1016,7 @@ def scatter(
         on_timeout: what happens to a call after its timeout or deadline; in YAML e.g. `cancel`
         retry: repeats attempts that failed; in YAML e.g. `{attempts: 3}`
         transport: how messages travel; in YAML e.g. `tcp`
+        bandwidth: the highest rate of each call; in `traffic`, the bandwidth of each client; in YAML e.g. `5Mbps`
         health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
         filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
         need: the replies without which the step fails: a number or a share; in YAML e.g. `90%`

@@ -1,8 +1,8 @@
 """The subfolders of the gallery that lists show as groups, with their headings."""
 
 GALLERY_FOLDERS = {
-    "questions": "Questions that people ask",
-    "incidents": "Outages that really happened",
+    "questions": "Questions",
+    "incidents": "Real outages",
     "availability": "Availability",
     "correctness": "Correctness and isolation",
     "scale": "Shards and regions",

@@ -11,7 +11,7 @@ from abc import ABC, abstractmethod
 from sim.scenario._builder.arguments import UNCHANGED, given_keys
 
 if TYPE_CHECKING:
-    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, DesignForm, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureOutageDict, FaultPatch, Filters, FromForm, Group, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RolloutReshardDict, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, Sharding, SloForm, Step, Stick, StorePatch, Strategy, Subset, SystemOriginsEntryDict, SystemUnknownsEntryDict, Targets, TrafficFormPatch, Transport, UserCode, WorkersForm, Workload
+    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, DesignForm, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureOutageDict, FaultPatch, Filters, FromForm, Group, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MessageSize, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RolloutReshardDict, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, Sharding, SloForm, Step, Stick, StorePatch, Strategy, Subset, SwitchForm, SystemOriginsEntryDict, SystemUnknownsEntryDict, Targets, TrafficFormPatch, Transport, UserCode, WorkersForm, Workload
 
 
 class SystemMethods(ABC):
@@ -92,6 +92,7 @@ class SystemMethods(ABC):
         at: str | Integer | Sequence[str | Integer] | None = None,
         reserve: bool | str | None = None,
         memory: Number | str | None = None,
+        bandwidth: str | None = None,
         clock: NodesClockDict | None = None,
         disk: NodesDiskDict | None = None,
         autoscale: NodesAutoscaleDict | None = None,
@@ -108,6 +109,7 @@ class SystemMethods(ABC):
             at: the nodes' vertices in the topology, assigned round robin; in YAML e.g. `[host-1, host-2]`
             reserve: its instances get calls only while no other is healthy; in YAML e.g. `True`
             memory: the memory of each node, shared by its instances; in YAML e.g. `8GB`
+            bandwidth: the rate of each node's network interface, in each direction; in YAML e.g. `10Gbps`
             clock: the error of the nodes' clocks; in YAML e.g. `{drift: 50ppm}`
             disk: the disk of each node; in YAML e.g. `{fsync: exponential(2ms)}`
             autoscale: adds nodes for instances that find no room; in YAML e.g. `{max: 8, provision: 3min}`
@@ -143,8 +145,10 @@ class SystemMethods(ABC):
         speed_variation: ServiceSpeedVariationDict | None = None,
         calls: Mapping[Any, CallPolicyForm] | Sequence[CallForm] | None = None,
         consume: Mapping[Any, ServiceConsumeEntryDict] | None = None,
-        request: Number | str | None = None,
-        response: Number | str | None = None,
+        request: MessageSize | None = None,
+        response: MessageSize | None = None,
+        bandwidth: str | None = None,
+        buffering: bool | str | None = None,
         memory: ServiceMemoryDict | None = None,
         start: ServiceStartDict | None = None,
         stop: ServiceStopDict | None = None,
@@ -196,8 +200,10 @@ class SystemMethods(ABC):
             speed_variation: how the speed of its nodes changes over time; in YAML e.g. `{cv: 0.2, over: 5s}`
             calls: its call policies, by callee; in YAML e.g. `{orders: {timeout: 500ms}}`; or a list of the services that its Python code calls
             consume: queues whose messages it handles; in YAML e.g. `{jobs.mail: {prefetch: 20}}`
-            request: size of requests; in YAML e.g. `2kB`
-            response: size of responses; in YAML e.g. `10kB`
+            request: size of requests, or a distribution; in YAML e.g. `2kB`
+            response: size of responses, or a distribution; in YAML e.g. `10kB`
+            bandwidth: the rate at which each instance can send, and at which it can receive; in YAML e.g. `1Gbps`
+            buffering: `false`: a worker is held while its client uploads the request and downloads the response; in YAML e.g. `False`
             memory: the memory use and limit of an instance; in YAML e.g. `{per_request: 2MB}`
             start: how an instance starts after a crash, or as a spare; in YAML e.g. `{boot: 5s}`
             stop: how an instance shuts down when it is told to stop; in YAML e.g. `{pre_stop: 5s, grace: 30s}`
@@ -245,6 +251,7 @@ class SystemMethods(ABC):
         on_timeout: Literal['abandon', 'cancel'] | None = None,
         retry: Retry | None = None,
         transport: Transport | None = None,
+        bandwidth: str | None = None,
         health: Health | None = None,
         filters: Filters | None = None,
         key: Keys | Literal['connection'] | None = None,
@@ -280,6 +287,7 @@ class SystemMethods(ABC):
             on_timeout: what happens to a call after its timeout or deadline; in YAML e.g. `cancel`
             retry: repeats attempts that failed; in YAML e.g. `{attempts: 3}`
             transport: how messages travel; in YAML e.g. `tcp`
+            bandwidth: the highest rate of each call; in `traffic`, the bandwidth of each client; in YAML e.g. `5Mbps`
             health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
             filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
             key: the distribution of request keys, for caches and hashing; with `over`, `connection` is the sending client; in YAML e.g. `zipf(100000)`
@@ -327,8 +335,8 @@ class SystemMethods(ABC):
         force_after: Duration | None = None,
         between: Sequence[Group] | None = None,
         latency: Distribution | None = None,
-        link_down: LinkNameForm | Sequence[LinkNameForm] | None = None,
-        link_slow: LinkNameForm | Sequence[LinkNameForm] | None = None,
+        link_down: LinkNameForm | SwitchForm | Sequence[LinkNameForm | SwitchForm] | None = None,
+        link_slow: LinkNameForm | SwitchForm | Sequence[LinkNameForm | SwitchForm] | None = None,
         latency_factor: Number | str | None = None,
         bandwidth_factor: Number | str | None = None,
         loss: Number | str | None = None,
@@ -377,7 +385,7 @@ class SystemMethods(ABC):
             force_after: the longest time that disruption budgets may block a node's drain; in YAML e.g. `1h`
             between: in YAML e.g. `[{zone: a}, {zone: b}]`
             latency: extra delay of each message; in YAML e.g. `50ms`
-            link_down: the link drops all messages; in a graph, they are rerouted; in YAML e.g. `{between: [a, b]}`
+            link_down: the link drops all messages; in a graph, they are rerouted. `{switch: NAME}`: all links of a vertex; in YAML e.g. `{between: [a, b]}`
             link_slow: it is slower; in YAML e.g. `{between: [a, b]}`
             latency_factor: times its latency; in YAML e.g. `10`
             bandwidth_factor: times its bandwidth; in YAML e.g. `0.1`

@@ -505,6 +505,7 @@ BehaviourFormPatchDict = TypedDict("BehaviourFormPatchDict", {
 BetweenForm: TypeAlias = "BetweenFormDict"
 BetweenFormDict = TypedDict("BetweenFormDict", {
     "bandwidth": "str",
+    "buffer": "Number | str",
     "from": "str",
     "jitter": "Distribution",
     "latency": "Distribution",
@@ -623,6 +624,7 @@ BroadcastForm: TypeAlias = "BroadcastFormDict"
 BroadcastFormDict = TypedDict("BroadcastFormDict", {
     "balance": "Balance",
     "balance_by": "Literal['connection', 'request']",
+    "bandwidth": "str",
     "breaker": "Breaker",
     "broadcast": "str",
     "by": "str",
@@ -751,6 +753,7 @@ CallFormMapping: TypeAlias = "CallFormMappingDict"
 CallFormMappingDict = TypedDict("CallFormMappingDict", {
     "balance": "Balance",
     "balance_by": "Literal['connection', 'request']",
+    "bandwidth": "str",
     "breaker": "Breaker",
     "by": "str",
     "cache": "Cache",
@@ -778,6 +781,7 @@ CallPolicyForm: TypeAlias = "CallPolicyFormDict"
 CallPolicyFormDict = TypedDict("CallPolicyFormDict", {
     "balance": "Balance",
     "balance_by": "Literal['connection', 'request']",
+    "bandwidth": "str",
     "breaker": "Breaker",
     "cache": "Cache",
     "deadline": "Literal['none'] | Duration",
@@ -799,6 +803,7 @@ CallPolicyFormPatch: TypeAlias = "CallPolicyFormPatchDict"
 CallPolicyFormPatchDict = TypedDict("CallPolicyFormPatchDict", {
     "balance": "BalancePatch | None",
     "balance_by": "Literal['connection', 'request'] | None",
+    "bandwidth": "str | None",
     "breaker": "BreakerPatch | None",
     "cache": "CachePatch | None",
     "deadline": "Literal['none'] | Duration | None",
@@ -1330,6 +1335,7 @@ EdgeForm: TypeAlias = "EdgeFormDict"
 EdgeFormDict = TypedDict("EdgeFormDict", {
     "bandwidth": "str",
     "between": "str | Integer | Sequence[str | Integer]",
+    "buffer": "Number | str",
     "from": "str | Integer",
     "jitter": "Distribution",
     "latency": "Distribution",
@@ -1472,14 +1478,14 @@ ElectedFormPatch: TypeAlias = "str | ElectedFormMappingPatch"
 Endpoint: TypeAlias = "UserCode | Sequence[Step] | EndpointForm | BehaviourForm"
 EndpointForm: TypeAlias = "EndpointFormDict"
 EndpointFormDict = TypedDict("EndpointFormDict", {
-    "request": "Number | str",
-    "response": "Number | str",
+    "request": "MessageSize",
+    "response": "MessageSize",
     "steps": "Sequence[Step]",
 }, total=False)
 EndpointFormPatch: TypeAlias = "EndpointFormPatchDict"
 EndpointFormPatchDict = TypedDict("EndpointFormPatchDict", {
-    "request": "Number | str | None",
-    "response": "Number | str | None",
+    "request": "MessageSizePatch | None",
+    "response": "MessageSizePatch | None",
     "steps": "Sequence[Step] | None",
 }, total=False)
 EndpointPatch: TypeAlias = "UserCode | Sequence[Step] | EndpointFormPatch | BehaviourFormPatch"
@@ -1570,6 +1576,7 @@ FailureOutageDict = TypedDict("FailureOutageDict", {
 FatTreeForm: TypeAlias = "FatTreeFormDict"
 FatTreeFormDict = TypedDict("FatTreeFormDict", {
     "bandwidth": "str",
+    "buffer": "Number | str",
     "jitter": "Distribution",
     "k": "Integer | str",
     "latency": "Distribution",
@@ -1579,6 +1586,7 @@ FatTreeFormDict = TypedDict("FatTreeFormDict", {
 FatTreeFormPatch: TypeAlias = "FatTreeFormPatchDict"
 FatTreeFormPatchDict = TypedDict("FatTreeFormPatchDict", {
     "bandwidth": "str | None",
+    "buffer": "Number | str | None",
     "jitter": "DistributionPatch | None",
     "k": "Integer | str | None",
     "latency": "DistributionPatch | None",
@@ -1648,8 +1656,8 @@ FaultPatchDict = TypedDict("FaultPatchDict", {
     "keeps_unsynced": "Number | str | None",
     "latency": "DistributionPatch | None",
     "latency_factor": "Number | str | None",
-    "link_down": "LinkNameFormPatch | Sequence[LinkNameForm] | None",
-    "link_slow": "LinkNameFormPatch | Sequence[LinkNameForm] | None",
+    "link_down": "LinkNameFormPatch | SwitchFormPatch | Sequence[LinkNameForm | SwitchForm] | None",
+    "link_slow": "LinkNameFormPatch | SwitchFormPatch | Sequence[LinkNameForm | SwitchForm] | None",
     "loss": "Number | str | None",
     "memory_pressure": "TargetsPatch | None",
     "mtbf": "DistributionPatch | None",
@@ -1712,6 +1720,7 @@ GraphForm: TypeAlias = "str | GraphFormMapping"
 GraphFormMapping: TypeAlias = "GraphFormMappingDict"
 GraphFormMappingDict = TypedDict("GraphFormMappingDict", {
     "bandwidth": "str",
+    "buffer": "Number | str",
     "file": "str | Path",
     "geographic": "bool | str",
     "jitter": "Distribution",
@@ -1724,6 +1733,7 @@ GraphFormMappingDict = TypedDict("GraphFormMappingDict", {
 GraphFormMappingPatch: TypeAlias = "GraphFormMappingPatchDict"
 GraphFormMappingPatchDict = TypedDict("GraphFormMappingPatchDict", {
     "bandwidth": "str | None",
+    "buffer": "Number | str | None",
     "file": "str | None | Path",
     "geographic": "bool | str | None",
     "jitter": "DistributionPatch | None",
@@ -1899,10 +1909,12 @@ HeldFormDict = TypedDict("HeldFormDict", {
 }, total=False)
 Ideal: TypeAlias = "IdealDict"
 IdealDict = TypedDict("IdealDict", {
+    "receive_window": "Number | str",
     "resend": "Duration",
 }, total=False)
 IdealPatch: TypeAlias = "IdealPatchDict"
 IdealPatchDict = TypedDict("IdealPatchDict", {
+    "receive_window": "Number | str | None",
     "resend": "Duration | None",
 }, total=False)
 IdempotentForm: TypeAlias = "IdempotentFormDict"
@@ -2079,6 +2091,7 @@ KubernetesPatchDict = TypedDict("KubernetesPatchDict", {
 LeafSpineForm: TypeAlias = "LeafSpineFormDict"
 LeafSpineFormDict = TypedDict("LeafSpineFormDict", {
     "bandwidth": "str",
+    "buffer": "Number | str",
     "hosts": "Integer | str",
     "jitter": "Distribution",
     "latency": "Distribution",
@@ -2090,6 +2103,7 @@ LeafSpineFormDict = TypedDict("LeafSpineFormDict", {
 LeafSpineFormPatch: TypeAlias = "LeafSpineFormPatchDict"
 LeafSpineFormPatchDict = TypedDict("LeafSpineFormPatchDict", {
     "bandwidth": "str | None",
+    "buffer": "Number | str | None",
     "hosts": "Integer | str | None",
     "jitter": "DistributionPatch | None",
     "latency": "DistributionPatch | None",
@@ -2483,6 +2497,7 @@ LimitsVegasDict = TypedDict("LimitsVegasDict", {
 LinkForm: TypeAlias = "LinkFormDict"
 LinkFormDict = TypedDict("LinkFormDict", {
     "bandwidth": "str",
+    "buffer": "Number | str",
     "jitter": "Distribution",
     "latency": "Distribution",
     "loss": "Number | str",
@@ -2491,6 +2506,7 @@ LinkFormDict = TypedDict("LinkFormDict", {
 LinkFormPatch: TypeAlias = "LinkFormPatchDict"
 LinkFormPatchDict = TypedDict("LinkFormPatchDict", {
     "bandwidth": "str | None",
+    "buffer": "Number | str | None",
     "jitter": "DistributionPatch | None",
     "latency": "DistributionPatch | None",
     "loss": "Number | str | None",
@@ -2608,6 +2624,28 @@ MemcachedPatchDict = TypedDict("MemcachedPatchDict", {
     "shards": "Integer | str | ShardingPatch | None",
     "threads": "Integer | str | None",
 }, total=False)
+MessageSize: TypeAlias = "Number | str | MessageSizeDict"
+MessageSizeDict = TypedDict("MessageSizeDict", {
+    "bimodal": "Mapping[Any, Any] | Sequence[Any] | str",
+    "constant": "Mapping[Any, Any] | Sequence[Any] | str",
+    "exponential": "Mapping[Any, Any] | Sequence[Any] | str",
+    "gamma": "Mapping[Any, Any] | Sequence[Any] | str",
+    "lognormal": "Mapping[Any, Any] | Sequence[Any] | str",
+    "pareto": "Mapping[Any, Any] | Sequence[Any] | str",
+    "uniform": "Mapping[Any, Any] | Sequence[Any] | str",
+    "weibull": "Mapping[Any, Any] | Sequence[Any] | str",
+}, total=False)
+MessageSizePatch: TypeAlias = "Number | str | MessageSizePatchDict"
+MessageSizePatchDict = TypedDict("MessageSizePatchDict", {
+    "bimodal": "Mapping[Any, Any] | Sequence[Any] | str | None",
+    "constant": "Mapping[Any, Any] | Sequence[Any] | str | None",
+    "exponential": "Mapping[Any, Any] | Sequence[Any] | str | None",
+    "gamma": "Mapping[Any, Any] | Sequence[Any] | str | None",
+    "lognormal": "Mapping[Any, Any] | Sequence[Any] | str | None",
+    "pareto": "Mapping[Any, Any] | Sequence[Any] | str | None",
+    "uniform": "Mapping[Any, Any] | Sequence[Any] | str | None",
+    "weibull": "Mapping[Any, Any] | Sequence[Any] | str | None",
+}, total=False)
 MirrorForm: TypeAlias = "MirrorFormDict"
 MirrorFormDict = TypedDict("MirrorFormDict", {
     "share": "Number | str",
@@ -2634,6 +2672,7 @@ NetworkFormDict = TypedDict("NetworkFormDict", {
     "across_regions": "LinkForm",
     "across_zones": "LinkForm",
     "between": "Sequence[BetweenForm]",
+    "convergence": "Duration",
     "locations": "Mapping[Any, str | Sequence[Number] | Array]",
     "matrix": "MatrixForm",
     "regions": "Mapping[Any, str | Sequence[str]]",
@@ -2649,6 +2688,7 @@ NetworkFormPatchDict = TypedDict("NetworkFormPatchDict", {
     "across_regions": "LinkFormPatch | None",
     "across_zones": "LinkFormPatch | None",
     "between": "Sequence[BetweenForm] | None",
+    "convergence": "Duration | None",
     "locations": "Mapping[Any, str | Sequence[Number] | Array | None] | None",
     "matrix": "MatrixFormPatch | None",
     "regions": "Mapping[Any, str | Sequence[str] | None] | None",
@@ -2691,6 +2731,7 @@ NodesDict = TypedDict("NodesDict", {
 NodesDiskDict = TypedDict("NodesDiskDict", {
     "access": "Distribution",
     "fsync": "Distribution",
+    "iops": "Number | str",
     "throughput": "str",
 }, total=False)
 NodesPatch: TypeAlias = "str | NodesPatchDict | Sequence[str | NodesDict]"
@@ -2742,6 +2783,7 @@ PoolFormPatchClockDict = TypedDict("PoolFormPatchClockDict", {
 PoolFormPatchDict = TypedDict("PoolFormPatchDict", {
     "at": "str | Integer | Sequence[str | Integer] | None",
     "autoscale": "PoolFormPatchAutoscaleDict | None",
+    "bandwidth": "str | None",
     "clock": "PoolFormPatchClockDict | None",
     "cores": "Number | str | None",
     "count": "Integer | str | None",
@@ -2756,6 +2798,7 @@ PoolFormPatchDict = TypedDict("PoolFormPatchDict", {
 PoolFormPatchDiskDict = TypedDict("PoolFormPatchDiskDict", {
     "access": "DistributionPatch | None",
     "fsync": "DistributionPatch | None",
+    "iops": "Number | str | None",
     "throughput": "str | None",
 }, total=False)
 Postgres: TypeAlias = "PostgresDict"
@@ -3256,6 +3299,7 @@ RetryPatchEnvoyDict = TypedDict("RetryPatchEnvoyDict", {
 RingForm: TypeAlias = "RingFormDict"
 RingFormDict = TypedDict("RingFormDict", {
     "bandwidth": "str",
+    "buffer": "Number | str",
     "jitter": "Distribution",
     "latency": "Distribution",
     "loss": "Number | str",
@@ -3265,6 +3309,7 @@ RingFormDict = TypedDict("RingFormDict", {
 RingFormPatch: TypeAlias = "RingFormPatchDict"
 RingFormPatchDict = TypedDict("RingFormPatchDict", {
     "bandwidth": "str | None",
+    "buffer": "Number | str | None",
     "jitter": "DistributionPatch | None",
     "latency": "DistributionPatch | None",
     "loss": "Number | str | None",
@@ -3461,6 +3506,7 @@ ScatterForm: TypeAlias = "ScatterFormDict"
 ScatterFormDict = TypedDict("ScatterFormDict", {
     "balance": "Balance",
     "balance_by": "Literal['connection', 'request']",
+    "bandwidth": "str",
     "breaker": "Breaker",
     "by": "str",
     "cache": "Cache",
@@ -3658,7 +3704,9 @@ ServiceFormPatchDict = TypedDict("ServiceFormPatchDict", {
     "accept_cpu": "Duration | None",
     "autoscale": "ScalerPatch | None",
     "backlog": "Integer | str | None",
+    "bandwidth": "str | None",
     "batch": "ServiceFormPatchBatchDict | None",
+    "buffering": "bool | str | None",
     "calls": "Mapping[Any, CallPolicyFormPatch | None] | None",
     "channels": "Mapping[Any, ChannelFormPatch | None] | None",
     "concurrency": "Literal['event_loop', 'goroutines'] | ServiceFormPatchConcurrencyDict | None",
@@ -3689,8 +3737,8 @@ ServiceFormPatchDict = TypedDict("ServiceFormPatchDict", {
     "process": "ProcessPatch | None",
     "readiness_probe": "Literal['none'] | ServiceFormPatchReadinessProbeDict | None",
     "registry": "Literal['none'] | RegistryPatch | None",
-    "request": "Number | str | None",
-    "response": "Number | str | None",
+    "request": "MessageSizePatch | None",
+    "response": "MessageSizePatch | None",
     "scheduler": """Literal[
         'cpython',
         'cpython@3.13',
@@ -3873,6 +3921,7 @@ StageFormDict = TypedDict("StageFormDict", {
 StarForm: TypeAlias = "StarFormDict"
 StarFormDict = TypedDict("StarFormDict", {
     "bandwidth": "str",
+    "buffer": "Number | str",
     "jitter": "Distribution",
     "latency": "Distribution",
     "leaves": "Integer | str",
@@ -3882,6 +3931,7 @@ StarFormDict = TypedDict("StarFormDict", {
 StarFormPatch: TypeAlias = "StarFormPatchDict"
 StarFormPatchDict = TypedDict("StarFormPatchDict", {
     "bandwidth": "str | None",
+    "buffer": "Number | str | None",
     "jitter": "DistributionPatch | None",
     "latency": "DistributionPatch | None",
     "leaves": "Integer | str | None",
@@ -4105,6 +4155,14 @@ SubsetPatchDict = TypedDict("SubsetPatchDict", {
     "shards": "SubsetPatchDeterministicDict | None",
     "shuffle": "SubsetPatchDeterministicDict | None",
 }, total=False)
+SwitchForm: TypeAlias = "SwitchFormDict"
+SwitchFormDict = TypedDict("SwitchFormDict", {
+    "switch": "str | Integer",
+}, total=False)
+SwitchFormPatch: TypeAlias = "SwitchFormPatchDict"
+SwitchFormPatchDict = TypedDict("SwitchFormPatchDict", {
+    "switch": "str | Integer | None",
+}, total=False)
 SystemOriginsEntryDict = TypedDict("SystemOriginsEntryDict", {
     "basis": "Literal['assumed', 'configured', 'inferred', 'measured']",
     "source": "str",
@@ -4194,6 +4252,7 @@ TrafficFormPatchDict = TypedDict("TrafficFormPatchDict", {
     "arrivals": "ArrivalsPatch | None",
     "balance": "BalancePatch | None",
     "balance_by": "Literal['connection', 'request'] | None",
+    "bandwidth": "str | None",
     "breaker": "BreakerPatch | None",
     "cache": "CachePatch | None",
     "deadline": "Literal['none'] | Duration | None",
@@ -4329,11 +4388,19 @@ UndoFormDict = TypedDict("UndoFormDict", {
 }, total=False)
 VertexForm: TypeAlias = "VertexFormDict"
 VertexFormDict = TypedDict("VertexFormDict", {
+    "host": "bool | str",
+    "label": "str | Sequence[str]",
+    "location": "str | Sequence[Number] | Array",
+    "pos": "Sequence[Number] | Array",
     "rack": "str",
     "zone": "str",
 }, total=False)
 VertexFormPatch: TypeAlias = "VertexFormPatchDict"
 VertexFormPatchDict = TypedDict("VertexFormPatchDict", {
+    "host": "bool | str | None",
+    "label": "str | Sequence[str] | None",
+    "location": "str | Sequence[Number] | Array | None",
+    "pos": "Sequence[Number] | Array | None",
     "rack": "str | None",
     "zone": "str | None",
 }, total=False)

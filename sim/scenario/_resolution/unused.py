@@ -341,7 +341,7 @@ def _check_zone_links(form: ScenarioForm, placement: Placement, findings: Findin
 
 
 def _check_convergence(form: ScenarioForm, faults: Sequence[Fault], findings: Findings) -> None:
-    if form.network.convergence is not None and form.network.topology is not None:
+    if form.network.convergence and form.network.topology is not None:
         may_change = bool(form.chaos) or any(fault.touches_network for fault in faults)
         text = "no link fails, so no route changes; remove it, or add a failure with link_down"
         findings._record_visible_effect(form, ("network", "convergence"), may_change, text)

@@ -13,7 +13,7 @@ from sim.model.forms.clients import TransportField
 from sim.model.forms.fields import (
     BitRate,
     Cores,
-    Duration,
+    DurationOrZero,
     Flag,
     Identifier,
     PositiveNumber,
@@ -137,7 +137,7 @@ class NetworkForm(Form):
     topology: TopologyField | None = declare_optional(
         "a graph of links, instead of zones", "{star: {leaves: 6, latency: 0.1ms}}"
     )
-    convergence: Duration | None = declare_optional(
+    convergence: DurationOrZero | None = declare_optional(
         "in a `topology`: the time until routes change after a link has failed or recovered",
         "500ms",
         left_out="at once",
