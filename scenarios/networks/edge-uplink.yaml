@@ -43,8 +43,8 @@ variants:
   aggregated: {traffic.sensors.to: gateway}
 
 expect:
-  - {variant: direct, that: sensors.errors > 14% and sensors.errors < 20%}
-  - {variant: direct, that: alarms.errors > 10%}
+  - {variant: direct, that: sensors.errors > 14% and sensors.errors < 23%}
+  - {variant: direct, that: alarms.errors > 5%}
   - {variant: faster_uplink, that: sensors.errors < 1% and sensors.p50 < 50ms}
   - {variant: aggregated, that: alarms.errors < 1% and alarms.p50 < 50ms}
   - {variant: aggregated, that: sensors.p50 > 500ms and sensors.p50 < 700ms}

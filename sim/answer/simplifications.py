@@ -93,7 +93,7 @@ def _slows_node_with_disk(outline: Outline, runs: Sequence[Run]) -> bool:
 RULES: dict[str, Callable[[Outline, Sequence[Run]], bool]] = {
     "Instances on lost nodes are not rescheduled: they stay down until their node returns.": _loses_instances,
     "The brokers' throughput is an upper bound: CPU times are assumed, and disks are ideal.": _log_broker_is_busy,
-    "A busy link is shared evenly here; real TCP is less fair, and has timeouts.": lambda _, runs: _is_busy_at_times(
+    "A busy link is shared evenly here; real TCP favours some connections.": lambda _, runs: _is_busy_at_times(
         runs, "link"
     ),
     "A busy disk has no page cache here, and a read costs as much as a write.": lambda _, runs: _is_busy_at_times(

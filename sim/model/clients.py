@@ -32,7 +32,7 @@ class Ideal(Settings):
         None,
         example="64KiB",
         left_out="`6MiB` on paths with a bandwidth, otherwise unlimited",
-        **SIZE,
+        **(SIZE | {"at_least": 1460.0}),
     )
 
 

@@ -47,7 +47,9 @@ def test_a_datagram_takes_the_links_latency() -> None:
 
 def test_bytes_take_the_bandwidth() -> None:
     text = FILE.replace("latency: 5ms", "latency: 5ms, bandwidth: 8Mbps")
-    assert heard({1.0: lambda a, b: a.send(b.address, "hello", 1e6)}, text)[1] == [(2.005, "hello")]
+    shared_with_a_call_s = 1e3 / 1e6
+    [(time_s, _)] = heard({1.0: lambda a, b: a.send(b.address, "hello", 1e6)}, text)[1]
+    assert time_s == pytest.approx(2.005 + shared_with_a_call_s)
 
 
 @pytest.mark.parametrize("when", [1.0, 1.002])

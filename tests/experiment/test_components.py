@@ -92,6 +92,8 @@ LINK = {"network": "{across_zones: {latency: 0s, bandwidth: 8Mbps}}", "nodes": "
 WAITING = {1: 0.6, 2: 0.2, 4: 0.0}
 WAITING_FOR_A_SHARED_CORE = 4 * 0.3
 """Four requests that share one core all end after 400 ms, so each loses 300 ms."""
+WAITING_FOR_A_SHARED_LINK = 4 * (0.3 + 0.0146)
+"""So do four transfers. Each also waits while its own first window is sent."""
 SLOTS = [
     ("cpu", "CPU of back", 1, BUSY),
     ("instance", "CPU of back-1", 1, BUSY),
@@ -153,6 +155,7 @@ def test_a_resource_follows_littles_law(kind, name, units, changes):
     found = values(results, "resource", name)
     assert (found["held"], found["utilization"]) == pytest.approx((0.4, 0.4 / units), rel=OVERHEAD)
     waiting = WAITING_FOR_A_SHARED_CORE if changes is BUSY else WAITING[units]
+    waiting = WAITING_FOR_A_SHARED_LINK if kind == "link" else waiting
     assert found["waiting"] == pytest.approx(waiting, abs=0.6 * OVERHEAD)
     assert values(results, "resource", name, 0.0, 1.0)["held"] == pytest.approx(0.0, abs=1e-3)
 

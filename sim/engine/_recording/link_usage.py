@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -10,6 +11,9 @@ import numpy as np
 from sim.engine.observed._link_usage import COMPONENT, LINK_USAGE
 from sim.kernel.state._link_tables import CONTROL_PLANE
 from sim.kernel.state.tables import annex
+from sim.model import Service
+from sim.model.steps.replicate import Replicate
+from sim.model.steps.step import walk_steps
 
 if TYPE_CHECKING:
     from sim.engine._tables.lowered import KernelTables
@@ -23,25 +27,40 @@ def record_link_usage(cluster: Cluster) -> None:
     if tables.wires is None or not len(rows):
         return
     links = [f"{sender} → {receiver}" for sender, receiver in tables.wires.stations]
-    owners = {owner: _kind_and_name(tables, owner) for owner in np.unique(rows["owner"]).tolist()}
-    columns = (
-        rows["resource"],
-        rows["owner"],
-        np.rint(rows["bytes"]).astype(np.int64),
-        rows["messages"],
-        rows["first_s"].round(6),
-        rows["last_s"].round(6),
-    )
+    owners = {owner: _users_of_owner(tables, owner) for owner in np.unique(rows["owner"]).tolist()}
+    columns = [rows[name] for name in ("resource", "owner", "bytes", "messages")]
+    columns += [rows[name].round(6) for name in ("first_s", "last_s")]
     users = [
-        (links[resource], *owners[owner], *counts)
-        for resource, owner, *counts in zip(*(column.tolist() for column in columns), strict=True)
+        (links[resource], kind, name, round(share * size_bytes), round(share * messages), first_s, last_s)
+        for resource, owner, size_bytes, messages, first_s, last_s in zip(*map(np.ndarray.tolist, columns), strict=True)
+        for kind, name, share in owners[owner]
     ]
     cluster.record(COMPONENT, LINK_USAGE, "", json.dumps(users, ensure_ascii=False))
 
 
-def _kind_and_name(tables: KernelTables, owner: int) -> tuple[str, str]:
+def _users_of_owner(tables: KernelTables, owner: int) -> list[tuple[str, str, float]]:
+    """Return the kind, the name and the share of each user for whom an owner has sent its bytes."""
     if owner > CONTROL_PLANE:
-        return "call", tables.edges[owner].name
-    if owner < CONTROL_PLANE:
-        return "store", tables.model.services[CONTROL_PLANE - 1 - owner].name
-    return "control plane", ""
+        return [("call", tables.edges[owner].name, 1.0)]
+    if owner == CONTROL_PLANE:
+        return [("control plane", "", 1.0)]
+    store = tables.model.services[CONTROL_PLANE - 1 - owner]
+    written = _written_bytes_by_call(tables, store)
+    total = sum(written.values())
+    return [("call", name, size / total) for name, size in written.items()] or [("store", store.name, 1.0)]
+
+
+def _written_bytes_by_call(tables: KernelTables, store: Service) -> dict[str, float]:
+    """Return what the calls to a store have added to its replicated log, or to its topics if it has no log. One message
+    between its servers carries many of their writes."""
+    sizes = {
+        endpoint.name: sum(step.bytes or 0.0 for step in walk_steps(endpoint.steps) if isinstance(step, Replicate))
+        if store.log
+        else endpoint.request_bytes
+        for endpoint in store.endpoints
+    }
+    attempts, written = tables.state["edge"]["started"], Counter[str]()
+    for row, edge in enumerate(tables.edges):
+        if edge.service == store.name and not edge.counts and attempts[row] and sizes.get(edge.endpoint):
+            written[edge.name] += int(attempts[row]) * int(sizes[edge.endpoint])
+    return dict(written)

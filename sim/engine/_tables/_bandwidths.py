@@ -40,6 +40,8 @@ class Bandwidths:
         resource["first"] = resource["last"] = NONE
         resource["capacity"], resource["level"] = bandwidth_bps / 8.0, inf
         resource["buffer"] = buffer_bytes or _default_buffer_bytes(bandwidth_bps)
+        if (opposite := self.resources.get((ends[1], ends[0]), row)) != row:
+            resource["opposite"], annex(S)["resource"]["opposite"][opposite] = 1 + opposite, 1 + row
         S["network"]["fixed_resources"] = S["resources"]["length"] = S["resources"]["used"] = row + 1
         S["network"]["has_transfers"] |= sharing != "first_come"
         return row

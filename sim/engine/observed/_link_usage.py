@@ -17,7 +17,8 @@ class LinkUser(NamedTuple):
 
     kind: Literal["call", "store", "control plane"]
     name: str
-    """The name of the call, or of the store whose servers or clients have sent the bytes; empty for daemons."""
+    """The name of the call, which includes the replication of its writes; of a store that no call has written to; or
+    empty for daemons."""
     size_bytes: float
     messages: int
     first_s: float

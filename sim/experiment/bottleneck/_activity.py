@@ -154,16 +154,13 @@ class Activity:
     def job_flows(self) -> dict[_FlowName, Scope]:
         return {_FlowName.parse(scope.name): scope for scope in self.run.scopes if scope.kind == "flow"}
 
-    def flows_of_service(self, service: str) -> dict[str, float]:
-        """Return the share of each flow in the calls to a service, without the probes of the control plane."""
-        return self._mix_of([one for one in self.calls_to(service) if not one.name.caller.probe])
-
     def flows_of_calls(self, calls: CallSeries) -> dict[str, float]:
         """Return the share of each flow in some calls."""
         caller, to = calls.name.caller, calls.name.to
-        is_within_store = caller.probe and caller.client == to.service  # its servers ask on behalf of its clients
-        if is_within_store and (mix := self.flows_of_service(to.service)):
-            return mix
+        if caller.probe and caller.client == to.service:  # a store's servers ask each other on behalf of its clients
+            requests = [one for one in self.calls_to(to.service) if not one.name.caller.probe]
+            if mix := self._mix_of(requests):
+                return mix
         if caller.probe or calls.scope.kind == "request":
             return {str(_FlowName(PROBES if caller.probe else caller.client, (to,))): 1.0}
         for flow in self.job_flows:

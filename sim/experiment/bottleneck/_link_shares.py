@@ -36,11 +36,11 @@ def link_shares(activity: Activity, users: Sequence[LinkUser]) -> Iterator[LinkS
 
 
 def _endpoint_and_flows(activity: Activity, user: LinkUser) -> tuple[str, Mapping[str, float]]:
-    """Return whom a user's bytes are charged to. Those of a store belong to the flows that call it."""
+    """Return whom a user's bytes are charged to."""
     if user.kind == "control plane":
         return "", {CONTROL_PLANE: 1.0}
     if user.kind == "store":
-        return user.name, activity.flows_of_service(user.name) or {user.name: 1.0}
+        return user.name, {user.name: 1.0}
     callee = CallName.parse(user.name).to
     calls = next((one for one in activity.calls_to(callee.service) if one.scope.name == user.name), None)
     return str(callee), activity.flows_of_calls(calls) if calls else {user.name: 1.0}

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.core.distributions import sample
 from sim.kernel._links import resources, transfers, usage
 from sim.kernel.replication.messages import peer_row
+from sim.kernel.rpc.latency import network_site
 from sim.kernel.state import _path_codes, codes
 from sim.kernel.state._link_tables import CONTROL_PLANE, INTERRUPTED, TRANSFERRED, WAITED
 from sim.kernel.state.codes import DATA, NONE
@@ -18,6 +20,8 @@ from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import _routes, packets
 
 OUT, BACK = 0, 1
+JITTER_WORD = 1 << 32
+"""The position of the draw that delays a retransmission, beyond those of latencies."""
 
 
 @kernel(void, STATE, i8, b1)
@@ -66,6 +70,17 @@ def is_shared(S, p):
 def is_receiver_gone(S, p):
     packet, receiver = S.packet[p], annex(S).envelope[p].receiver_instance
     return packets.is_host_down(S, packet.receiver) or (receiver != NONE and S.instance[receiver].down > 0)
+
+
+@kernel(b1, STATE, i8)
+def lacks_acknowledgements(S, p):
+    """Return whether the way back is cut, so that the sender of a call's message gets no further than one window."""
+    packet = S.packet[p]
+    if packet.task == NONE or S.transport[packet.transport].kind == codes.UDP:
+        return False
+    if network_site(S, packet.sender) == NONE or network_site(S, packet.receiver) == NONE:
+        return False
+    return not packets.is_reachable(S, packet.receiver, packet.sender)
 
 
 @kernel(b1, STATE, i8, inline=True)
@@ -183,7 +198,10 @@ def end_transfer(S, t):
 @kernel(void, STATE, i8)
 def complete_transfer(S, t):
     p = annex(S).transfer[t].packet
-    schedule_departure(S, p, TRANSFERRED, end_transfer(S, t))
+    passed_s = end_transfer(S, t)
+    schedule_departure(
+        S, p, TRANSFERRED, S.now if annex(S).envelope[p].is_stream else passed_s
+    )  # its rest waits itself
 
 
 @kernel(void, STATE, i8)
@@ -216,7 +234,8 @@ def review_transfer(S, t):
     packet, envelope = S.packet[p], annex(S).envelope[p]
     has_sender_died = crash_count(S, envelope.sender_instance) != transfer.sender_deaths
     transfers.detach(S, t)
-    if packets.has_sender_crashed(S, p) or not trace_packet_path(S, p) or is_receiver_gone(S, p):
+    is_cut_off = packets.has_sender_crashed(S, p) or is_receiver_gone(S, p) or lacks_acknowledgements(S, p)
+    if is_cut_off or not trace_packet_path(S, p):
         interrupt_transfer(S, t)
     elif has_sender_died and packet.kind == codes.RESPONSE and not is_retransmission(S, p):
         S.task[packet.task].result = codes.RESET  # the sender's host closes the connection
@@ -239,6 +258,21 @@ def is_turned_away(S, p):
     return is_receiver_gone(S, p) or (is_closed and S.packet[p].connection == NONE)
 
 
+@kernel(b1, STATE, i8, f8)
+def is_crowded_out(S, p, first_bytes):
+    """Return whether a call's message that meets a full buffer is lost, instead of becoming a transfer.
+
+    It is if so many transfers wait that its first window would take longer than a retransmission timeout. Otherwise
+    they would share an overloaded link until all their callers had given up. A long message is rarely lost like this,
+    since its later packets reveal a loss: its patience grows with the square of its size in windows.
+    """
+    packet = S.packet[p]
+    if packet.kind > codes.RESPONSE:
+        return False
+    rules, windows = S.transport[packet.transport], packet.bytes / first_bytes
+    return max(first_bytes, rules.segment) * resources.crowded_byte_s(S) > rules.resend_least * windows * windows
+
+
 @kernel(b1, STATE, i8)
 def send(S, p):
     """Pass a packet through the shared resources of its path. Return False if there are none, so that it can depart.
@@ -258,7 +292,15 @@ def send(S, p):
     first_bytes = packet.bytes
     if packet.connection == NONE:  # TCP has split its messages itself
         first_bytes = min(packet.bytes, _routes.first_window_bytes(S, packet.transport))
+    if first_bytes < packet.bytes and is_shared(S, p) and lacks_acknowledgements(S, p):
+        packets.lose_packet(S, p)
+        return True
     if resources.settle_path(S) and packet.bytes > 0.0:
+        if S.transport[packet.transport].kind != codes.UDP and is_crowded_out(S, p, first_bytes):
+            # Without a random delay, the messages of a burst would collide again at each retransmission.
+            packet.sent += uniform(packets.hop_random_key(S, p), JITTER_WORD) * packets.retransmission_timeout(S, p)
+            packets.lose_packet(S, p)
+            return True
         if packet.kind != codes._PARCEL and S.transport[packet.transport].kind != codes.IDEAL:
             if packet.tries == 0:
                 packets.lose_packet(S, p)
@@ -269,8 +311,8 @@ def send(S, p):
         usage.charge_message(S, envelope.owner, packet.bytes, first_bytes)
     if not is_shared(S, p):
         return False
-    passed_s = resources.enqueue_on_path(S, first_bytes) + _routes.forwarding_time(S, first_bytes)
     has_rest = first_bytes < packet.bytes and not is_turned_away(S, p) and transfers.has_room_for_path(S)
+    passed_s = resources.enqueue_on_path(S, first_bytes, has_rest) + _routes.forwarding_time(S, first_bytes)
     passed_s = S.now + max(passed_s, (packet.bytes if has_rest else first_bytes) / envelope.max_rate)
     if passed_s == S.now and not has_rest:
         return False
@@ -292,7 +334,7 @@ def start_stream(S, p):
     address_packet(S, p)
     if not trace_packet_path(S, p) or not is_shared(S, p) or S.path.first_come_byte_s > 0.0:
         return False
-    if is_receiver_gone(S, p) or not transfers.has_room_for_path(S):
+    if is_receiver_gone(S, p) or lacks_acknowledgements(S, p) or not transfers.has_room_for_path(S):
         return False
     rules, last_bytes = S.transport[packet.transport], _routes.first_window_bytes(S, packet.transport)
     flow = annex(S).connection[packet.connection].flow[direction_of(S, p)]

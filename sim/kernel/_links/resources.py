@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from sim.core.compiled.jit import f8, i8, kernel, void
+from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.state import codes
 from sim.kernel.state._link_tables import RESOURCE
 from sim.kernel.state.codes import DATA, NONE
@@ -11,9 +11,10 @@ from sim.kernel.state.tables import STATE, annex
 
 STANDING_SHARE = 0.75
 """The mean share of its buffer that long transfers fill. Loss-based TCP keeps it between half full and full."""
-SHARE_WHILE_DRAINING = 0.125
-"""The share of its capacity that a resource leaves to transfers while it sends a backlog. If it left none, one byte
-beyond the first window could wait for a whole busy period."""
+LEAST_SHARE = 0.125
+"""The share of a busy resource that its backlog, and its transfers together, get at least."""
+AVERAGING_WEIGHT = 0.125
+"""The weight of a message in the moving average of their sizes."""
 
 
 @kernel(f8, RESOURCE, f8, inline=True)
@@ -54,39 +55,52 @@ def mark_dirty(S, r):
 
 @kernel(void, STATE, i8)
 def check_backlog(S, r):
-    """Throttle the transfers of a settled resource if its backlog needs the room that they leave in the buffer."""
+    """Throttle the transfers of a settled resource if its backlog needs the room that they leave in the buffer.
+
+    Each message in the backlog then counts as much as a transfer, so neither kind starves the other.
+    """
     resource = annex(S).resource[r]
-    if resource.is_draining or resource.count == 0 or resource.station == NONE:
+    if resource.yielded > 0.0 or resource.count == 0 or resource.station == NONE:
         return
-    drained_s = S.now + resource.backlog / ((1.0 - SHARE_WHILE_DRAINING) * resource.capacity)
-    if resource.backlog > (1.0 - STANDING_SHARE) * resource.buffer and drained_s > S.now:
-        resource.is_draining = 1
-        mark_dirty(S, r)
-        schedule(S, drained_s, DATA, codes._DRAINED, r, 0)
+    if resource.backlog > (1.0 - STANDING_SHARE) * resource.buffer:
+        messages = resource.backlog / max(resource.packet_bytes, 1.0)
+        share = min(max(messages / (messages + resource.count), LEAST_SHARE), 1.0 - LEAST_SHARE)
+        drained_s = S.now + resource.backlog / (share * resource.capacity)
+        if drained_s > S.now:
+            resource.yielded = share
+            mark_dirty(S, r)
+            schedule(S, drained_s, DATA, codes._DRAINED, r, 0)
 
 
 @kernel(void, STATE, i8)
 def end_draining(S, r):
     resource = annex(S).resource[r]
     settle(resource, S.now)
-    resource.is_draining = 0
+    resource.yielded = 0.0
     mark_dirty(S, r)
     check_backlog(S, r)
 
 
-@kernel(f8, RESOURCE, f8, inline=True)
-def standing_queue_s(resource, now):
-    """Return the wait behind the bytes that transfers keep in the buffer of their bottleneck, in seconds. That queue
-    grows at the link's rate, as in slow start, and shrinks when the transfers end."""
+@kernel(f8, STATE, i8, inline=True)
+def standing_queue_s(S, r):
+    """Return the wait behind the bytes that transfers keep in the buffer of their bottleneck, in seconds.
+
+    That queue grows at the link's rate, as in slow start, and shrinks when the transfers end. With transfers in both
+    directions, each one's acknowledgements wait in the other queue, and about one buffer is full at a time.
+    """
+    resource = annex(S).resource[r]
     room_s = min(resource.standing, resource.buffer - resource.backlog) / resource.capacity
-    return max(min(room_s, min(now - resource.limits_since, resource.limits_until - now)), 0.0)
+    if resource.opposite and annex(S).resource[resource.opposite - 1].standing > 0.0:
+        room_s /= 2.0
+    return max(min(room_s, min(S.now - resource.limits_since, resource.limits_until - S.now)), 0.0)
 
 
-@kernel(f8, STATE, f8)
-def enqueue_on_path(S, size_bytes):
+@kernel(f8, STATE, f8, b1)
+def enqueue_on_path(S, size_bytes, has_transfer):
     """Add bytes to the backlogs of the traced path, which must be settled. Return the seconds until they have passed.
 
-    The backlogs are sent at the same time, so the longest one decides. Standing queues persist, so they add up.
+    The backlogs are sent at the same time, so the longest one decides. Standing queues persist, so they add up. A
+    message that also has a transfer is counted in the gauges as that.
     """
     longest_s, standing_s = 0.0, 0.0
     for position in range(S.path.length):
@@ -94,13 +108,16 @@ def enqueue_on_path(S, size_bytes):
         resource = annex(S).resource[r]
         if resource.is_first_come:
             continue
-        own_standing_s = standing_queue_s(resource, S.now) if resource.count else 0.0
+        own_standing_s = standing_queue_s(S, r) if resource.count else 0.0
         resource.backlog += size_bytes
         backlog_s = resource.backlog / resource.capacity
         longest_s, standing_s = max(longest_s, backlog_s), standing_s + own_standing_s
-        if size_bytes > 0.0:
+        if size_bytes > 0.0 and not has_transfer:
             resource.present_area += backlog_s + own_standing_s
             resource.waiting_area += backlog_s + own_standing_s - size_bytes / resource.capacity
+        if size_bytes > 0.0:
+            weight = AVERAGING_WEIGHT if resource.packet_bytes > 0.0 else 1.0
+            resource.packet_bytes += weight * (size_bytes - resource.packet_bytes)
             check_backlog(S, r)
     return longest_s + standing_s
 
@@ -114,6 +131,17 @@ def settle_path(S):
         settle(resource, S.now)
         is_full |= resource.backlog > resource.buffer
     return is_full
+
+
+@kernel(f8, STATE)
+def crowded_byte_s(S):
+    """Return the seconds per byte that one more transfer would need at the full buffers of the traced path."""
+    byte_s = 0.0
+    for position in range(S.path.length):
+        resource = annex(S).resource[annex(S).path_resource[position]]
+        if resource.backlog > resource.buffer:
+            byte_s = max(byte_s, resource.count / resource.capacity)
+    return byte_s
 
 
 @kernel(void, STATE, i8, f8)

@@ -11,7 +11,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
-from sim.kernel._links.resources import SHARE_WHILE_DRAINING, STANDING_SHARE, check_backlog, mark_dirty, settle
+from sim.kernel._links.resources import STANDING_SHARE, check_backlog, mark_dirty, settle
 from sim.kernel._links.timers import reschedule, set_timer
 from sim.kernel.state._link_tables import RESOURCE, TRANSFER
 from sim.kernel.state.codes import NONE
@@ -62,7 +62,7 @@ def set_rate(S, t, rate):
 
 @kernel(f8, RESOURCE, inline=True)
 def available_rate(resource):
-    return resource.capacity * (SHARE_WHILE_DRAINING if resource.is_draining else 1.0)
+    return resource.capacity * (1.0 - resource.yielded)
 
 
 @kernel(b1, STATE, RESOURCE, inline=True)
@@ -118,7 +118,7 @@ def balance(S, r):
         c = annex(S).crossing[c].next
     resource.load = load
     resource.waiting = limited * (1.0 - min(level / resource.capacity, 1.0))
-    if not resource.is_draining:
+    if resource.yielded == 0.0:
         if resource.standing == 0.0:
             resource.limits_since = S.now
         resource.standing = min(STANDING_SHARE * resource.buffer, queued)

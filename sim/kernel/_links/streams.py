@@ -56,14 +56,15 @@ def expected_wait_s(S, p, size_bytes):
     is_new, wait_s = annex(S).envelope[p].transfer == 0, 0.0
     first_bytes = min(size_bytes, _routes.first_window_bytes(S, 0)) if is_new else 0.0
     for position in range(S.path.length):
-        resource = annex(S).resource[annex(S).path_resource[position]]
+        r = annex(S).path_resource[position]
+        resource = annex(S).resource[r]
         if resource.is_first_come:
             station = S.instance[resource.station]
             own_s = (station.in_system + 1) * size_bytes / S.node[station.node].speed
         else:
             shared_bytes = (size_bytes - first_bytes) * (resource.count + is_new)
             own_s = (resource.backlog + first_bytes + shared_bytes) / resource.capacity
-            own_s += resources.standing_queue_s(resource, S.now) if is_new else 0.0
+            own_s += resources.standing_queue_s(S, r) if is_new else 0.0
         wait_s = max(wait_s, own_s)
     return wait_s
 

@@ -111,7 +111,7 @@ def follow_call_event(S, event, row, value):
 @kernel(void, STATE, i8, i8, i8)
 def follow_job_event(S, event, row, value):
     if event == kinds.MESSAGE_SENT:
-        jobs.leave_producer(S, row)
+        jobs.leave_producer(S, row, value)
     elif event == kinds.MESSAGE_QUEUED:
         jobs.wait_in_queue(S, row, 0.0)
     elif event == kinds.MESSAGE_DELAYED:

@@ -52,10 +52,12 @@ def publish(S, m, row):
     paths_of(S).message_failure[m] = 0
 
 
-@kernel(void, STATE, i8)
-def leave_producer(S, m):
+@kernel(void, STATE, i8, i8)
+def leave_producer(S, m, is_uploading):
     message = S.message[m]
     label = make_label(kinds.COMMIT, S.instance[S.broker[S.queue[message.queue].broker].instance].service, 0)
+    if is_uploading and message.task != NONE:
+        label = edge_label(S, kinds.BANDWIDTH, S.task[message.task].edge)
     message.path = extended(S, message.path, label)
     if message.task != NONE:
         S.task[message.task].path = extended(S, S.task[message.task].path, label)

@@ -21,6 +21,7 @@ from sim.kernel.state.codes import (
     DATA,
     FLUSHED,
     IN_IO,
+    IO_JOB_PC,
     LOG_PC,
     NONE,
     OK,
@@ -109,8 +110,11 @@ def _start_disk_operation(S, carried, generation, node_row, pc, size_bytes, sync
 
 @kernel(b1, STATE, i8)
 def _continue_disk_job(S, row):
-    """Start the next block of an operation, or its remaining latency. Return False if it is complete."""
+    """Start the next block of an operation, or its remaining latency. Return False if it is complete, or if the
+    task that asked for it is gone."""
     io_job, rest = S.task[row], annex(S).disk_job[row]
+    if io_job.pc == IO_JOB_PC and S.task[io_job.carries].generation != io_job.carries_generation:
+        return False
     if rest.blocks > 0:
         rest.blocks -= 1
         start_burst(S, row, rest.block_work)

@@ -48,8 +48,10 @@ RESOURCE = row(
     ("first", "i4"),  # their crossings
     ("last", "i4"),
     ("next_dirty", "i4"),  # 1 + the next resource; 0: none
-    ("is_dirty", "i2"),
-    ("is_draining", "i2"),  # 1: its transfers are throttled until the backlog is gone
+    ("is_dirty", "i4"),
+    ("opposite", "i4"),  # 1 + the resource of the other direction; 0: none
+    ("yielded", "f8"),  # the share of its capacity that its transfers leave to its backlog for now
+    ("packet_bytes", "f8"),  # the moving average of what each message adds to its backlog
     ("capacity", "f8"),  # bytes/s
     ("level", "f8"),  # bytes/s, the rate of the transfers that it limits; inf: it limits none
     ("load", "f8"),  # bytes/s, the sum of the rates of its transfers

@@ -16,7 +16,7 @@ UNSAMPLED = 1
     CALL_WAITS,  # value: the kind of node
     CALL_MIRRORED,  # value: the original call
     REQUEST_HARMED,  # it has failed or was late; value: the outcome
-    MESSAGE_SENT,  # its batch leaves the producer
+    MESSAGE_SENT,  # its batch leaves the producer; value: 1 if this is sent again when it has passed the network
     MESSAGE_QUEUED,
     MESSAGE_DELAYED,  # value: the bits of the delay in seconds
     MESSAGE_ENDS,  # value: the outcome

@@ -48,10 +48,10 @@ def send_parcel(S, p, transit_s, event, slot, generation):
 
 
 @kernel(f8, STATE, i8, i8, f8, i8)
-def append_to_stream(S, sender_instance, receiver_instance, size_bytes, stream):
-    """Add bytes to a replication stream that nothing waits for, and return an estimate of the seconds that they wait
-    for bandwidth. `stream` is a word of the arena in which the stream's transfer is remembered."""
-    sender, receiver = S.instance[sender_instance], S.instance[receiver_instance]
-    p = new_parcel(S, sender.node, receiver.node, size_bytes, _routes.service_as_owner(sender.service))
+def append_to_stream(S, task_row, receiver_instance, size_bytes, stream):
+    """Add a task's bytes to a replication stream that nothing waits for, and return an estimate of the seconds that
+    they wait for bandwidth. `stream` is a word of the arena in which the stream's transfer is remembered."""
+    task = S.task[task_row]
+    p = new_parcel(S, S.instance[task.instance].node, S.instance[receiver_instance].node, size_bytes, task.edge)
     bits = call_by_address(S.links_unit, address_of(S), p, np.uint64(0), stream, 0.0, _link_tables.APPEND)
     return np.int64(bits).view(np.float64)

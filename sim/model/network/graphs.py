@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import warnings
 from collections.abc import Iterator, Mapping
+from math import inf
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -108,7 +109,7 @@ def from_graph(graph: nx.Graph, *, geographic: bool | None = None, **defaults: A
     """
     if wrong := [key for key in defaults if key not in EDGE_KEYS]:
         raise GraphError(f"from_graph: got the keyword {wrong[0]}; must be {listed(['geographic', *EDGE_KEYS], 'or')}")
-    graph = with_parallel_cables_merged(graph, EDGE_KEYS)
+    graph = with_parallel_cables_merged(_without_results(graph), EDGE_KEYS)
     check_simple(graph)
     for text in _ignored_parts(graph):
         warnings.warn(f"from_graph: {text}", stacklevel=2)
@@ -124,6 +125,28 @@ def from_graph(graph: nx.Graph, *, geographic: bool | None = None, **defaults: A
     has_map_keys = any("location" in keys or "label" in keys for keys in vertices.values())
     settings = defaults | ({"geographic": geographic} if geographic is not None and has_map_keys else {})
     return {"graph": settings | {"links": links} | ({"vertices": vertices} if vertices else {})}
+
+
+def _without_results(graph: nx.Graph) -> nx.Graph:
+    """Return the network that a graph from `Results.network_graph` describes, or any other graph as it is. Such a graph
+    has the mean of each latency, and neither buffers nor modes of sharing."""
+    if not {"scenario", "variant", "routed"} <= graph.graph.keys():
+        return graph
+    network = graph.__class__()
+    for name, data in graph.nodes(data=True):
+        if data.get("kind") != "interface":
+            network.add_node(name, **_select_attributes(data, (*VERTEX_KEYS, "latitude", "longitude", "pos")))
+    for a, b, data in graph.subgraph(network).edges(data=True):
+        latency_s, bandwidth_bps = (
+            data.get("latency_s", 0.0) + data.get("jitter_s", 0.0),
+            data.get("bandwidth_bps", inf),
+        )
+        keys = {"latency": f"{latency_s!r}s"} | ({"bandwidth": f"{bandwidth_bps!r}bps"} if bandwidth_bps < inf else {})
+        keys |= _select_attributes(data, EDGE_KEYS)  # what the user has added since
+        if isinstance(keys.get("loss"), float):
+            keys["loss"] = f"{100.0 * data['loss']!r}%"
+        network.add_edge(a, b, **keys)
+    return network
 
 
 def _written_vertices(graph: nx.Graph, *, with_labels: bool) -> dict[str, dict[str, Any]]:

@@ -16,7 +16,12 @@ from sim.systems.failures.links import LinkFault, LinksForm
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource
 
 
-@fault("link_down", LinksForm, "the link drops all messages; in a graph, they are rerouted. `{switch: NAME}`: all links of a vertex", "{between: [a, b]}")
+@fault(
+    "link_down",
+    LinksForm,
+    "the link drops all messages; in a graph, they are rerouted. `{switch: NAME}`: all links of a vertex",
+    "{between: [a, b]}",
+)
 @dataclass(frozen=True, slots=True)
 class LinkDown(LinkFault):
     """The targeted links drop all messages."""

@@ -55,7 +55,8 @@ def test_an_all_reduce_takes_its_rounds(variant: str, rounds: int, size_bytes: f
 
 
 def test_the_uplink_delivers_as_many_readings_as_fit() -> None:
-    """Of 16,500 readings, within three standard deviations of their number."""
-    fitting_share = 2e6 / (8 * (300 * 1000 + 10 * 200))
+    """Of 16,500 readings, within three standard deviations of their number. Retransmissions keep the link full, and
+    only those in the last 0.3 s before the timeout of 5 s can cross it in vain."""
+    fitting_share, noise = 2e6 / (8 * (300 * 1000 + 10 * 200)), 3 / math.sqrt(16_500)
     for run in results("networks/edge-uplink", 2).of("direct"):
-        assert available(run, "sensors", 5.0) == pytest.approx(fitting_share, rel=3 / math.sqrt(16_500))
+        assert 1.0 - 0.3 / 5.0 < available(run, "sensors", 5.0) / fitting_share < 1.0 + noise

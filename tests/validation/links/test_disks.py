@@ -38,3 +38,9 @@ def test_below_its_iops_a_volume_is_m_d_1_plus_its_latency():
 def test_a_volume_saturates_at_its_iops_or_its_throughput(size, per_s):
     users = {"traffic.users.arrivals": {"closed": {"users": 50, "think": "0s"}}, "services.api.steps": [{"disk": size}]}
     assert run(DISK, VOLUME | users).scope("source", "users").throughput_per_s == pytest.approx(per_s, rel=0.001)
+
+
+def test_a_cancelled_read_frees_the_disk():
+    second = {"to": "dump", "arrivals": {"once": "1s"}, "timeout": "2s", "on_timeout": "cancel"}
+    finished = run(DISK, {"traffic.users": None, "traffic.second": second})
+    assert mean_s(finished, "backup") == pytest.approx(11.0, abs=0.01)

@@ -8,9 +8,9 @@ from typing import NamedTuple
 import numpy as np
 import pytest
 
+import sim
 from sim.engine import Simulation
 from sim.engine.observed._link_usage import link_users
-from sim.kernel._links.resources import SHARE_WHILE_DRAINING
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import annex
 from tests.validation.links import runs
@@ -48,7 +48,7 @@ def check_rates(state):
             crossing = int(tables["crossing"][crossing]["sibling"])
         flows[row] = Flow(frozenset(resources), float(tables["transfer"][row]["limit"]))
     rows = tables["resource"][: state["resources"]["length"]]
-    capacities = dict(enumerate((rows["capacity"] * np.where(rows["is_draining"], SHARE_WHILE_DRAINING, 1.0)).tolist()))
+    capacities = dict(enumerate((rows["capacity"] * (1.0 - rows["yielded"])).tolist()))
     expected = max_min_rates(flows, capacities)
     assert {row: float(tables["transfer"][row]["rate"]) for row in flows} == pytest.approx(expected, rel=1e-6, abs=1.0)
     return sum(
@@ -83,8 +83,7 @@ def test_a_generated_system_respects_its_bandwidths(seed):
         arriving = sum(size for name, size in sent.items() if name.endswith(f"→ {switch}"))
         leaving = sum(size for name, size in sent.items() if name.startswith(f"{switch} →"))
         assert arriving == pytest.approx(leaving, abs=100.0)
-    kinds = {(user.kind, user.name) for own in users.values() for user in own}
-    assert store not in REPLICATING or ("store", "s") in kinds
+    assert any(" → s." in user.name for own in users.values() for user in own) or store == "redlock"
 
 
 def test_the_bytes_on_a_link_are_those_of_the_messages():
@@ -170,3 +169,58 @@ def test_a_bandwidth_adds_no_work_to_an_idle_registry(registry):
         return runs.run(changes=changes | {"network.between": [link]}).control_events
 
     assert control_events("100Mbps") <= 1.5 * control_events(None)
+
+
+def test_etcd_keeps_its_leader_beside_bulk_copies():
+    """With 20 MB in each direction, real etcd had a median of 61 ms, a slowest put of 0.21 s and no election."""
+    changes = on_thin_links("etcd", {}) | {"run.duration": "18s", "run.warmup": "10s"}
+    for number, (one, other) in enumerate(("ab", "ac", "bc")):
+        changes |= {f"network.between.{number}.bandwidth": "20Mbps", f"network.between.{number}.buffer": "100kB"}
+        for sender, receiver in (one, other), (other, one):
+            changes[f"services.blob{receiver}"] = {"zone": receiver, "io": "1ms", "request": "20MB"}
+            copy = {"to": f"blob{receiver}", "from": {"zone": sender}, "arrivals": {"once": "10s"}}
+            changes[f"traffic.{sender}{receiver}"] = copy
+    finished = runs.run(THIN_LINKS, changes | {"traffic.users.arrivals.closed": {"users": 4, "think": "100ms"}})
+    latency = finished.scope("source", "users").latency
+    assert 0.061 / 2 < latency.quantile_s(0.5) < 2 * 0.061 and latency.max_s < 0.25
+    assert not [line for line in finished.journal if line.time_s > 10.0 and "elect" in line.event]
+
+
+READS = {"postgres": "read", "redis": "get", "etcd": "get_stale", "consul": "get_stale"}
+
+
+@pytest.mark.parametrize("store", READS)
+def test_replication_is_charged_to_the_flow_that_writes(store):
+    changes = on_thin_links(store, WAITS_FOR_REPLICAS.get(store, {})) | {"traffic.users.arrivals": "poisson(20/s)"}
+    changes["services.viewer"] = {"nodes": "app", "steps": [{"call": f"s.{READS[store]}"}]}
+    changes["traffic.readers"] = {"to": "viewer", "arrivals": "poisson(200/s)", "key": "uniform(100)"}
+    rows = runs.results(THIN_LINKS, changes).resources().reset_index().query("kind == 'link'")
+    busiest = rows[rows.resource == rows.resource.iloc[0]].set_index("flow").held_share
+    assert busiest["users → api.main"] > 0.9 and "readers → viewer.main" not in busiest
+
+
+@pytest.mark.parametrize("broker", ["kafka", "rabbitmq", "sqs"])
+def test_deliveries_are_charged_to_their_consumer(broker):
+    settings = STORE_USES[broker][0] | ({} if broker == "sqs" else {"nodes": "db"})
+    changes = {"stores.s": {broker: settings}, "services.api.io": None, "services.api.steps": [{"publish": "s.q"}]}
+    changes["services.worker"] = {"bandwidth": "10Mbps", "io": "1ms", "consume": {"s.q": {}}}
+    changes |= {"network": None, "traffic.users.arrivals": "poisson(20/s)"} | (
+        {"nodes.db": None} if broker == "sqs" else {}
+    )
+    rows = runs.results(THIN_LINKS, changes).resources().reset_index()
+    assert list(rows[rows.resource == "link network → instance worker-1"].flow) == ["s.q → worker.main"]
+
+
+def test_the_upload_to_kafka_is_in_the_breakdown():
+    """The interface also carries the user's request and its response, of 1 kB each."""
+    changes = on_thin_links("kafka", {"topics": {"q": {"size": "100kB"}}}) | {"network": None}
+    changes |= {"services.api.bandwidth": "8Mbps", "traffic.users.arrivals": "constant(2/s)"}
+    parts = runs.results(THIN_LINKS, changes).select(source="users").breakdown().table()
+    assert parts.reset_index().query("activity == 'network'").value.sum() == pytest.approx(0.1 + 2e3 / 1e6)
+
+
+def test_the_graph_of_results_describes_the_same_network():
+    scenario, _ = system(0)
+    graph = sim.run(scenario, workers=1, replications=1).network_graph()
+    again = scenario.changed({"network.topology": sim.network.from_graph(graph)})
+    assert again.resolve(again.baseline).network.links == scenario.resolve(scenario.baseline).network.links

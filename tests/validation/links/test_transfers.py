@@ -99,6 +99,51 @@ def test_poisson_transfers_are_processor_sharing(sizes):
     assert np.mean(means_s) == pytest.approx(service_s / (1.0 - load), abs=4.0 * error_s)
 
 
+def at_load(size_bytes, load):
+    """Return the users of a link of 10 Mbit/s with the default buffer, and the sending time of a message."""
+    sending_s = size_bytes / 1.25e6
+    changes = {f"{LINK}.bandwidth": "10Mbps", f"{LINK}.buffer": None, "traffic.backup": None, "run.duration": "600s"}
+    changes |= {"services.api.request": f"{size_bytes}B", "traffic.users.arrivals": f"poisson({load / sending_s}/s)"}
+    return run(changes=changes | {"traffic.users.timeout": "5s"}).scope("source", "users"), sending_s
+
+
+@pytest.mark.parametrize("size_bytes", [10_000, 14_600, 16_000, 20_000, 30_000, 100_000])
+def test_sizes_near_the_first_window_lie_between_fifo_and_processor_sharing(size_bytes):
+    """At a load of 0.8, M/D/1 takes 3 sending times, and processor sharing 5."""
+    users, sending_s = at_load(size_bytes, 0.8)
+    assert 2.7 < users.latency.mean_s / sending_s < 6.0
+
+
+def test_messages_that_meet_a_full_buffer_do_not_starve():
+    users, _ = at_load(10_000, 0.95)
+    assert users.latency.quantile_s(0.999) < 2.0 and users.cohort.outcomes["ok"] > 0.999 * users.cohort.offered
+
+
+@pytest.mark.parametrize("size_bytes", [2000, 14_600, 17_000])
+def test_an_overloaded_link_still_delivers_small_messages_at_its_bandwidth(size_bytes):
+    users, sending_s = at_load(size_bytes, 1.5)
+    assert users.throughput_per_s * sending_s == pytest.approx(1.0, abs=0.1)
+
+
+@pytest.mark.parametrize("transport", TRANSPORTS)
+def test_a_burst_of_small_messages_does_not_collide_for_ever(transport):
+    """Its 3,000 messages need 2.4 s. Retransmissions that all came at the same time would need many minutes."""
+    burst = {
+        "traffic.users.arrivals": {"every": {"period": "1h", "at": "1s", "requests": 3000}},
+        "traffic.backup": None,
+    }
+    changes = {"services.api.request": "10kB", "traffic.users.timeout": None, "network.transport": transport}
+    users = run(changes=burst | changes).scope("source", "users")
+    assert users.cohort.outcomes["ok"] == 3000 and users.latency.max_s < 4 * 2.4
+
+
+@pytest.mark.parametrize("transport", TRANSPORTS)
+def test_a_transfer_stalls_without_acknowledgements(transport):
+    cut = {"at": "13s", "partition": {"from": {"zone": "b"}, "to": {"zone": "a"}}}
+    finished = run(changes=ALONE | {"failures.cut": cut, "network.transport": transport})
+    assert utilizations(finished)["a → b"] == pytest.approx(3.0 / 60.0, rel=0.02)
+
+
 def test_slow_start_doubles_the_window_in_each_round_trip():
     for rounds in range(5):
         finished = run(changes=WAN | {"services.blob.request": f"{FIRST_WINDOW_BYTES * 2**rounds}B"})

@@ -65,7 +65,7 @@ def fetch_partition(S, K, u, c):
     if member.count > before and has_limited_path(S, here, there, NONE, member.instance):
         member.cargos += 1
         size_bytes = (member.count - before) * K.topic[partition.topic].bytes
-        _send_records(S, K, here, there, NONE, member.instance, size_bytes, 0.0, tables.SUPPLIED, u, member.deaths)
+        _send_records(S, K, here, there, NONE, member.consumer, size_bytes, 0.0, tables.SUPPLIED, u, member.deaths)
 
 
 @kernel(void, STATE, KAFKA, i8)

@@ -81,16 +81,28 @@ def refresh_leader_connection(S, K, n):
     return (is_instance_up(S, broker.instance) == 1 and broker.unregistered == 0) or not is_host_responding(S, K, n)
 
 
+@kernel(b1, STATE, KAFKA, i8)
+def _has_traced_upload(S, K, b):
+    """Return whether the breakdown separates a batch's way to its leader from the wait for its commit."""
+    return S.links_unit != 0 and connection_topic(K, K.connection[K.batch[b].connection]).acks != 0
+
+
+@kernel(void, STATE, i8, b1)
+def _trace_batch(S, b, is_uploading):
+    m = b
+    while m != NONE:
+        trace_if(S, S.message[m].path, _path_codes.MESSAGE_SENT, m, 1 if is_uploading else 0)
+        m = S.message[m].log_next
+
+
 @kernel(void, STATE, KAFKA, i8)
 def send_next_batch(S, K, n):
     """Send the next batch on a producer's connection for one partition."""
     connection, b = K.connection[n], K.connection[n].unsent
     batch, topic = K.batch[b], connection_topic(K, connection)
     batch.state, batch.sent, batch.tries = tables.FLYING, S.now, batch.tries + 1
-    m = b if batch.tries == 1 else NONE
-    while m != NONE:
-        trace_if(S, S.message[m].path, _path_codes.MESSAGE_SENT, m, 0)
-        m = S.message[m].log_next
+    if batch.tries == 1:
+        _trace_batch(S, b, _has_traced_upload(S, K, b))
     connection.unsent = batch.next
     connection.flying += 1 if topic.acks else batch.count
     if connection.served == NONE:

@@ -41,6 +41,8 @@ def handle_producer_event(S, K, event, row, stamp):
         return
     elif event == tables.ARRIVED:
         K.batch[row].state = tables.AT_BROKER
+        if K.batch[row].tries == 1 and producers._has_traced_upload(S, K, row):
+            producers._trace_batch(S, row, False)
         producers.serve_next_request(S, K, K.batch[row].connection)
     elif event == tables.SAVED:
         producers.process_batch(S, K, row)

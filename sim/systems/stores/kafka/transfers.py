@@ -11,9 +11,9 @@ from sim.systems.stores.kafka.tables import KAFKA
 
 
 @kernel(void, STATE, KAFKA, i8, i8, i8, i8, f8, f8, i8, i8, i8)
-def _send_records(S, K, sender, receiver, sender_instance, receiver_instance, size_bytes, transit_s, event, row, stamp):
+def _send_records(S, K, sender, receiver, producer, consumer, size_bytes, transit_s, event, row, stamp):
     value = event + KINDS * stamp
-    _schedule_arrival(S, K.row, sender, receiver, sender_instance, receiver_instance, size_bytes, transit_s, row, value)
+    _schedule_arrival(S, K.row, sender, receiver, producer, consumer, size_bytes, transit_s, row, value)
 
 
 @kernel(b1, STATE, KAFKA, i8, i8, f8, i8, i8, i8)

@@ -288,7 +288,7 @@ def _count_write(S, role, key, size):
 def _replicate(S, task, role, size):
     """Send a write to the replicas, and return how long WAIT takes."""
     for number in range(role.streams):
-        wait_s = append_to_stream(S, S.task[task].instance, role.replica[number], size, role.stream_words + number)
+        wait_s = append_to_stream(S, task, role.replica[number], size, role.stream_words + number)
         wait_s += role.round_trip_s[number]
         for earlier in range(number):
             role.confirmation_s[earlier], wait_s = (

@@ -95,9 +95,7 @@ def receive_batch(S, own, c, limit):
             S.message[m].calls += 1
             adjust_held_messages(S, own, c, 1)
             size_bytes, event = S.message[m].bytes, tables.RECEIVED + KINDS * c
-            _schedule_arrival(
-                S, own.row, server_node, consumer_node, NONE, consumer.instance, size_bytes, delay_s, m, event
-            )
+            _schedule_arrival(S, own.row, server_node, consumer_node, NONE, c, size_bytes, delay_s, m, event)
         else:
             _count_if_idle(S, own, m)
     start_long_poll(S, own, c)

@@ -179,14 +179,15 @@ def start_write(S, store, r):
             ask_replica(S, store, r, position)
 
 
-@kernel(f8, STATE, i8, i8)
-def value_bytes(S, task_row, operation):
-    """Return the size of the value that a task writes or reads: that of its client's request or response."""
+@kernel(void, STATE, tables.REQUEST, i8)
+def describe_value(S, request, task_row):
+    """Note the call for which a request works, and the size of its value: that of the call's request or response."""
     while S.task[task_row].parent != NONE:
         task_row = S.task[task_row].parent
-    if S.task[task_row].edge == NONE:
-        return 0.0
-    return request_bytes(S, task_row) if operation == tables.WRITE else response_bytes(S, task_row)
+    request.owner, request.value_bytes = S.task[task_row].edge, 0.0
+    if request.owner != NONE:
+        is_write = request.operation == tables.WRITE
+        request.value_bytes = request_bytes(S, task_row) if is_write else response_bytes(S, task_row)
 
 
 @kernel(void, STATE, STORE, i8, i8, i8)
@@ -201,7 +202,7 @@ def coordinate(S, store, task_row, operation, signal):
     request.task, request.generation, request.needed = task_row, task.generation, level.needed
     request.signal = signal
     if S.links_unit:
-        request.value_bytes = value_bytes(S, task_row, operation)
+        describe_value(S, request, task_row)
     if signal != NONE:  # a handler in Python may make several requests in one step
         request.key = derive(request.key, np.uint64(signal))
     has_token = take_token(S, store, partition, operation)

@@ -68,7 +68,8 @@ def deliver_batch(S, store, p):
         r = open_request(S, store, p // store.data_servers, tables.WRITE, hint.row, store.key)
         request = tables.requests(store)[r]
         request.phase, request.hint, request.version = tables.HINTING, h, hint.version
-        request.value_bytes = S.edge[store.operation[tables.WRITE].edge].request_bytes
+        request.owner = store.operation[tables.WRITE].edge
+        request.value_bytes = S.edge[request.owner].request_bytes
         ask_replica(S, store, r, hint.position)
         peer.unanswered += 1
         h = hint.next

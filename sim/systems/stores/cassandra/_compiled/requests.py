@@ -124,11 +124,10 @@ def send_as_parcel(S, store, m, latency_s):
     sender, receiver = (replica.node, coordinator.node) if message.is_response else (coordinator.node, replica.node)
     if not _parcels.has_limited_path(S, sender, receiver, NONE, NONE):
         return False
-    owner = _routes.service_as_owner(S.instance[coordinator.instance].service)
     size_bytes = max(store.message_bytes, request.value_bytes if carries_value(store, m) else 0.0)
     latency_s += _routes.transmission_time(S, sender, receiver, size_bytes)
     latency_s -= _routes.transmission_time(S, sender, receiver, store.message_bytes)
-    p = _parcels.new_parcel(S, sender, receiver, size_bytes, owner)
+    p = _parcels.new_parcel(S, sender, receiver, size_bytes, request.owner)
     annex(S).envelope[p].expires = request.expires_s + store.resend_s  # by then, its receiver drops it
     _parcels.send_parcel(S, p, latency_s, TICK, store.first_member + NONE, m << tables.KIND_BITS | tables.ARRIVAL)
     return True

@@ -76,6 +76,7 @@ REQUEST = row(
     ("unanswered", "i4"),  # messages of all phases
     ("is_pending", "i4"),  # 1: it is in its coordinator's list
     ("references", "i4"),  # from that list, from messages under way and from the speculation timer
+    ("owner", "i4"),  # to which its bytes are charged; only set if something has a bandwidth
     ("spare", "i4"),  # position of the replica that a speculative read asks
     ("key", "u8"),  # of its random draws
     ("version", "i8"),  # that it writes, or the newest that it has read
