@@ -16,6 +16,8 @@ MAX_PREOPENED, MAX_COUNT = 1000, 10**9
 counters."""
 LOCAL_PORTS = 28232
 """The size of Linux's default `ip_local_port_range`, 32768 to 60999."""
+SEGMENT_BYTES = 1460.0
+"""The payload of a TCP segment on Ethernet, which is the smallest window that lets a message pass."""
 
 
 @dataclass(frozen=True)
@@ -32,7 +34,8 @@ class Ideal(Settings):
         None,
         example="64KiB",
         left_out="`6MiB` on paths with a bandwidth, otherwise unlimited",
-        **(SIZE | {"at_least": 1460.0}),
+        at_least=SEGMENT_BYTES,
+        at_most=SIZE["at_most"],
     )
 
 
@@ -116,7 +119,7 @@ class Tcp(Settings):
         "duration", "the timeout for opening a connection", None, above=0, words=NEVER, example="1s"
     )
     tls: bool = setting("flag", "add one round trip to connection setup (TLS 1.3)", False)
-    segment_bytes: float = setting("size", "the maximum segment size", 1460.0, **SIZE)
+    segment_bytes: float = setting("size", "the maximum segment size", SEGMENT_BYTES, **SIZE)
     initial_window: int = setting("integer", "the initial congestion window, in segments", 10, at_least=1)
     receive_window_bytes: float = setting("size", "the maximum bytes in flight", 6291456.0, **SIZE)
     rto_min_s: float = setting("duration", "the minimum retransmission timeout", 0.2, above=0)

@@ -61,7 +61,7 @@ NEED_A_STORE = (
     TrackVersion,
 )
 RANDOM = ("random:36", "random:37", "random:57", "random:116", "random:136")
-AT_SCALE = ("digested:shards", "digested:geography", "named:keys")
+AT_SCALE = ("digested:shards", "digested:geography", "digested:links", "named:keys")
 NAMES = ("everything:as_it_is", "everything:batched", *RANDOM)
 
 

@@ -254,7 +254,8 @@ def _resolve_endpoints(
 
     Message sizes that an endpoint does not give are inherited from its service.
     """
-    first, service = leadership_steps(name, scope, sessions), scope.caller
+    service = scope.caller
+    first: tuple[Step, ...] = leadership_steps(name, scope, sessions)
     last: tuple[Step, ...] = () if service.batch is None else (service.batch,)
     if not service.buffering:
         first, last = (BodyTransfer(is_upload=True), *first), (*last, BodyTransfer(is_upload=False))

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from sim.core.distributions import Constant
+from sim.engine._tables.network import LinkChange
 from sim.model import Once
 from sim.systems.failures import FAULT_FORMS, ClockJump
 from tests.systems.failures.recorder import Recorder, acts_of, model_with
@@ -15,6 +16,7 @@ Acts = list[tuple[Any, ...]]
 CLIENTS_AND_A = ("app-1", "db-1", "source:users")
 EVERYWHERE = ("app-1", "app-2", "app-3", "db-1", "source:users")
 CUT = {"loss": 1.0}
+DOWN = True, 1.0, 1.0, 0.0
 ACTS: dict[str, Acts] = {
     "crash: app-2": [("crash", "node", "app-2")],
     "crash: api-2": [("crash", "instance", "api-2")],
@@ -37,12 +39,9 @@ ACTS: dict[str, Acts] = {
     ],
     "loss: 5%": [("impair", EVERYWHERE, EVERYWHERE, {"loss": 0.05})],
     "latency: 50ms, from: {source: users}": [("impair", ("source:users",), EVERYWHERE, {"latency": Constant(0.05)})],
-    "link_down: {between: [a, b]}": [
-        ("change_link", "a", "b", {"down": True}),
-        ("change_link", "b", "a", {"down": True}),
-    ],
+    "link_down: {between: [a, b]}": [("_change_links", [LinkChange(("a", "b"), *DOWN), LinkChange(("b", "a"), *DOWN)])],
     "link_slow: {from: a, to: c}, latency_factor: 10": [
-        ("change_link", "a", "c", {"latency_factor": 10.0, "bandwidth_factor": 1.0})
+        ("_change_links", [LinkChange(("a", "c"), False, 10.0, 1.0, 0.0)])
     ],
 }
 

@@ -71,8 +71,8 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         mutant("consumers.reconcile_member", " + member.session", ""),
         reduced(stories.test_partitions_of_a_dead_consumer_stall_for_its_session_timeout, per_s=1),
     ),
-    "records pass only the first narrow link": (
-        mutant("transfers.advance_transfer", "next_site(S, link, cargo.goal)", "NONE"),
+    "records use no bandwidth": (
+        mutant("transfers._send_records", "consumer, size_bytes, transit_s, row", "consumer, 1.0, transit_s, row"),
         reduced(stories.test_a_consumer_is_limited_by_its_link_bandwidth, per_s=100),
     ),
     "a fetch brings all that a follower lacks": (

@@ -88,10 +88,10 @@ def test_frames_wait_for_a_link_as_in_m_d_1(load: float, wait_us: float) -> None
     assert np.mean(waits) * 1e6 == pytest.approx(wait_us, rel=max(0.01, 4 * error / np.mean(waits)))
 
 
-def test_a_fair_link_is_processor_sharing() -> None:
-    """M/G/1-PS: the mean sojourn is S / (1 - load), whatever the law of sizes."""
+def test_single_frames_are_not_interleaved_on_a_fair_link() -> None:
+    """A frame leaves whole, so it waits as in M/D/1. `tests/validation/links` has processor sharing for transfers."""
     waits = [wait_in_queue(0.8, sharing=", sharing: fair", duration=10.0, seed=seed) for seed in range(4)]
-    assert np.mean(waits) == pytest.approx(FRAME_S / 0.2 - FRAME_S, rel=0.02)
+    assert np.mean(waits) == pytest.approx(FRAME_S * 0.8 / (2 * 0.2), rel=0.02)
 
 
 # Windows (H2, H4) ---------------------------------------------------------------------------------------------------
@@ -301,13 +301,17 @@ def requests_over(graph: networkx.Graph, ends: tuple[str, str], folder: Path, mo
     return pd.read_parquet(path).sort_values("index")
 
 
-def test_a_message_pays_for_every_byte_on_every_link(tmp_path: Path) -> None:
-    """Store and forward: two narrow links, one behind the other."""
+@pytest.mark.parametrize("sharing, stored_bytes", [("first_come", 10_000), ("fair", 1460)])
+def test_a_second_link_adds_the_time_of_what_is_stored_and_forwarded(
+    sharing: str, stored_bytes: int, tmp_path: Path
+) -> None:
+    """That is the whole message with `first_come`, and otherwise one segment."""
     graph = networkx.relabel_nodes(networkx.path_graph(3), "v{}".format)
     for _, _, edge in graph.edges(data=True):
-        edge.update(latency="5ms", bandwidth="8Mbps")
+        edge.update(latency="5ms", bandwidth="8Mbps", sharing=sharing)
     found = requests_over(graph, ("v0", "v2"), tmp_path, request="10kB")
-    assert found.latency_s.to_numpy() == pytest.approx(2 * (0.005 + 0.01) + 2 * (0.005 + 1e-6))
+    byte_s = 1e-6
+    assert found.latency_s.to_numpy() == pytest.approx(4 * 0.005 + (10_000 + stored_bytes + 2) * byte_s)
 
 
 def test_when_links_fail_messages_take_the_next_shortest_route(tmp_path: Path) -> None:
