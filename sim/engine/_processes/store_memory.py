@@ -12,7 +12,6 @@ from sys import getsizeof
 from types import ModuleType
 
 from sim.core.errors import DsimError
-from sim.engine._processes.unsupported import end_run
 
 LIMIT_BYTES = 2**30
 TOLERANCE = 1 / 8
@@ -39,6 +38,9 @@ class StoreMemory:
             return
         sizes = {name: held_bytes(containers()) for name, containers in self._stores.items()}
         if excess := describe_excess(sizes):
+            # Imported here, because loading a scenario uses this module, and must not load the engine.
+            from sim.engine._processes.unsupported import end_run
+
             advice = "write fewer or smaller values, or shorten the run"
             end_run(DsimError(f"the data of the stores takes {excess}; {advice}"))
         self._room_bytes = max(LIMIT_BYTES - sum(sizes.values()), TOLERANCE * LIMIT_BYTES)

@@ -343,7 +343,10 @@ def _print_gallery(found: list[ListedScenario], console: Console) -> None:
     groups = []
     for folder, heading in GALLERY_FOLDERS.items():
         if names := [listed.scenario for listed in found if _gallery_folder(listed) == folder]:
-            groups.append(f"[bold]{heading}[/bold] (dsim list {folder}): {', '.join(names)}")
+            label = f"[bold]{heading}[/bold] (dsim list {folder})"
+            if heading.lower() == folder:
+                label = f"dsim list [bold]{folder}[/bold]"
+            groups.append(f"{label}: {', '.join(names)}")
     console.print(" | ".join(groups), highlight=False, markup=True, soft_wrap=False)
     console.print(HINT.format(found[0].scenario))
 
