@@ -32,7 +32,7 @@ from sim.engine._recording.eviction_log import record_evictions
 from sim.engine._recording.failure_reasons import FailureReasons
 from sim.engine._recording.filter_log import record_filter_events
 from sim.engine._recording.limit_log import record_adaptive_limits
-from sim.engine._recording.link_usage import record_link_usage
+from sim.engine._recording.link_usage import messages_on_links, record_link_usage
 from sim.engine._recording.observe import MetricsObserver
 from sim.engine._recording.paths import PathRecorder
 from sim.engine._recording.periods import PeriodRecorder
@@ -399,6 +399,8 @@ class Simulation:
             return "waiting to be sent again"
         known = [(kind, name) for kind, names in gauged_names(self.tables).items() for name in names]
         present = self.tables.state["instance"][: len(known)]["in_system"] * [kind != but for kind, _ in known]
+        for station, messages in messages_on_links(self.tables):
+            present[station] += messages
         kind, name = known[np.argmax(present)]
         unit = "messages" if kind == "queue" else "requests"
         return f"at {PLACES[kind].format(name.replace('→', 'to'))} ({int(present.max()):,} {unit})"

@@ -1,9 +1,10 @@
-"""Log the bytes that calls, stores and daemons have sent over each link and interface."""
+"""What calls, stores and daemons have sent over each link and interface, and what still waits there."""
 
 from __future__ import annotations
 
 import json
 from collections import Counter
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -36,6 +37,16 @@ def record_link_usage(cluster: Cluster) -> None:
         for kind, name, share in owners[owner]
     ]
     cluster.record(COMPONENT, LINK_USAGE, "", json.dumps(users, ensure_ascii=False))
+
+
+def messages_on_links(tables: KernelTables) -> Iterator[tuple[int, int]]:
+    """Yield the instance row of each fairly shared link and interface, and about how many messages are there now."""
+    state = tables.state
+    for link in np.asarray(annex(state)["resource"][: int(state["network"]["fixed_resources"])]):
+        if not link["is_first_come"]:
+            backlog_bytes = link["backlog"] + (link["load"] - link["capacity"]) * (state["now"] - link["settled"])
+            buffered = round(max(backlog_bytes, 0.0) / max(link["packet_bytes"], 1.0))
+            yield int(link["station"]), max(int(link["count"]), buffered)
 
 
 def _users_of_owner(tables: KernelTables, owner: int) -> list[tuple[str, str, float]]:

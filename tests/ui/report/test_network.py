@@ -38,11 +38,11 @@ def texts(figure: Figure) -> set[str]:
 
 
 def test_labels_of_a_graph_diagram() -> None:
-    """Of the 1.6 Mb of 1000 responses a second half leave each of two leaves."""
+    """Of the 1.6 Mb of 1000 responses a second half leave each of two leaves. The calls to db use both spines."""
     written = texts(picture(RACKS))
     assert {"Four racks", "10 µs, 1Gbps, 0.01 % lost", "saturates first"} <= written
     assert {"spine-1\n(users)", "spine-2", "leaf-3", "host-1\napp-1", "host-8\ndb-2", "host-5"} <= written
-    assert {"80.4 %", "40.2 %"} <= written
+    assert {"80.2 %", "40.2 %"} <= written
 
 
 def test_labels_of_a_zone_diagram() -> None:
