@@ -71,9 +71,13 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         mutant("consumers.reconcile_member", " + member.session", ""),
         reduced(stories.test_partitions_of_a_dead_consumer_stall_for_its_session_timeout, per_s=1),
     ),
-    "records use no bandwidth": (
-        mutant("transfers._send_records", "consumer, size_bytes, transit_s, row", "consumer, 1.0, transit_s, row"),
-        reduced(stories.test_a_consumer_is_limited_by_its_link_bandwidth, per_s=100),
+    "records use twice their bandwidth": (
+        mutant(
+            "transfers._send_records",
+            "consumer, size_bytes, transit_s, row",
+            "consumer, 2 * size_bytes, transit_s, row",
+        ),
+        reduced(stories.test_a_consumer_is_limited_by_its_link_bandwidth, per_s=100, duration="30s"),
     ),
     "a fetch brings all that a follower lacks": (
         mutant("log.answer_fetch", "int(FETCH_BYTES / topic.bytes)", "replica.left"),

@@ -258,7 +258,7 @@ def test_the_page_cache_outlives_a_process_but_not_its_host(per_s: int = 10) -> 
 
 NARROW = """
 scenario: narrow
-run: {{duration: 3s, warmup: 1s, drain: 0s}}
+run: {{duration: {duration}, warmup: 1s, drain: 0s}}
 nodes: {{data: {{count: 3{disk}}}, web: {{count: 2}}, work: {{}}}}
 network: {{topology: {{star: {{leaves: 6, latency: 10us, bandwidth: {bandwidth}}}}}}}
 stores: {{log: {{kafka: {{nodes: data, controller_nodes: data, topics: {{orders: {{batch: 4kB, {topic}}}}}}}}}}}
@@ -269,9 +269,9 @@ traffic: {{users: {{to: api, arrivals: {{closed: {{users: 100, think: 1us}}}}}}}
 """
 
 
-def narrow(topic: str, bandwidth: str = "8Mbps", producers: int = 1, disk: str = "") -> Run:
+def narrow(topic: str, bandwidth: str = "8Mbps", producers: int = 1, disk: str = "", duration: str = "3s") -> Run:
     """At 8 Mbps a link passes 1,000 messages a second."""
-    text = NARROW.format(topic=topic, bandwidth=bandwidth, producers=producers, disk=disk)
+    text = NARROW.format(topic=topic, bandwidth=bandwidth, producers=producers, disk=disk, duration=duration)
     return simulate(load_text(text, "narrow.yaml").resolve("baseline"))
 
 
@@ -284,8 +284,9 @@ def test_followers_and_consumers_share_the_link_of_their_leader() -> None:
         assert billing(narrow(f"replicas: {replicas}")).throughput_per_s == pytest.approx(1000.0 / replicas, rel=0.05)
 
 
-def test_a_consumer_is_limited_by_its_link_bandwidth(per_s: int = 1000) -> None:
-    run = narrow("partitions: 3, replicas: 1", f"{8 * per_s}kbps", producers=2)
+def test_a_consumer_is_limited_by_its_link_bandwidth(per_s: int = 1000, duration: str = "3s") -> None:
+    """A slow link needs a longer run, since a fetch brings many messages at once."""
+    run = narrow("partitions: 3, replicas: 1", f"{8 * per_s}kbps", producers=2, duration=duration)
     assert answered(run).throughput_per_s > 1.5 * per_s
     assert billing(run).throughput_per_s == pytest.approx(per_s, rel=0.05)
 
