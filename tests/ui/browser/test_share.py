@@ -42,10 +42,15 @@ IS_WHOLE = """(part) => {
 
 
 @pytest.fixture
-def address(server: Server) -> str:
-    """Restore the server's file, which some tests change."""
-    server.show(STOREFRONT.read_text("utf-8"))
-    return server.address
+def address(request: pytest.FixtureRequest, server: Server) -> Iterator[str]:
+    """Restore the shared server's file, which some tests change. That server remembers its reruns, so a test that must
+    start without them asks for a new one."""
+    if getattr(request, "param", "shared") == "new":
+        with played(STOREFRONT) as own:
+            yield own
+    else:
+        server.show(STOREFRONT.read_text("utf-8"))
+        yield server.address
 
 
 @pytest.fixture
@@ -92,7 +97,9 @@ def height(tab: Page, part: str) -> float:
     return float(tab.locator(part).evaluate("(part) => part.offsetHeight"))
 
 
-@pytest.mark.parametrize("is_phone", [False, True])
+@pytest.mark.parametrize(
+    "address, is_phone", [("new", False), ("new", True)], indirect=["address"], ids=["False", "True"]
+)
 def test_the_cause_is_shown_announced_and_exported(tab: Page, is_phone: bool) -> None:
     if is_phone:
         tab.set_viewport_size(PHONE)
