@@ -50,7 +50,7 @@ def messages_on_links(tables: KernelTables) -> Iterator[tuple[int, int]]:
 
 
 def _users_of_owner(tables: KernelTables, owner: int) -> list[tuple[str, str, float]]:
-    """Return the kind, the name and the share of each user for whom an owner has sent its bytes."""
+    """Return the calls, stores or daemons that one row of byte counts is charged to, each as (kind, name, share)."""
     if owner > CONTROL_PLANE:
         return [("call", tables.edges[owner].name, 1.0)]
     if owner == CONTROL_PLANE:

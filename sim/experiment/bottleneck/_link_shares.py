@@ -36,7 +36,7 @@ def link_shares(activity: Activity, users: Sequence[LinkUser]) -> Iterator[LinkS
 
 
 def _endpoint_and_flows(activity: Activity, user: LinkUser) -> tuple[str, Mapping[str, float]]:
-    """Return whom a user's bytes are charged to."""
+    """Return the endpoint that a sender's bytes are charged to, and each flow's share of them."""
     if user.kind == "control plane":
         return "", {CONTROL_PLANE: 1.0}
     if user.kind == "store":

@@ -38,7 +38,7 @@ def texts(figure: Figure) -> set[str]:
 
 
 def test_labels_of_a_graph_diagram() -> None:
-    """Of the 1.6 Mb of 1000 responses a second half leave each of two leaves. The calls to db use both spines."""
+    """The responses need 1.6 Gbit/s, and each of two leaves sends half of that. The calls to db use both spines."""
     written = texts(picture(RACKS))
     assert {"Four racks", "10 µs, 1Gbps, 0.01 % lost", "saturates first"} <= written
     assert {"spine-1\n(users)", "spine-2", "leaf-3", "host-1\napp-1", "host-8\ndb-2", "host-5"} <= written
