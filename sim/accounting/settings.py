@@ -12,6 +12,7 @@ from sim.core.units import ascii_duration, parse_duration
 from sim.model import CallPolicy
 from sim.model.steps import STEP_FORMS
 from sim.model.steps.transaction import TRANSACTION_ENDPOINT
+from sim.scenario._profiles.catalog import written_client_keys
 from sim.scenario._variants.shards import group_of
 
 _SIMPLE_TIME = re.compile(r"((?:exponential|constant)\()?([\d.]+(?:ns|us|µs|ms|s|min|h))(\)?)")
@@ -117,10 +118,12 @@ class CallSettings:
         return self.tree[edge.section][edge.client].get("calls", {}).get("default", {})
 
     def written(self, edge: Edge, name: str) -> Any:
-        """Return the value of a policy key as the file has it, or None."""
+        """Return the value of a policy key as the file or the caller's profile has it, or None."""
         blocks = [block for _, block in self._layers(edge)]
         if edge.section == "services":
             blocks += [self._own_default(edge), self.tree.get("defaults", {}).get("calls", {})]
+        if edge.section == "traffic" or edge.to.service in self.tree.get("services", ()):
+            blocks.append(written_client_keys(self.tree, edge.section, edge.client))
         return next((block[name] for block in (*blocks, self.tree.get("network", {})) if name in block), None)
 
     def change(self, edges: Iterable[Edge], name: str, value: Any) -> dict[str, Any]:

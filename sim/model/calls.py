@@ -48,8 +48,8 @@ class Retry(Settings):
     min(max_s, U(initial_s, factor·previous wait)), starting from initial_s.
 
     `server` selects where a retry goes: `any` server that the balancer picks; `another` than the one that just failed,
-    or an `untried` one, if there is one; or each server only `once`, after which the call fails. `usual` is the
-    behaviour of the system that the balancer models.
+    or an `untried` one, if there is one; or each server only `once`, after which the call fails; or the `same`
+    server, whatever its health. `usual` is the behaviour of the system that the balancer models.
     """
 
     attempts: int = required_setting(
@@ -69,7 +69,7 @@ class Retry(Settings):
     on: tuple[Failure, ...] = setting(
         "failures", "the failures that are retried", RETRIED, example="[timeout, refused]"
     )
-    server: str = choice_setting("which server a retry may go to", "usual", "any", "another", "untried", "once")
+    server: str = choice_setting("which server a retry may go to", "usual", "any", "another", "untried", "once", "same")
     retry_after: bool = setting("flag", "wait as long as a server's Retry-After says, instead of the backoff", False)
 
     @property
@@ -127,6 +127,8 @@ class CallPolicy:
     """The kind of job that a call to a queue publishes: the name of an endpoint of its consumers."""
     bandwidth_bps: float | None = None
     """The highest rate of each request and response, in bits per second; None if only the network limits it."""
+    _leaves_silently: bool = False
+    """Whether the caller keeps its connection open after a timeout, so that no server can notice that it has left."""
 
     @property
     def _mirrored_to(self) -> list[tuple[str, str]]:

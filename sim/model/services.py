@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any, ClassVar
 
 from sim.core.distributions import Distribution
+from sim.model._departures import CallerReaction
 from sim.model._jobs import ItemBatch
 from sim.model.calls import (
     PluginChoice,
@@ -172,6 +173,8 @@ class Service:
     """The rate at which each instance can send, and at which it can receive, in bits per second; None: unlimited."""
     buffering: bool = True
     """False if a worker is held while the request is uploaded and the response is downloaded."""
+    when_caller_leaves: CallerReaction | None = None
+    """What it does with a request whose caller has left; None: it stops only if it gets a cancel message."""
 
     @property
     def most(self) -> int:

@@ -132,7 +132,9 @@ def copies(account: Account) -> Iterator[Resource]:
 
 @mechanism("abandoned work", "protection", keys="call.on_timeout")
 def abandoned_work(account: Account) -> Iterator[Resource]:
-    edges = [edge for edge in account.edges if not edge.policy.recalls and account.attempts([edge], "timeout")]
+    decided = {name for name, service in account.services.items() if service.when_caller_leaves}
+    unaware = [edge for edge in account.edges if not edge.policy.recalls and edge.to.service not in decided]
+    edges = [edge for edge in unaware if account.attempts([edge], "timeout")]
     busy = tuple(name for name in account.services if account.saturation(name) >= SATURATED)
     if edges and busy:
         cancel = Relaxation("cancellation after a timeout", account.calls.change_widely(edges, "on_timeout", "cancel"))

@@ -10,6 +10,7 @@ import numpy as np
 
 from sim.engine._tables.devices import check_table_capacity, store_in_arena
 from sim.engine._tables.lowered import CallEdge
+from sim.kernel.rpc._same_server import SAME_SERVER
 from sim.kernel.rpc.filters import (
     _LOCALITY,
     _OUTER_SUBSET,
@@ -45,7 +46,7 @@ HOOK_BITS = {
     "on_send": FOLLOWS,
     "on_response": FOLLOWS,
 }
-RETRY_SERVER_BITS = {"any": 0, "another": ANOTHER, "untried": UNTRIED, "once": ONCE}
+RETRY_SERVER_BITS = {"any": 0, "another": ANOTHER, "untried": UNTRIED, "once": ONCE, "same": SAME_SERVER}
 """The flag bits that tell the kernel which servers a retry may use, for each value of `RetryFilter.server`."""
 _ROLES = {"locality": _LOCALITY, "subset": _OUTER_SUBSET}
 """The kernel's `filter.role` by stage, in a call policy that has `locality`."""

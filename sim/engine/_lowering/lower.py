@@ -32,6 +32,8 @@ from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import set_arrays
 from sim.kernel.state.tables import annex
 from sim.model import CallPolicy, Endpoint, Model
+from sim.model._departures import WATCHING
+from sim.model.clients import Udp
 from sim.model.steps import call
 from sim.model.steps._body import BodyTransfer
 from sim.model.steps._process import RunProcess
@@ -239,6 +241,9 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
                 to.mirror, to.mirror_share = mirrors[0], edge.policy.mirror.share
                 to.mirror_routes = 1 + store_in_arena(S, np.array(mirrors)) if mirrors[1:] else 0
             self._fill_call_policy(to, edge.policy)
+            if service.when_caller_leaves in WATCHING and not isinstance(edge.policy.transport, Udp):
+                to.is_watched = 1
+                to.recalls |= not edge.policy._leaves_silently
 
     def _fill_edge_messages(self, row: int, policy: CallPolicy, endpoint: Endpoint) -> None:
         """Write how large the messages of a call edge can be, and how fast they may travel."""

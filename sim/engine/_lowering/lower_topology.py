@@ -13,6 +13,7 @@ from sim.engine._lowering.lower_state import TableBuilderState, fill_row
 from sim.engine._tables import devices
 from sim.engine._tables.devices import check_table_capacity as _check
 from sim.kernel.rpc.hooked import compiled_hook_addresses
+from sim.kernel.state import _reactions
 from sim.kernel.state.codes import NONE
 from sim.model import Service
 from sim.model.limits.limit import LIMITS
@@ -54,6 +55,7 @@ class TopologyTableBuilder(TableBuilderState):
             S.service[row].canary_start = S.service[row].first_new
             S.service[row].canary_end = S.service[row].first_new + service.canaries
             S.service[row].group = NONE
+            S.service[row].caller_reaction = _reactions.CODES[service.when_caller_leaves]
         add_replica_groups(S, model, self.replication)
         self.disk_row = devices.add_disks(S, model.nodes, self.distributions)
         self.queue_row = add_queue_gauges(S, model)

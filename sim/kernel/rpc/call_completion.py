@@ -11,7 +11,7 @@ from sim.core.distributions import sample
 from sim.kernel.metrics import _answers, _periods
 from sim.kernel.metrics.measure import count_outcome
 from sim.kernel.resources.timeouts import stop_deadline_timer, stop_timer, timeout_list_for_attempt
-from sim.kernel.rpc import caches, filters, versions
+from sim.kernel.rpc import _same_server, caches, filters, versions
 from sim.kernel.rpc.channels import notify_response
 from sim.kernel.rpc.client_queues import count_attempt_ended, leave_client_queue, schedule_attempt
 from sim.kernel.rpc.latency import attempt_latency
@@ -140,6 +140,8 @@ def finish_call(S, call_row, outcome):
     """Count a call's outcome, resume whatever waits for it, and free its row."""
     call = S.call[call_row]
     edge = S.edge[call.edge]
+    if call.waits_at:
+        _same_server.end_assignment(S, call_row)
     if edge.client_queue != NONE:
         leave_client_queue(S, call_row)
     if edge.cache != NONE:
@@ -225,6 +227,8 @@ def end_attempt(S, call_row, row, failure):
         wait_s = filters.next_attempt_delay(S, call_row, failure) if has_time else filters.NO_OTHER
         if outcome != OK and wait_s >= 0.0:
             count_retry(S, call_row, 1)
+            if _same_server.returns_to_server(S, call_row):
+                _same_server.stay_assigned(S, call_row)
             schedule_attempt(S, call_row, wait_s)
             return
         if outcome != OK and wait_s != filters.CANCEL_OTHERS and call.first_attempt != NONE:
@@ -247,6 +251,8 @@ def cancel_call(S, call_row, notify):
     call = S.call[call_row]
     edge = S.edge[call.edge]
     cancel_attempts(S, call_row, notify)
+    if call.waits_at:
+        _same_server.end_assignment(S, call_row)
     if edge.client_queue != NONE:
         leave_client_queue(S, call_row)
     if edge.cache != NONE:

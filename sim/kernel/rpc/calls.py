@@ -15,7 +15,7 @@ from sim.core.compiled.jit import f8, i8, kernel, u8, void
 from sim.core.compiled.keys import MIRROR, step_key
 from sim.kernel.metrics.measure import count_offered_request
 from sim.kernel.resources.timeouts import apply_clock_drift, start_deadline_timer, start_timer, timeout_list_for_attempt
-from sim.kernel.rpc import _shards, caches, filters, functions, tied_requests
+from sim.kernel.rpc import _same_server, _shards, caches, filters, functions, tied_requests
 from sim.kernel.rpc.call_completion import (  # noqa: F401 (re-exported)
     SPOOL_LIMIT,
     cancel_attempts,
@@ -70,6 +70,8 @@ def send_attempt(S, call_row, endpoint, attempt_key):
     """Send an attempt to an endpoint."""
     call = S.call[call_row]
     edge = S.edge[call.edge]
+    if call.waits_at:
+        _same_server.end_assignment(S, call_row)
     row = new_task(S)
     call.endpoint = endpoint
     if call.first_attempt == NONE:
@@ -144,8 +146,8 @@ def send_attempt(S, call_row, endpoint, attempt_key):
 def choose_server(S, call_row, attempt_key):
     """Return the server for a call's next attempt, or -1 if there is none.
 
-    In order of precedence, this is the control plane's choice, the server of an open connection, or the balancer's
-    pick.
+    In order of precedence, this is the control plane's choice, the server to which a retry returns, the server of an
+    open connection, or the balancer's pick.
     """
     call = S.call[call_row]
     if call.pinned != NONE:
@@ -154,6 +156,8 @@ def choose_server(S, call_row, attempt_key):
         return call.pinned
     if call.attempt == 0 and call.endpoint != NONE:
         return call.endpoint
+    if call.waits_at:
+        return call.waits_at - 1
     if S.clients_unit and call.source != NONE and annex(S).client_class[call.source].over != NONE:
         pinned = call_by_address(S.clients_unit, address_of(S), call_row, _ZERO, 0, 0.0, _client_tables.FIND_SERVER)
         if pinned != _client_tables.UNPINNED:
@@ -210,7 +214,7 @@ def start_attempt(S, call_row):
         if edge.hooks & filters.PLACES and endpoint != NONE:
             answer = filters.check_admit_to(S, call_row, attempt_key, endpoint)
             is_only = S.listing[filters.SCRATCH].count == 1
-            if edge.hooks & filters.KEYED or (edge.hooks & filters.STICKS and is_only):
+            if call.waits_at or edge.hooks & filters.KEYED or (edge.hooks & filters.STICKS and is_only):
                 wanted = endpoint
     if answer > 0.0:
         trace_if(S, call.path, _path_codes.CALL_WAITS, call_row, _path_codes.CLIENT_LIMIT)

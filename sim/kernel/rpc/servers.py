@@ -33,11 +33,11 @@ from sim.kernel.rpc.admission import (  # noqa: F401 (re-exported)
     start_handler,
 )
 from sim.kernel.rpc.caches import clear_caches
-from sim.kernel.rpc.call_completion import cancel_call, cancel_mirrored_calls, resume_task
+from sim.kernel.rpc.call_completion import cancel_attempts, cancel_call, cancel_mirrored_calls, resume_task
 from sim.kernel.rpc.channels import reset_channel
 from sim.kernel.rpc.filters import reset_filter_state
 from sim.kernel.rpc.responses import drop_response, send_response
-from sim.kernel.state import _client_tables, _path_codes, _payloads, codes
+from sim.kernel.state import _client_tables, _path_codes, _payloads, _reactions, codes
 from sim.kernel.state._effect_tables import TASK_KILLED
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.hooks import call_compiled_unit
@@ -62,7 +62,10 @@ def send_behaviour_signal(S, kind, row, outcome):
 
 @kernel(void, STATE, i8)
 def cancel_current_step(S, row):
-    """Cancel a task's current step, locally and, by a cancel message, at its callee."""
+    """Cancel a task's current step, locally and, by a cancel message, at its callee.
+
+    A service that declares `stop` only closes its connection, which not every callee notices.
+    """
     task = S.task[row]
     if task.state == codes.ON_CPU:
         remove_running_burst(S, row)
@@ -73,6 +76,9 @@ def cancel_current_step(S, row):
         update_accounting(S, task.instance)
         S.instance[task.instance].held_back -= 1
     elif task.state == codes.IN_CALL:
+        only_closes = S.service[S.instance[task.instance].service].caller_reaction == _reactions.STOP
+        if only_closes and not S.edge[S.call[task.awaits].edge].recalls:
+            cancel_attempts(S, task.awaits, 0)
         cancel_call(S, task.awaits, 1)
     elif task.state == codes.IN_BEHAVIOUR:
         send_behaviour_signal(S, codes.SIGNAL_GONE, row, codes.CANCELLED)
@@ -103,7 +109,7 @@ def cancel_branches(S, row):
 
 @kernel(void, STATE, i8, inline=True)
 def handle_cancel(S, row):
-    """Handle a cancel message at an instance: end its task without a response, if it is still running.
+    """Handle a cancel message at an instance: end its task without a response, unless its service carries on.
 
     If the caller is still waiting, a tied copy has started elsewhere. The task is then cancelled only if it has not
     started.
@@ -119,6 +125,10 @@ def handle_cancel(S, row):
             tied_requests.receive_tied_cancel(S, row)
         return
     if task.state == codes.FLYING or task.state == codes.REPLYING or task.state == codes.SILENT:
+        return
+    reaction = S.service[S.instance[task.instance].service].caller_reaction
+    has_started = task.state != codes.QUEUED and task.state != codes.HELD_BACK
+    if reaction == _reactions.CONTINUE or (reaction == _reactions.SKIP_QUEUED and has_started):
         return
     cancel_branches(S, row)
     cancel_current_step(S, row)
@@ -218,6 +228,8 @@ def kill_task(S, row, silent):
     trace_event(S, _path_codes.TASK_DIES, row, 0)
     call_compiled_unit(S, S.effects_unit, TASK_KILLED, row, 0)
     if task.state == codes.IN_CALL:
+        if not silent and S.edge[S.call[task.awaits].edge].is_watched:  # the host closes the process's connections
+            cancel_attempts(S, task.awaits, 1)
         cancel_call(S, task.awaits, 0)
     elif task.state == codes.IN_BEHAVIOUR:
         send_behaviour_signal(S, codes.SIGNAL_GONE, row, codes.KILLED)

@@ -14,7 +14,7 @@ USUAL_IN_STATE = _values(
     "transport_unit links_unit recalled reports queues has_payloads answer_counters"
 )
 USUAL_IN_TABLES = {
-    "call": _values("copies retrying path", "ticket pinned"),
+    "call": _values("copies retrying waits_at path", "ticket pinned"),
     "channel": _values("failed_pools"),
     "edge": _values("by_connection in_transaction", "cache client_queue mirror") | {"route": BY_NETWORK},
     "instance": _values("scheduled cold_requests slowest ranked down closed weighed", "limit"),

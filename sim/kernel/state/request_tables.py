@@ -92,6 +92,7 @@ CALL = row(
     ("held", "i4"),  # number of polls for the service's first instance so far; for a function, 1 + the ordinal of
     # the instance whose start it waits for
     ("retry_after", "i4"),  # s that a server's limit asked it to wait when it refused the latest attempt; 0: none
+    ("waits_at", "i4"),  # 1 + the server at which its balancer counts it during a back-off; 0: none
     ("more_tried", "i4"),  # 1 + the first row in `tried_server`, which lists those without a bit in `tried`; 0: none
     ("index", "i8"),
     ("key", "u8"),  # of the data that it is about
@@ -160,6 +161,7 @@ EDGE = row(
     ("by_connection", "i4"),  # 1: a server is picked for each connection, not for each attempt
     ("route", "i4"),  # codes.BY_NETWORK …
     ("recalls", "i4"),  # 1: a cancel message follows an attempt that has timed out
+    ("is_watched", "i4"),  # 1: the callee notices when the caller closes its connection
     ("in_transaction", "i4"),  # 1: an attempt uses the worker of its caller's open transaction
     ("about", "i4"),  # calls to a shared cache: the edge whose responses they read or write; -1: none
     ("asks", "i4"),  # 1: these calls read the cache

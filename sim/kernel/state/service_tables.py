@@ -119,6 +119,7 @@ SERVICE = row(
     ("canary_share", "f8"),  # of the other requests that go there too
     ("cache", "i4"),  # shared caches: first row of its instances' caches
     ("is_cache", "i4"),
+    ("caller_reaction", "i4"),  # `sim.kernel.state._reactions.UNDECLARED` …
     ("shard_map", "i4"),  # of a shard: arena offset of its map (`sim.kernel.rpc._shards`)
     ("shard_number", "i4"),  # of a shard: 1 + its ordinal; 0: it is none
     ("go_channel_count", "i4"),  # Go channels per instance

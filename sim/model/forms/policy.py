@@ -315,7 +315,9 @@ class CallPolicyForm(create_model("StagesForm", __base__=Form, **{stage: _stage_
     timeout: TimeoutField = declare_optional("the timeout of each attempt", "250ms")
     deadline: TimeoutField = declare_optional("the time limit of the whole call, including all nested calls", "1s")
     on_timeout: Annotated[str | None, *choice_field("abandon", "cancel")] = declare_optional(
-        "what happens to a call after its timeout or deadline", "cancel", left_out="`abandon`"
+        "what happens to a call after its timeout or deadline",
+        "cancel",
+        left_out="`abandon`, unless the callee has `when_caller_leaves`",
     )
     retry: RetryField = declare_optional("repeats attempts that failed", "{attempts: 3}")
     transport: TransportField | None = declare_optional("how messages travel", "tcp", left_out="the network's")

@@ -124,6 +124,7 @@ def _build_policy(kept: dict[str, Any]) -> CallPolicy:
         deadline_s=kept.get("deadline"),
         by_connection=kept.get("balance_by") == "connection",
         recalls=kept.get("on_timeout") == "cancel",
+        _leaves_silently=kept.get("on_timeout") == "abandon",
         bandwidth_bps=kept.get("bandwidth"),
     )
 

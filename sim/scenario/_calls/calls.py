@@ -15,7 +15,10 @@ from sim.model.forms.policy import DEFAULT_BALANCE
 from sim.model.forms.policy_merging import IgnoredPolicyKey
 from sim.model.steps.step import EndpointName, Step, calls_in
 from sim.scenario._calls.endpoints import EndpointDirectory
+from sim.scenario._profiles.catalog import client_layers
+from sim.scenario._sections.profiles import ProfileForm
 from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
+from sim.scenario._sections.traffic import TrafficForm
 from sim.scenario.findings import Findings
 from sim.systems.stores import CacheStore, usual
 
@@ -26,8 +29,8 @@ SERVER_SELECTION_KEYS = ("balance", "balance_by", "locality", "subset", "stick",
 class CallPolicyResolver:
     """Merges the layers of call policies.
 
-    From lowest to highest precedence: built-in, the network's transport, `defaults.calls`, the caller's `default`, per
-    service, per endpoint, inline.
+    From lowest to highest precedence: built-in, the network's transport, the caller's profile, `defaults.calls`, the
+    caller's `default`, per service, per endpoint, inline.
     """
 
     def __init__(
@@ -47,6 +50,10 @@ class CallPolicyResolver:
         self.defaults = defaults
         self.callees = callees
         self.findings = findings
+        self.profiles: Mapping[str, ProfileForm] = {}
+        """The scenario's own profiles."""
+        self.services: Collection[str] = ()
+        """The callees to which the caller's profile applies. A store is called with a client library of its own."""
         self._checks: dict[tuple[str, str], list[tuple[int, CallPolicyForm, HealthCheck | None]]] = {}
         """The health checks by (caller, callee), each with the policy block that declares it and that block's
         precedence."""
@@ -60,10 +67,12 @@ class CallPolicyResolver:
     ) -> CallPolicy:
         callees = dict.fromkeys((self.callees.written_name(service), service))
         names = (EVERY_CALLEE, *(key for callee in callees for key in (callee, f"{callee}.{endpoint}")))
-        all_layers = [self.defaults, *map(caller.calls.get, names), inline]
+        of_profile = client_layers(caller.profile, self.profiles) if service in self.services else []
+        all_layers = [*of_profile, self.defaults, *map(caller.calls.get, names), inline]
+        wide = [layer for layer in (*of_profile, self.defaults, caller.calls.get(EVERY_CALLEE)) if layer is not None]
         layers = [layer for layer in all_layers if layer is not None]
         self._layers.setdefault((("services", name), (service, endpoint)), []).extend(reversed(layers))
-        policy = self.merge_layers(layers, [service], [layer for layer in all_layers[:2] if layer is not None])
+        policy = self.merge_layers(layers, [service], wide)
         if any("health" in layer.model_fields_set for layer in layers):
             source_layer = _last_layer_with("health", layers)
             rank = max(rank for rank, layer in enumerate(all_layers) if layer is source_layer)
@@ -86,8 +95,9 @@ class CallPolicyResolver:
 
     def for_source(self, name: str, form: CallPolicyForm, callees: Iterable[EndpointName]) -> CallPolicy:
         """Return the call policy of a traffic source, which does not inherit from `defaults.calls` or any service."""
-        self._layers |= {(("traffic", name), callee): [form] for callee in callees}
-        return self.merge_layers([form], dict.fromkeys(service for service, _ in callees))
+        of_profile = client_layers(form.profile, self.profiles) if isinstance(form, TrafficForm) else []
+        self._layers |= {(("traffic", name), callee): [form, *reversed(of_profile)] for callee in callees}
+        return self.merge_layers([*of_profile, form], dict.fromkeys(service for service, _ in callees), of_profile)
 
     def merge_layers(
         self, layers: Sequence[CallPolicyForm], services: Iterable[str], wide: Sequence[CallPolicyForm] = ()

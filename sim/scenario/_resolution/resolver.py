@@ -105,6 +105,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
         findings,
         required_balancers_by_store(form),
     )
+    policies.profiles, policies.services = form.profiles, form.services
     stores, sessions, databases = lock_stores(form), session_stores(form), database_stores(form)
     costs = ServerCpuResolver(
         form.services, lambda name: contention_factor(form.services[name], placement.instances[name], placement.nodes)
@@ -244,6 +245,7 @@ def _resolve_service(name: str, scope: CallerScope, placement: Placement, sessio
         budget=form.disruption_budget,
         bandwidth_bps=form.bandwidth,
         buffering=form.buffering,
+        when_caller_leaves=form.when_caller_leaves,
     )
 
 

@@ -19,6 +19,7 @@ from sim.core.words import listed
 from sim.model import Model
 from sim.model.forms import Form, mistakes_in
 from sim.model.forms.base import READ, InputProblem, Location
+from sim.scenario._profiles.merging import with_profiles
 from sim.scenario._resolution.repeated_errors import without_repeats
 from sim.scenario._resolution.resolver import resolve, resolve_with_shards
 from sim.scenario._resolution.shards import ShardPlan
@@ -94,6 +95,15 @@ def validate_variant(
 
     Services that are unchanged from `like` are not read again.
     """
+    document, problems = with_profiles(document)
+    result = _validate_with_profiles(document, variant, folder, like).with_problems(problems)
+    # A profile serves many systems, so it is usual that some of its keys have no effect in this one.
+    return replace(result, idle={mark: text for mark, text in result.idle.items() if not mark.profile})
+
+
+def _validate_with_profiles(
+    document: YamlMapping, variant: str, folder: Path | None, like: ScenarioForm | None
+) -> ValidationResult:
     context = {"folder": folder, "labels": _bits_of_labels(document), READ: _reusable_forms(document, like)}
     left_out: dict[SourceMark, str] = {}
     while True:

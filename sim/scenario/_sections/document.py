@@ -40,6 +40,7 @@ from sim.scenario._sections.expectations import ExpectForm
 from sim.scenario._sections.machines import NetworkForm, PoolForm
 from sim.scenario._sections.origins import BASES
 from sim.scenario._sections.prices import PricesForm
+from sim.scenario._sections.profiles import ProfileForm
 from sim.scenario._sections.rollouts import RolloutForm
 from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
 from sim.scenario._sections.traffic import TrafficForm
@@ -306,6 +307,9 @@ class ScenarioForm(Form):
     )
     defaults: DefaultsForm = declare_optional(
         "`calls:`, the default policy for all calls", "{calls: {timeout: 250ms}}", DefaultsForm()
+    )
+    profiles: dict[Identifier, ProfileForm] = declare_optional(
+        "your own profiles, beside those of `dsim list profiles`", "{backend: {service: {keep_alive: 60s}}}", {}
     )
     services: Annotated[dict[Identifier, ServiceForm], BeforeValidator(_check_service_count)] = declare_optional(
         "the services of the system", EXAMPLE_SERVICE, {}, left_out="required, unless there are `stores`"

@@ -11,6 +11,7 @@ from sim.core._tuning import CONCURRENCY_CAP
 from sim.core.distributions import Parameter
 from sim.core.words import listed
 from sim.model import PluginChoice
+from sim.model._departures import CALLER_REACTIONS, CallerReaction
 from sim.model.clients import MAX_COUNT
 from sim.model.forms import (
     CallPolicyForm,
@@ -60,6 +61,7 @@ from sim.model.machines import (
 )
 from sim.model.steps._process import BACKGROUND, OWN_ENDPOINT, PROCESSES, coroutines_in
 from sim.model.steps.batch import Batching
+from sim.scenario._profiles.names import ProfileName
 from sim.scenario._sections import fan_out  # noqa: F401 (registers its steps)
 from sim.scenario._sections.machines import MAX_NODES
 from sim.scenario._sections.processors import CoresField, SchedulerField
@@ -87,6 +89,11 @@ _ONLY_BATCH = {
     "not": at_least_one_key_rule("endpoints", "steps", "process", *INLINE),
 }
 """The schema of a service without steps. A plain `required` would make a variant's `batch` replace the steps."""
+_ONLY_PROFILE = {
+    "allOf": [{"required": ["profile"]}],
+    "not": at_least_one_key_rule("endpoints", "steps", "process", "batch", *INLINE),
+}
+"""The schema of a service that leaves its steps to its profile."""
 
 
 Scale = Annotated[float, *parameter_field(Parameter("percentage", at_least=0.0, at_most=MOST_LOAD))]
@@ -132,6 +139,9 @@ class ServiceForm(Form):
                 raise MistakesError([InputProblem(("calls", key), f"{text}; write default: {{{key}: {show(policy)}}}")])
         return value
 
+    profile: ProfileName | None = declare_optional(
+        "the product whose defaults apply, unless other keys override them: see `dsim list profiles`", "uvicorn"
+    )
     nodes: Names | None = declare_optional(
         "the service's placement: the node group that it runs on, or a list of groups",
         "app",
@@ -164,6 +174,11 @@ class ServiceForm(Form):
     )
     concurrency: ConcurrencyField = declare_optional(
         "how an instance serves several requests", "event_loop", "goroutines"
+    )
+    when_caller_leaves: Annotated[CallerReaction | None, *choice_field(*CALLER_REACTIONS)] = declare_optional(
+        "what it does with a request whose caller has timed out or died: `continue`, `skip_queued` or `stop`",
+        "stop",
+        left_out="it stops only if the call has `on_timeout: cancel`",
     )
     endpoints: dict[Identifier, EndpointField] | None = declare_optional(
         "mapping of names to lists of steps", "{read: [{cpu: 2ms}, {io: 5ms}]}"
@@ -288,6 +303,7 @@ class ServiceForm(Form):
                 at_least_one_key_rule(*INLINE),
                 {"allOf": [{"required": ["process"]}], "not": at_least_one_key_rule("endpoints", "steps", *INLINE)},
                 _ONLY_BATCH,
+                _ONLY_PROFILE,
             ]
         },
         {"not": {"required": ["nodes", "zone"]}},

@@ -38,6 +38,7 @@ from sim.model.forms.schemas import (
     schema_reference,
 )
 from sim.model.forms.weights import Priorities, Weight, read_weight, shares_schema
+from sim.scenario._profiles.names import ProfileName
 from sim.scenario._sections.long_lived import LongLivedForm
 from sim.systems._workloads.base import WORKLOADS
 
@@ -137,6 +138,9 @@ class TrafficForm(CallPolicyForm):
         "an endpoint, or a mix", "gateway.checkout"
     )
     arrivals: ArrivalsField = require("when requests are sent", "poisson(400/s)")
+    profile: ProfileName | None = declare_optional(
+        "the client library whose call policy applies, unless other keys override it", "grpc-go"
+    )
     key: _MainKeyField | None = declare_optional(
         "the distribution of request keys, for caches and hashing; with `over`, `connection` is the sending client",
         "zipf(100000)",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -23,13 +23,18 @@ class SourceMark:
     """The included file that contains the value; empty for the scenario file itself."""
     operator: str = field(default=PLAIN, compare=False)
     """For the key of an override: whether a mapping is merged or replaced (`sim.core._overrides`)."""
+    profile: str = ""
+    """The profile that gave the value; empty for the scenario's own keys."""
 
     def message_prefix(self, file: str) -> str:
         """Return the prefix of a message, such as `knee.yaml:12: services.cart.instances: `. `file` is the scenario
         file."""
+        key = path_text(self.path)
+        if self.profile and self.path[:1] != ("profiles",):
+            key += f" (from the profile {self.profile})"
         if self.origin:
-            return f"{self.origin} {path_text(self.path)}: "
-        return f"{self.file or file}:{self.line}: " + (f"{path_text(self.path)}: " if self.path else "")
+            return f"{self.origin} {key}: "
+        return f"{self.file or file}:{self.line}: " + (f"{key}: " if self.path else "")
 
 
 class YamlMapping(dict[str, Any]):
@@ -117,6 +122,17 @@ def copy_tree(value: Any, path: Path | None = None) -> Any:
             copy.put(key, copy_tree(item) if isinstance(item, _TREES) else item, marks[key])
         else:
             copy.put(key, copy_tree(item, (*path, key)), _mark_with_path(marks[key], (*path, key)))
+    return copy
+
+
+def with_marks(value: Any, change: Callable[[SourceMark], SourceMark]) -> Any:
+    """Return a deep copy of a YAML tree in which `change` has replaced each source position."""
+    if not isinstance(value, _TREES):
+        return value
+    copy: Any = type(value)(change(value.mark))
+    marks: Any = value.marks
+    for key, item in value.entries():
+        copy.put(key, with_marks(item, change), change(marks[key]))
     return copy
 
 

@@ -18,6 +18,7 @@ from sim.model import Model
 from sim.model.forms.policy import DEFAULT_BALANCE
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
+from sim.scenario._profiles.catalog import written_client_keys
 from sim.scenario._sections.document import TEXTS
 from sim.scenario._variants.patch import value_at_dotted_key
 from sim.scenario._variants.ranges import KeyRange, amount_in_unit, read_range
@@ -123,6 +124,9 @@ def variant_value(scenario: Scenario, variant: str, key: str) -> str:
     found = value_at_dotted_key(tree, key)
     if found is None and key.startswith("services.") and ".calls." in key:
         found = value_at_dotted_key(tree, f"defaults.calls.{key.rpartition('.')[2]}")
+    if found is None and (key.startswith("traffic.") or (key.startswith("services.") and ".calls." in key)):
+        (section, entry), last = key.split(".")[:2], key.rpartition(".")[2]
+        found = written_client_keys(tree, section, entry).get(last)
     return _default_value(key) or AS_IT_IS if found is None else to_inline_yaml(found)
 
 

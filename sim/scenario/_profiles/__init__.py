@@ -1,0 +1,7 @@
+"""Profiles: the defaults of a product, as ordinary scenario keys.
+
+- `products`: One data file for each built-in profile.
+- `names`: The names of the built-in profiles, and the key `profile` that selects one.
+- `catalog`: Read the built-in profiles, and find a profile by its name.
+- `merging`: Put the keys of profiles under those of the services that name them.
+"""

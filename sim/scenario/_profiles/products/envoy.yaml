@@ -1,0 +1,18 @@
+description: >-
+  Envoy with an HTTP/1.1 cluster, and without Istio's settings. It has no retries, health checks or outlier detection
+  until they are configured: write `retry: envoy` and `eject: envoy`.
+version: Envoy at 073db228, with the API of January 2026
+evidence: documentation
+sources:
+  - FAQ, "How do I configure timeouts?"
+  - envoy/config/cluster/v3, cluster.proto and circuit_breaker.proto
+  - source/common/router/router.cc, `Filter::onDestroy`
+service:
+  when_caller_leaves: stop  # it resets the upstream requests
+  keep_alive: 1h  # idle_timeout
+client:
+  balance: envoy_round_robin
+  # The route's timeout. It covers all attempts in Envoy, and each in dsim; with retries, add `deadline: 15s`.
+  timeout: 15s
+  limit: envoy  # circuit breakers: 1,024 connections, pending requests and requests, and 3 retries at once
+  transport: {tcp: {connect_timeout: 5s, idle_timeout: 1h}}

@@ -1,0 +1,9 @@
+description: gunicorn with `--threads`. Write the number of workers times their threads as `concurrency`.
+version: gunicorn 27.0.1
+evidence: measured
+sources:
+  - gunicorn/config.py
+service:
+  profile: gunicorn
+  max_requests_per_connection: null
+  keep_alive: 2s  # keepalive

@@ -1,0 +1,14 @@
+description: >-
+  gunicorn with `sync` workers. Write `concurrency: {threads: 4}` for `--workers 4`. The `timeout` of 30 s, after which
+  gunicorn kills a busy worker, is not modelled.
+version: gunicorn 27.0.1
+evidence: measured
+sources:
+  - gunicorn/config.py
+  - gunicorn/workers/sync.py
+service:
+  concurrency: {threads: {workers: 1}}
+  when_caller_leaves: continue
+  max_requests_per_connection: 1  # a sync worker closes each connection
+  backlog: 2048
+  stop: {on_sigterm: finish, grace: 30s}  # graceful_timeout

@@ -1,0 +1,15 @@
+description: >-
+  HAProxy in `mode http`. It has no timeouts and no health checks until they are configured:
+  write `timeout` for `timeout server`, and `health: haproxy` for `check`.
+version: HAProxy 2.6.12
+evidence: measured
+sources:
+  - configuration manual, `balance`, `retries`, `option redispatch` and `option abortonclose`
+  - src/backend.c, `back_handle_st_cer`
+service:
+  when_caller_leaves: continue  # no option abortonclose
+client:
+  balance: haproxy_roundrobin
+  # retries 3, without option redispatch; `retry: haproxy` is that option. dsim also waits after a connect timeout.
+  retry: {attempts: 4, backoff: 1s, on: [refused, connect_timeout], server: same}
+  transport: haproxy

@@ -1,0 +1,16 @@
+description: nginx as a reverse proxy, with `proxy_pass` to an `upstream` block.
+version: nginx 1.22.1
+evidence: measured
+sources:
+  - ngx_http_proxy_module.c and ngx_http_core_module.c, for the defaults
+  - ngx_http_upstream.c, `ngx_http_upstream_check_broken_connection`
+service:
+  when_caller_leaves: stop  # proxy_ignore_client_abort off
+  keep_alive: 75s  # keepalive_timeout
+  max_requests_per_connection: 1000  # keepalive_requests
+  backlog: 511  # of listen, on Linux
+client:
+  balance: nginx_round_robin  # with max_fails=1 and fail_timeout=10s
+  timeout: 60s  # proxy_read_timeout
+  retry: nginx  # proxy_next_upstream error timeout. dsim also repeats a POST, which nginx does not.
+  transport: nginx  # a new connection for each request, and proxy_connect_timeout 60s

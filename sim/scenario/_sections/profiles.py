@@ -1,0 +1,44 @@
+"""The scenario section `profiles`, whose entries have the same form as the files of the built-in profiles."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Annotated
+
+from sim.model.forms import CallPolicyForm, Form, MistakeError, MistakesError, show, unknown
+from sim.model.forms.base import InputProblem, fields_by_key, rename_keys
+from sim.model.forms.fields import Text, choice_field, custom_parser_metadata, declare_optional
+from sim.scenario._sections.services import ServiceForm
+
+
+def _read_service_keys(value: object) -> Mapping[str, object]:
+    """Check the names of the keys. Their values are read in each service, after its own keys have been merged in."""
+    if not isinstance(value, Mapping):
+        raise MistakeError(f"got {show(value)}; must be a mapping of a service's keys")
+    rename_keys(value, ServiceForm.names())
+    known = fields_by_key(ServiceForm)
+    if problems := [InputProblem((key,), unknown("key", key, list(known))) for key in value if key not in known]:
+        raise MistakesError(problems)
+    return value
+
+
+class ProfileForm(Form):
+    shape = "a mapping such as {service: {keep_alive: 60s}, client: {timeout: 1s}}"
+
+    description: Text = declare_optional("what the profile stands for", "Our Go services.", "")
+    version: Text = declare_optional("the version of the product", "v2.4", "")
+    evidence: Annotated[str | None, *choice_field("measured", "documentation")] = declare_optional(
+        "whether the profile was compared with the running product, or only read from its documentation", "measured"
+    )
+    sources: list[Text] = declare_optional("where its values come from", "[our service template]", [])
+    service: Annotated[Mapping[str, object], *custom_parser_metadata(_read_service_keys, {"type": "object"})] = (
+        declare_optional(
+            "the default keys of a service with this profile; `profile` among them builds on another",
+            "{profile: go-net-http, keep_alive: 60s}",
+            {},
+        )
+    )
+    client: CallPolicyForm | None = declare_optional(
+        "the default policy of calls to services, but not to stores; also for traffic with this profile",
+        "{timeout: 1s}",
+    )
