@@ -182,7 +182,8 @@ def receive_packet(S, p):
         if S.task[task].generation == generation:
             if S.task[task].state == codes.FLYING:
                 S.task[task].recalled = 1
-            else:
+            # A request that a paused process has not read yet is still in flight, and is delivered before this event.
+            if S.task[task].state != codes.FLYING or S.edge[S.task[task].edge].is_watched:
                 schedule(S, S.now, DATA, codes.CANCEL, task, generation)
         packets.free_packet(S, p)
     elif packet.connection != NONE:
