@@ -44,6 +44,7 @@ Structured = Literal[
     "claims",
     "pods",
     "shards",
+    "replicas",
     "columns",
     "fields",
     "strings",
@@ -76,7 +77,7 @@ Kind = Literal[Measured, Plain, Structured]
 - `delay`: a duration, or a percentile of recent latencies such as p98, which is stored as -0.98.
 - `claims`: conditions on a service's metrics. `pods`: a number of instances, or as a float their share.
 - `settings`: a mapping for the class `of`. `named`: one such mapping per name. `list[settings]`: a list of them.
-- `shards`: a number of shards, or a mapping with their settings.
+- `shards`: a number of shards, or a mapping with their settings. `replicas`: a number, or a list of regions.
 - `list[record]`: a list of mappings whose keys are the parameter's `item`.
 - `fields`: the column of a trace for each field of its requests.
 - `buckets`: ascending pairs of (upper bound, cumulative count).

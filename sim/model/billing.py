@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from sim.core.words import listed
+
 HOURS_PER_MONTH = 365.0 * 24.0 / 12.0
 """The length of an average month: 730 hours."""
 
@@ -35,8 +37,28 @@ class Billing:
     instance_prices: dict[str, float] = field(default_factory=dict)
     """The monthly price of one instance, by service."""
     request_prices: dict[str, float] = field(default_factory=dict)
-    """The price of one request that reaches a provider, by service."""
+    """The price of one request that reaches a provider, by service or by `service.endpoint`."""
     traffic_prices: dict[str, float] = field(default_factory=dict)
     """The estimated price of the data that one request sends between zones, by traffic class."""
     unpriced: tuple[str, ...] = ()
     """The services, stores and unused node groups that no price covers."""
+    egress_prices: dict[str, float] = field(default_factory=dict)
+    """The price of one response that leaves the system, by `caller → service.endpoint`."""
+    storage_prices: dict[str, float] = field(default_factory=dict)
+    """The monthly price of the stored data, by service or store."""
+    unpriced_usage: tuple[str, ...] = ()
+    """The requests, traffic and storage that no price covers, such as `egress of api`."""
+
+    @property
+    def omissions(self) -> tuple[str, ...]:
+        """Everything that the monthly cost leaves out."""
+        return *self.unpriced, *self.unpriced_usage
+
+    @property
+    def omissions_text(self) -> str:
+        """`not priced: db and egress of api`, or an empty string if the cost leaves nothing out."""
+        return f"not priced: {listed(self.omissions)}" if self.omissions else ""
+
+    @staticmethod
+    def egress_key(caller: str, service: str, endpoint: str) -> str:
+        return f"{caller} → {service}.{endpoint}"

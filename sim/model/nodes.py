@@ -33,6 +33,8 @@ class Node:
     """Whether the instances on this node are used only while no other instance is healthy."""
     bandwidth_bps: float | None = None
     """The rate of the node's network interface in each direction, in bits per second; None if it is unlimited."""
+    _is_edge: bool = False
+    """Whether the node stands next to the users of its region, outside the region's data centres."""
 
     def __post_init__(self) -> None:
         if not self.site:

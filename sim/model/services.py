@@ -29,6 +29,8 @@ from sim.model.nodes import Instance
 
 _LEADER_ROLE = "leader"
 """The `role` of an endpoint that only the leader of a Raft group serves."""
+_NEAREST_ROLE = "nearest"
+"""The `role` of an endpoint that the healthy servers in the caller's nearest region serve, whether or not they lead."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -175,6 +177,8 @@ class Service:
     """False if a worker is held while the request is uploaded and the response is downloaded."""
     when_caller_leaves: CallerReaction | None = None
     """What it does with a request whose caller has left; None: it stops only if it gets a cancel message."""
+    _is_per_region: bool = False
+    """Whether each instance is an independent copy, which only the callers that are nearest to it use."""
 
     @property
     def most(self) -> int:

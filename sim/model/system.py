@@ -140,6 +140,11 @@ class Model:
         return [service.name for service in self.services if service.consumes]
 
     @property
+    def _regional_users(self) -> list[str]:
+        """The users of each traffic class in each of its regions, as claims name them: `feed.eu`."""
+        return [f"{source.name}.{region}" for source in self.sources for region, _ in source.regions]
+
+    @property
     def _auxiliaries(self) -> dict[str, AuxiliaryService]:
         """The auxiliary services of all stores, registries and other components, by name."""
         owners = *(one.settings for one in self.directories if one.settings), *self.components

@@ -26,19 +26,20 @@ FACTS = {
     "traffic": "to arrivals key keys fields workload labels from bandwidth slo tenants over long_lived.backend",
     "services": "cpu io fail cpu_scale io_scale cpu_share cpu_wait core_contention speed_variation slowdown "
     "slowdown_counts request response accept_cpu start memory.base memory.per_request batch.takes batch.each process "
-    "message_cpu registry.*.*_cpu registry.*.operator registry.*.data",
-    "stores": "*.*cpu *.*_io *.command *.lag *.tables *.data *.failover_at *.partition_capacity *.topics.*.size",
+    "message_cpu hits stored provider registry.*.*_cpu registry.*.operator registry.*.data",
+    "stores": "*.*cpu *.*_io *.command *.lag *.tables *.data *.stored *.failover_at "
+    "*.partition_capacity *.topics.*.size",
     "nodes": "clock",
     "rollouts": "at service rollback reshard.data reshard.cpu reshard.pause",
     "registry": "*_cpu operator data",
-    "defaults": "",
+    "defaults": "from key keys fields workload labels slo tenants over long_lived.backend",
 }
 """The facts in an entry of each section; its other keys are design choices. Sections that are not listed, such as
 `failures` and `run`, are facts as a whole."""
 NETWORK_CHOICES = frozenset({"transport", "bandwidth", "sharing", "buffer", "convergence"})
 STEP_FACTS = frozenset({
-    "cpu", "server_cpu", "io", "each", "disk", "fail", "crash", "weight", "hits", "effect", "resource", "request",
-    "response",
+    "cpu", "server_cpu", "io", "each", "disk", "fail", "crash", "weight", "hits", "refills_in", "effect",
+    "resource", "request", "response",
 })  # fmt: skip
 """The work of a handler, including its writes to a guarded resource. A fix may move it, but not change it."""
 HANDLER_KEYS = ("steps", "endpoints", "workers")

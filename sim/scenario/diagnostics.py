@@ -6,12 +6,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from sim.core.numbers import format_configured_duration
-from sim.core.units import format_bit_rate
+from sim.core.units import format_bit_rate, format_share
 from sim.engine.sampling.eligibility import sampling_obstacle
 from sim.model import CallPolicy, Model, Threads
 from sim.model._default_health import services_with_default_health
+from sim.model.steps._cached_block import CachedBlock
 from sim.model.steps.step import calls_in, walk_steps
 from sim.scenario import Scenario
+from sim.scenario._calls.cached_blocks import restarting_faults
 from sim.scenario._calls.calls import iter_calls_with_policies
 from sim.scenario._infrastructure.billing import only_waits
 from sim.scenario._infrastructure.matrix_notes import matrix_notes
@@ -78,6 +80,7 @@ def _collect_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Ca
         (_probed_providers, outside),
         (_shrinking_key_subsets, "Keys keep their instances, so set the autoscaler's min to the service's instances"),
         (_broadcasts_to_functions, "Nobody can address the instances of a function; write call instead"),
+        (_caches_that_stay_warm, "A real cache starts empty; write e.g. refills_in: 1min beside hits"),
         (estimate_caveats, ADVICE),
     ):
         for variant in variants:
@@ -85,6 +88,17 @@ def _collect_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Ca
                 affected.setdefault((text, advice), []).append(variant)
     for (text, advice), names in affected.items():
         yield Caveat(text, "", advice, variants=() if len(names) == len(variants) else tuple(names))
+
+
+def _caches_that_stay_warm(model: Model) -> Iterator[str]:
+    """Yield a warning for each cache with a fixed hit ratio that a fault restarts."""
+    stores = {service.name: service for service in model.services}
+    for service in model.services if model.faults else ():
+        for block in walk_steps(service.steps):
+            if isinstance(block, CachedBlock) and block.hits and block.refill_s is None:
+                store = stores[block.ask.service]
+                for fault in restarting_faults(store, model.faults)[:1]:
+                    yield f"hits: {format_share(block.hits)} keeps {store.name} warm, although “{fault.name}” restarts it"
 
 
 def _shrinking_key_subsets(model: Model) -> Iterator[str]:

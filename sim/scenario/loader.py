@@ -43,6 +43,7 @@ from sim.scenario._sections.origins import Origins, read_origins
 from sim.scenario._variants.dropped_keys import DroppedKeys, dropped_key_notes
 from sim.scenario._variants.includes import Document, read_document
 from sim.scenario._variants.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants
+from sim.scenario._variants.regional_counts import keep_regions, regional_services
 from sim.scenario._variants.unknowns import (
     CORNERS,
     Corner,
@@ -383,8 +384,11 @@ def _build_scenario(
         tree, patch_problems = apply_variant(base, patch)
         patch_problems.idle |= document.problems.idle
         documents[variant] = tree
+        keep_regions(regional_services(base), tree)
+        regional = regional_services(tree)
         for key, value, mark in changes:
             patch_problems.add(apply_override(tree, key, value, mark))
+        keep_regions(regional, tree)
         dropped[variant] = patch_problems.dropped
         with record_named_files(named_files):
             judgement = validate_variant(tree, variant, folder, (read or {}).get(variant, like))
@@ -392,7 +396,7 @@ def _build_scenario(
         model, like = judgement.model, like or judgement.form
         known[variant] = ClaimContext(
             section_entry_names(tree, "traffic"),
-            *((model.run, model._consumers, flows_in(model)) if model else (None, None, None)),
+            *((model.run, model._consumers, flows_in(model), model._regional_users) if model else (None, None, None)),
         )
     claims = document.tree if only is None else without_keys(document.tree, "expect")  # they may name other variants
     expectations, wrong_claims = read_expectations(claims, name, known, explored=bool(changes))

@@ -91,6 +91,7 @@ def _zones(system: LintedSystem) -> list[str]:
     """Return the zones that the file names, or none if all of its nodes share one."""
     named = {zone for pool in system.form.nodes.values() for zone in pool.zones}
     named |= {service.zone for service in system.form.services.values() if service.zone}
+    named |= system.form.network.region_by_zone.keys()
     zones = list(dict.fromkeys(node.zone for node in system.model.nodes if node.zone in named))
     return zones if len(zones) > 1 else []
 

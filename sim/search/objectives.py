@@ -30,7 +30,9 @@ def read_upper_bounds(text: str, model: Model) -> Sequence[Claim]:
     """Parse claims that each limit how bad a metric of this model may be. Raises: DsimError."""
     claims, sources = parse_single_variant_claims(text), [source.name for source in model.sources]
     for claim in claims:
-        if error := subject_error(claim.metric, claim.source, sources, model._consumers, flows_in(model)):
+        if error := subject_error(
+            claim.metric, claim.source, sources, model._consumers, flows_in(model), model._regional_users
+        ):
             raise DsimError(f"claim: {error}")
         if not claim.op.startswith({"more": ">", "less": "<"}.get(CLAIMED[claim.metric].better, "!")):
             raise DsimError(f"claim: got {claim.text}; must limit how bad a metric may be, such as p99 < 300ms")

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, Protocol
 
+from sim.core.errors import InputProblem
 from sim.core.parameters import Settings
 from sim.core.units import format_duration
 from sim.model import BalancerChoice, CallPolicy, Component, Endpoint, Probe, Service
@@ -102,6 +103,15 @@ class System(Settings, Component):
         """The scenario keys of failover timers that have no effect with these settings."""
         return ()
 
+    @property
+    def _runs_daemons(self) -> bool:
+        """Whether `start` does anything, so that the model needs this system as a component."""
+        return type(self).start is not System.start
+
+    def _placement_contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
+        """Yield the conflicts between the keys that say where the servers of a store run."""
+        yield from ()
+
     kind: ClassVar[str]
     is_registry: ClassVar[bool] = False
     """Whether the kind is allowed under `registry`."""
@@ -113,6 +123,8 @@ class System(Settings, Component):
     """Whether processes can use its client in a run that changes its shards."""
     _reads_last: ClassVar[tuple[str, ...]] = ()
     """The endpoints at which the command of a process gets its value after all other steps."""
+    _declared_only: ClassVar[tuple[str, ...]] = ()
+    """The endpoints that a process can call only if the `calls` of its service name them."""
     is_store: ClassVar[bool] = False
     """Whether the kind is allowed under `stores`."""
     is_cache: ClassVar[bool] = False

@@ -34,6 +34,7 @@ from sim.engine.observed.recovery import OUT_OF_MEMORY
 from sim.model import EventLoop, Threads
 from sim.scenario._variants.shards import group_of
 from sim.systems._sharding.router import maps_by_shard
+from sim.systems.stores._placement import PlacedStore
 
 DEMAND_KEYS = ("read_cpu", "write_cpu", "cpu", "command", "batch_cpu")
 """The parameters in which stores declare their CPU time."""
@@ -115,7 +116,16 @@ def _modest_cpu(account: Account, name: str) -> Iterator[Relaxation]:
             own = {f"nodes.{added}": {"count": len(instances), "cores": size}}
             larger: dict[str, Any] = {f"nodes.{group}.cores": size for group in groups}
             changes = larger or {**own, **account.change_store(name, {"nodes": added})}
+            if not larger and _is_sized_without_nodes(account, name):
+                changes = {**account.change_store(name, {"cores": size})}
             yield Relaxation(f"{size} cores for each server of {name}", changes)
+
+
+def _is_sized_without_nodes(account: Account, name: str) -> bool:
+    """Return whether a store has `cores` or runs in a region, which a new group of nodes would lose."""
+    store, first = account.form.stores[name], account.services[name].instances[0]
+    has_region = any(node.name == first.node and node.region for node in account.model.nodes)
+    return isinstance(store, PlacedStore) and (store.cores is not None or has_region)
 
 
 def _with_own_nodes_doubled(account: Account, name: str, scaled: Relaxation) -> Relaxation:

@@ -8,16 +8,15 @@ from dataclasses import replace
 from sim.core.numbers import format_number, format_quantity
 from sim.core.parameters import Parameter
 from sim.core.statistics import Estimate
-from sim.core.words import listed
 from sim.engine.measures.instance_hours import HOUR_S, instance_hours
 from sim.engine.measures.measure import Measure, MeasureInput, register
 from sim.engine.measures.wording import change_clause
 from sim.engine.observed import journal
 from sim.engine.observed.outline import ServiceOutline
-from sim.engine.observed.run import Run
-from sim.model.billing import HOURS_PER_MONTH, BilledNodes
+from sim.engine.observed.run import CALLS, Run
+from sim.model.billing import HOURS_PER_MONTH, BilledNodes, Billing
 
-USAGE_FEES = ("providers", "estimated traffic")
+USAGE_FEES = ("providers", "estimated traffic", "egress")
 """The keys of `monthly_costs` that are paid per request."""
 
 
@@ -99,7 +98,7 @@ class MonthlyCost(ResourceCost):
         each = [monthly_costs(run, seen) for run in seen.runs]
         parts = {name: sum(costs[name] for costs in each) / len(each) for name in each[0]}
         breakdown = ", ".join(f"{name} {format_number(amount)}" for name, amount in parts.items() if amount)
-        missing = f"; not priced: {listed(billing.unpriced)}" if billing.unpriced else ""
+        missing = f"; {billing.omissions_text}" if billing.omissions else ""
         return (
             f"{format_number(of.value)} {billing.currency}".strip()
             + f" if the whole month is like this run ({breakdown}){missing}"
@@ -138,9 +137,20 @@ def monthly_costs(run: Run, seen: MeasureInput) -> dict[str, float]:
     return {
         "nodes": sum(group.monthly_price * node_hours(run, group) for group in billing.nodes) / hours,
         "instances": sum(billing.instance_prices[s.name] * _service_hours(run, s) for s in priced) / hours,
-        "providers": of_requests("service", billing.request_prices),
+        "providers": sum(of_requests(kind, billing.request_prices) for kind in ("service", "endpoint")),
         "estimated traffic": of_requests("source", billing.traffic_prices),
+        "egress": _egress_cost(run, billing) * HOURS_PER_MONTH / hours,
+        "storage": sum(billing.storage_prices.values()),
     }
+
+
+def _egress_cost(run: Run, billing: Billing) -> float:
+    """Return the price of the successful responses that left the system in the measured interval."""
+    total = 0.0
+    for scope in (scope for scope in run.scopes if scope.kind in CALLS) if billing.egress_prices else ():
+        price = billing.egress_prices.get(Billing.egress_key(scope.call.caller.client, *scope.call.to), 0.0)
+        total += price * max(scope.cohort.outcomes["ok"] - sum(scope.cached.values()), 0)
+    return total
 
 
 def _service_hours(run: Run, service: ServiceOutline) -> float:

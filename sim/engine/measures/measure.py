@@ -60,14 +60,14 @@ class MeasureInput:
 
     @property
     def _flow(self) -> str:
-        """The flow that a claim names in place of a traffic class, or an empty string."""
+        """The flow or the regional users that a claim names in place of a traffic class, or an empty string."""
         is_flow = self.kind == "source" and len(self.names) == 1 and _FlowName.is_reference(self.names[0])
         return self.names[0] if is_flow else ""
 
     def scope(self, run: Run) -> Scope:
         """Return the combined measurements of these classes in one run."""
         if self._flow:
-            return scope_of_flow(run, self._flow)
+            return scope_of_flow(run, self._flow, self.span)
         if self.span is not None:
             return combine_scopes([run.scope("span", span_name(name, self.span)) for name in self.names])
         return combine_scopes([run.scope(self.kind, name) for name in self.names])

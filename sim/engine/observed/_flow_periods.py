@@ -36,6 +36,21 @@ def merged_scope(table: FlowPeriods, series: Iterable[int], periods: np.ndarray,
     return Scope(kind, name, cohort, cohort, latency, counts["ended_ok"] / length_s, counts["ended_good"] / length_s)
 
 
+def regional_scope(run: Run, reference: str, span: tuple[float, float] | None = None) -> Scope | None:
+    """Return the requests of `CLASS.REGION`, or None if the run has no complete measurements of such users.
+
+    A `span` selects the periods whose middle it contains, and so the requests that began in it.
+    """
+    table, (source, _, region) = run._flow_periods, reference.partition(".")
+    if table is None or not table.has_all_latencies:
+        return None
+    wanted = "request", source, region
+    series = [number for number, key in enumerate(table.keys) if (key.kind, key.source, key.region) == wanted]
+    start_s, end_s = span or (0.0, np.inf)
+    middles_s = table.edges_s[:-1] + table.lengths_s / 2.0
+    return merged_scope(table, series, (start_s <= middles_s) & (middles_s < end_s), reference) if series else None
+
+
 def merged_work(table: FlowPeriods, flows: list[int], periods: np.ndarray) -> dict[str, float]:
     """Return `Scope.work` for some of `work_keys`, over the periods of a boolean mask."""
     work = {"backlog_s": 0.0}

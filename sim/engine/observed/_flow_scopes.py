@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from sim.core.names import _FlowName
+from sim.engine.observed._flow_periods import regional_scope
 from sim.engine.observed.run import Counts, Run, Scope, combine_scopes
 
 
@@ -32,7 +33,9 @@ def combine_flow(scopes: Sequence[Scope]) -> Scope:
     return replace(combine_scopes(scopes), work={**work, **longest})
 
 
-def scope_of_flow(run: Run, reference: str) -> Scope:
-    """Return the measurements of the flow that a claim names; they are empty if the run has no such flow."""
+def scope_of_flow(run: Run, reference: str, span: tuple[float, float] | None = None) -> Scope:
+    """Return the measurements of the flow, or of the regional users, that a claim names; they are empty if the run has
+    none. Only regional users can have a `span`."""
     found = [scope for name, scope in flows_of_run(run).items() if name.is_meant_by(reference)]
-    return found[0] if found else replace(combine_scopes([]), cohort=Counts(0, {"ok": 0}, 0, 0))
+    scope = found[0] if found else regional_scope(run, reference, span)
+    return scope or replace(combine_scopes([]), cohort=Counts(0, {"ok": 0}, 0, 0))

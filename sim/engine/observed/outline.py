@@ -344,7 +344,7 @@ def _resharded_services(model: Mapping[str, Any]) -> frozenset[str]:
 
 def _billing(fields: Mapping[str, Any]) -> Billing:
     """Rebuild a model's billing from plain data. Results of older versions have none."""
-    lists: dict[str, Any] = {key: tuple(fields.get(key, ())) for key in ("providers", "unpriced")}
+    lists: dict[str, Any] = {key: tuple(fields.get(key, ())) for key in ("providers", "unpriced", "unpriced_usage")}
     return Billing(**{**fields, **lists, "nodes": tuple(BilledNodes(**group) for group in fields.get("nodes", ()))})
 
 

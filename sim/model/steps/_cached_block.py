@@ -15,9 +15,10 @@ from sim.core._tuning import CACHE_TTL
 from sim.kernel.state.codes import FOUND_FRESH
 from sim.model.forms import Form, StepForm, Steps, StepScope
 from sim.model.forms.base import InputProblem
-from sim.model.forms.fields import Identifier, Probability, Size, TimeoutField, declare_optional, require
+from sim.model.forms.fields import Duration, Identifier, Probability, Size, TimeoutField, declare_optional, require
 from sim.model.steps import behaviour, cached, call, choose
 from sim.model.steps._keys import by_field
+from sim.model.steps._refill import emit_refill_check
 from sim.model.steps.call import Call
 from sim.model.steps.parallel import Parallel
 from sim.model.steps.program import KINDS, StepProgramBuilder
@@ -54,6 +55,8 @@ class CachedBlock(Step):
     hits: float | None
     """The known share of the successful reads that hit, or None if hits follow from the keys."""
     size_bytes: float
+    refill_s: float | None = None
+    """The time in which `hits` is reached again after a server has restarted, or None if it never drops."""
 
     @property
     def entries(self) -> EndpointName:
@@ -105,8 +108,10 @@ class CachedBlock(Step):
         else:
             first = program.reserve_branches((self.hits, self._miss_share))
             program.emit(choose.CODE, f"{path}/hit", a=first, c=2)
+            program.set_branch(first, len(program.rows))
+            if self.refill_s:
+                emit_refill_check(program, f"{path}/refill", asked, self.refill_s)
             hit = program.emit(cached.CODE, b=asked, c=cached.FOUND, d=NOT_FOUND)  # not taken if the read has failed
-            program.set_branch(first, hit)
             program.set_branch(first + 1, hit + 1)
         program.emit_sequence(self._steps_on_miss(), f"{path}/cached", level)
         program.rows[hit]["a"] = program.emit(call.CODE, f"{path}/keep", a=kept, optional=1) + 1
@@ -144,6 +149,11 @@ class CachedSettingsForm(Form):
     store: Identifier = require("the name of the cache in `stores`", "hot", alias="in")
     steps: Steps = require("the steps that run on a miss", "[{call: db.read}]")
     hits: Probability | None = declare_optional("a known hit ratio", "85%", left_out="hits follow from the keys")
+    refills_in: Duration | None = declare_optional(
+        "with `hits`: after a server restarts, its hit ratio rises from 0 to `hits` in this time",
+        "1min",
+        left_out="it stays warm",
+    )
     ttl: Annotated[TimeoutField, CACHE_TTL] = declare_optional("time to live of an entry", "5min")
     size: Size = declare_optional("the size of an entry", "20kB", "1kB")
     by: Identifier | None = by_field()
@@ -154,6 +164,9 @@ class CachedSettingsForm(Form):
     )
 
     def problems(self) -> Iterator[InputProblem]:
+        if self.hits is None and self.refills_in is not None:
+            text = "hits follow from the keys, so the cache refills by itself; remove it, or add hits: 85%"
+            yield InputProblem(("refills_in",), text, is_idle=True)
         if self.hits is not None and self.ttl is not None:
             yield InputProblem(
                 ("ttl",), "got ttl and hits, but a known hit ratio includes expiry; remove one of the two"

@@ -4,6 +4,7 @@
 - `calls`: Resolve the policy of each call from the layers that apply to it, by precedence.
 - `caller_scope`: Resolve the steps of one caller: its calls, with their endpoints and policies.
 - `cached_blocks`: Resolve the step `cached`.
+- `origins`: Resolve the keys `origin` and `hits` of a service, which answers a known share of its requests itself.
 - `channels`: Resolve Go-style channels inside the instances of a service, and the workers that range over them.
 - `queues`: Resolve the `consume` key of services, and connect brokers to their consumers.
 - `jobs`: Resolve the kinds of job in each queue, and check that batches can run their steps.

@@ -168,7 +168,9 @@ class CallerScope:
         if held and policy.filters.get("limit") == held:  # it would wait for the slot of its own transaction
             policy = replace(policy, filters={stage: one for stage, one in policy.filters.items() if stage != "limit"})
         has_replicas = any(one.role for one in self.callees.stores[service].endpoints())
-        if endpoint == "read_stale" and (has_replicas or not _has_pool(policy)):  # else it would wait likewise
+        if endpoint in ("read_stale", "read_nearest") and (
+            has_replicas or not _has_pool(policy)
+        ):  # else it would wait likewise
             return policy
         return replace(policy, transport=Ideal(), by_connection=False, in_transaction=True)
 

@@ -67,11 +67,16 @@ class ProcessResolver:
     def _possible_callees(self, coroutine: str, declared: Sequence[str]) -> list[EndpointName]:
         callees = self._callees
         found = [(name, one) for name in callees.running for one in callees.endpoints(name)]
-        found = [callee for callee in found if callees.takes_calls(*callee)]
+        found = [callee for callee in found if callees.takes_calls(*callee) and not self._needs_declaration(callee)]
         callers = sum(len(callees.endpoints(name)) + 1 for name in callees.processes)
         if coroutine == BACKGROUND or callers * len(found) <= MOST_CALLS:
             return found
         return [callee for callee in found if callee[0] in (*declared, *self._scope._connected_stores)]
+
+    def _needs_declaration(self, callee: EndpointName) -> bool:
+        store, endpoint = self._callees.stores.get(callee[0]), callee[1]
+        is_declared = f"{self._callees.written_name(callee[0])}.{endpoint}" in self._form.calls
+        return store is not None and endpoint in store._declared_only and not is_declared
 
     def _call(self, callee: EndpointName, is_declared: bool) -> Call | None:
         policy = self._scope.policy(*callee, CallPolicyForm())

@@ -1,6 +1,7 @@
 """Resolve nodes and networks, and place the instances.
 
 - `placement`: Create the nodes of each group, and place the instances of services on them.
+- `regions`: Decide in which region and zone each instance runs, for services and stores that are placed by region.
 - `start_slots`: Pre-allocate switched-off instances ("slots") to which pods can move, for services on nodes that are
   drained or added (`sim.engine._lifecycle.pods`).
 - `sites`: The locations of nodes and clients, and the network between them: zones and racks, or the vertices of a
@@ -10,6 +11,7 @@
   callees.
 - `resources`: Validate the use of disks, memory and clocks by services against what their nodes have.
 - `billing`: Resolve the `Billing` of a model: its node groups, its providers, and the prices that apply to each.
+- `usage_prices`: Resolve the prices of requests, traffic, egress and storage, and name those that are missing.
 - `distances`: Latencies between zones from `network.matrix` and `network.locations`.
 - `matrix_notes`: Notes on `network.matrix`: how its table was read, and which of the scenario's places it lacks.
 """

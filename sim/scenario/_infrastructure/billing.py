@@ -10,27 +10,32 @@ from sim.model.billing import BilledNodes, Billing
 from sim.model.forms import unknown
 from sim.model.steps.fail import Fail
 from sim.model.steps.io import Io
+from sim.scenario._infrastructure.usage_prices import UsagePrices
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.prices import GB, PricesForm
 from sim.scenario.findings import Findings
+from sim.systems.stores._placement import PlacedStore
 
 OWN_SERVICE_KEYS = ("nodes", "instances", "cores", "autoscale", "concurrency")
 """A service that sets one of these keys is operated by the scenario's author."""
 
 
-def check_prices(form: ScenarioForm, findings: Findings) -> None:
-    """Add an error for each price of a node group or service that does not exist."""
+def check_prices(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
+    """Note each price of a node group, service, store or endpoint that does not exist."""
     if form.prices is None:
         return
+    endpoints = [f"{service.name}.{endpoint.name}" for service in services for endpoint in service.endpoints]
     for key, section, kind, known in (
         ("nodes", "nodes", "nodes", form.nodes),
-        ("requests", "services", "service", form.services | form.stores),
+        ("requests", "services", "service", {*form.services, *form.stores, *endpoints}),
+        ("egress", "services", "service", form.services | form.stores),
+        ("storage", "services", "service", form.services | form.stores),
     ):
-        for name in getattr(form.prices, key):
+        for name in named if isinstance(named := getattr(form.prices, key), dict) else ():
             is_known = name in known
             text = f"there is no such entry under {section}:; {unknown(kind, name, known)}"
-            if findings.can_judge((section, name)):  # another variant may have it
-                findings.record_setting_effect(form.prices, (key, name), is_known, text)
+            if not is_known and findings.can_judge((section, name)):  # another variant may have it
+                findings.record_setting_effect(form.prices, (key, name), False, text)
 
 
 def with_billing(model: Model, form: ScenarioForm, findings: Findings) -> Model:
@@ -48,34 +53,52 @@ def with_billing(model: Model, form: ScenarioForm, findings: Findings) -> Model:
         and service.name not in billing.providers
         and not set(form.services[service.name].nodes or ()) & set(prices.nodes)
     ]
-    for key, users in (("core", rented), ("memory", [s for s in rented if _memory_limit_gb(s)])):
+    sized_stores = _sized_stores(form, billing.providers)
+    for key, users in (("core", [*rented, *sized_stores]), ("memory", [s for s in rented if _memory_limit_gb(s)])):
         if getattr(prices, key) is not None:
             why = "runs on nodes that have a price" if not rented else "lacks memory: {limit: …}"
             findings.record_setting_effect(prices, (key,), bool(users), f"every service {why}; remove it")
     instance_prices = {service.name: price for service in rented if (price := _instance_price(service, prices))}
+    instance_prices |= {name: cores * prices.core for name, cores in sized_stores.items() if prices.core}
+    usage = UsagePrices(model, form, prices, findings)
     billing = replace(
         billing,
         has_prices=True,
         currency=prices.currency.strip(),
         instance_prices=instance_prices,
-        request_prices={name: price for name, price in prices.requests.items() if name in billing.providers},
-        traffic_prices=_traffic_prices(model, prices, findings),
+        request_prices=usage.requests(billing.providers),
+        traffic_prices=usage.traffic(),
+        egress_prices=usage.egress(),
+        storage_prices=usage.storage(),
         unpriced=tuple(_unpriced_names(model, form, prices, {*instance_prices, *billing.providers})),
     )
-    return replace(model, billing=billing)
+    return replace(model, billing=replace(billing, unpriced_usage=tuple(usage.unpriced)))
+
+
+def _sized_stores(form: ScenarioForm, providers: Sequence[str]) -> dict[str, float]:
+    """Return the cores of each server, for the stores that declare them instead of nodes."""
+    stores = {name: store for name, store in form.stores.items() if name not in providers}
+    return {name: store.cores for name, store in stores.items() if isinstance(store, PlacedStore) and store.cores}
 
 
 def provider_names(form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source]) -> Iterator[str]:
-    """Yield the services with a price per request, and the backends that only wait and declare no resources."""
+    """Yield the services with `provider` or a price per request, and the backends that only wait and declare no
+    resources."""
+    priced = {reference.partition(".")[0] for reference in form.prices.requests} if form.prices else set()
     entries = {target.service for source in sources for target in source.targets}
     for service in services:
         written = form.services.get(service.name)
-        if (form.prices and service.name in form.prices.requests) or (
-            written is not None
-            and service.name not in entries
-            and not (service.consumes or service.spare)
-            and not written.model_fields_set.intersection(OWN_SERVICE_KEYS)
-            and only_waits(service)
+        if (
+            service.name in priced
+            or (written is not None and written.provider)
+            or (
+                written is not None
+                and written.provider is None
+                and service.name not in entries
+                and not (service.consumes or service.spare)
+                and not written.model_fields_set.intersection(OWN_SERVICE_KEYS)
+                and only_waits(service)
+            )
         ):
             yield service.name
 
@@ -92,18 +115,6 @@ def _memory_limit_gb(service: Service) -> float:
 def _instance_price(service: Service, prices: PricesForm) -> float:
     """Return the monthly price of one instance. One that declares no cores counts as one core."""
     return (prices.core or 0.0) * (service.request_cores or 1.0) + (prices.memory or 0.0) * _memory_limit_gb(service)
-
-
-def _traffic_prices(model: Model, prices: PricesForm, findings: Findings) -> dict[str, float]:
-    if prices.across_zones is None:
-        return {}
-    from sim.scenario.analysis.zone_traffic import bytes_across_zones
-
-    volumes = bytes_across_zones(model)
-    findings.record_setting_effect(
-        prices, ("across_zones",), any(volumes.values()), "no call goes to another zone; remove it"
-    )
-    return {source: volume * prices.across_zones for source, volume in volumes.items() if volume}
 
 
 def _unpriced_names(model: Model, form: ScenarioForm, prices: PricesForm, covered: set[str]) -> Iterator[str]:

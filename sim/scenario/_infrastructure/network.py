@@ -17,8 +17,14 @@ from sim.scenario._sections.machines import DEFAULT_ZONE, PoolForm
 from sim.scenario._sections.traffic import FromForm
 from sim.scenario.findings import Findings
 
-ZONES_COME_FROM = {"nodes": "zones", "services": "zone", "traffic": "from", "network": "between"}
-"""For each section, the key of its entries that names zones."""
+ZONES_COME_FROM = {
+    "nodes": {"zones"},
+    "services": {"zone", "region", "instances"},
+    "stores": {"region", "per", "leader_region", "replicas"},
+    "traffic": {"from"},
+    "network": {"between"},
+}
+"""For each section, the keys of its entries that name zones or regions."""
 MAX_SITES = 500
 """Maximum number of network locations, that is, racks plus zones with nodes or clients outside any rack. Every pair of
 locations has a link."""
@@ -36,9 +42,9 @@ class ZoneSites(Sites):
         """The zone of each site that has nodes."""
         self.clients_in = {source.from_.zone for source in form.traffic.values() if source.from_ and source.from_.zone}
         self.can_judge = not any(
-            gone[0] == section and (len(gone) < 3 or key in gone)
+            gone[0] == section and (len(gone) < 3 or not keys.isdisjoint(gone))
             for gone in findings.removed
-            for section, key in ZONES_COME_FROM.items()
+            for section, keys in ZONES_COME_FROM.items()
         )
         """Whether all zone names could be read."""
         self.region_of |= {clients_site(region): region for region in self.clients_in_regions}
@@ -179,7 +185,7 @@ class ZoneSites(Sites):
         regions."""
         regions = self.form.network.regions
         declared = {zone for pool in self.form.nodes.values() for zone in pool.zones}
-        for region, zones in regions.items() if self.can_judge else ():
+        for region, zones in regions.items() if self.can_judge and not self.places_by_region else ():
             for i, zone in enumerate(zones):
                 if zone not in declared.union(self.all_sites):
                     self.findings.add(
@@ -188,7 +194,7 @@ class ZoneSites(Sites):
         if regions:
             text = "no cross-region link or fault uses the regions; add across_regions: {latency: 40ms}, or"
             useful = self.form.network.across_regions is not None or bool(self.form.failures or self.clients_in_regions)
-            useful |= any(map(self.form.network.has_place, regions))
+            useful |= self.places_by_region or any(map(self.form.network.has_place, regions))
             self.findings.record_setting_effect(self.form, ("network", "regions"), useful, f"{text} remove them")
         for zone in sorted(used - set(self.region_of) - {DEFAULT_ZONE}) if regions else ():
             text = f"zone {zone} is in no region; add it to one of {', '.join(regions)}, or to a region of its own"

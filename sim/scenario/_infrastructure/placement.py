@@ -6,13 +6,22 @@ import heapq
 import math
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from itertools import combinations
 
 from sim.core.words import listed
 from sim.model import EventLoop, Instance, Node, Threads
-from sim.model.forms import MistakeError, inside
-from sim.model.forms.base import read_each, unknown
+from sim.model.forms import MistakeError, MistakesError, inside
+from sim.model.forms.base import Location, read_each, unknown
 from sim.model.machines import Cgroup
+from sim.scenario._infrastructure.regions import (
+    NO_REGIONS,
+    check_region,
+    edge_zone,
+    region_of_each,
+    user_regions,
+    zone_of_each,
+)
 from sim.scenario._infrastructure.sites import Sites
 from sim.scenario._infrastructure.start_slots import StandbySlotPlanner
 from sim.scenario._sections.document import ScenarioForm
@@ -20,6 +29,7 @@ from sim.scenario._sections.machines import DEFAULT_ZONE, PoolForm
 from sim.scenario._sections.processors import cgroup_for_cores, core_limit
 from sim.scenario._sections.services import ServiceForm
 from sim.scenario.findings import Findings
+from sim.systems.stores._placement import PlacedStore, ServerRegion
 from sim.systems.stores.store import Store
 
 NOWHERE = Node("nowhere", DEFAULT_ZONE, 1e9)
@@ -47,6 +57,8 @@ class Placement:
         self.load: Counter[str] = Counter()
         """Number of instances on each node, by node name."""
         self._stores = form.stores
+        self._zones_by_region, self._user_regions = form.network.regions, user_regions(form)
+        self._is_graph = form.network.topology is not None
         self._sharded = {name for name, store in form.stores.items() if getattr(store, "sharding", None)}
         self._primaries: Counter[tuple[str, ...]] = Counter()
         """Number of shards whose first server is in each (zone,) and on each (zone, node)."""
@@ -98,30 +110,121 @@ class Placement:
         """Create the instances of a service and place them on nodes. Instances that are off until an autoscaler starts
         them come last."""
         first_zones = {self._first_zones.get(pool) for pool in form.nodes or ()}
-        hosts = (
-            self._choose_hosts(name, form, count)
-            if form.nodes is None
-            else self.choose_spread_nodes(count, self._eligible_nodes(form), first_zones)
-        )
+        if form._counts_by_region:
+            hosts = self._choose_regional_hosts(name, form, count, first_zones)
+        elif form.nodes is None:
+            hosts = self._choose_hosts(name, form, count)
+        else:
+            hosts = self.choose_spread_nodes(count, self._eligible_nodes(form), first_zones)
         return tuple(self._build_instance(f"{name}-{i}", form, host) for i, host in enumerate(hosts, 1))
 
-    def add_servers(
-        self, name: str, count: int, pools: Sequence[str] | None, key: str, *, flushing: bool, shards: int = 1
-    ) -> tuple[Instance, ...]:
-        """Add the instances of a built-in service, on the given node groups or each on its own host.
+    def _choose_regional_hosts(
+        self, name: str, form: ServiceForm, count: int, first_zones: Collection[str | None]
+    ) -> list[Node]:
+        """Choose the hosts of a service that has a `region`, or a number of instances for each region."""
+        counts = form._counts_by_region
 
-        Raises: MistakesError, located at the key that names the groups.
+        def key_of(region: str) -> Location:
+            return ("region",) if form.region else ("instances", region)
+
+        wanted = [ServerRegion(region, key_of(region)) for region in region_of_each(counts, count)]
+        try:
+            self._check_regions([ServerRegion(region, key_of(region)) for region in counts])
+            if form.nodes is None:
+                return self._create_regional_hosts(name, wanted, _host_cores(form))
+            return self._choose_regional_nodes(wanted, self._eligible_nodes(form), first_zones)
+        except (MistakeError, MistakesError) as error:
+            self.findings.add_error(form, error)
+            return [NOWHERE] * count
+
+    def _check_regions(self, wanted: Sequence[ServerRegion]) -> None:
+        """Raise MistakesError unless the regions exist. It is empty if they could not be read."""
+        self.sites.places_by_region = True
+        if not self.findings.can_judge(("network", "regions")):
+            raise MistakesError([])
+        for region, key in dict.fromkeys(wanted):
+            with inside(*key):
+                check_region(region, self._zones_by_region)
+
+    def _create_regional_hosts(
+        self, name: str, wanted: Sequence[ServerRegion], cores: float, first_zone: str | None = None
+    ) -> list[Node]:
+        if self._is_graph:
+            with inside(*wanted[0].key):
+                raise MistakeError("got a region, but in a graph only nodes have one; give it `nodes` too")
+        zones = {
+            region: sorted(own, key=lambda zone: zone != first_zone) for region, own in self._zones_by_region.items()
+        }
+        return self._create_dedicated_hosts(name, zone_of_each([one.region for one in wanted], zones), cores)
+
+    def _choose_regional_nodes(
+        self, wanted: Sequence[ServerRegion], nodes: Sequence[Node], first_zones: Collection[str | None] = ()
+    ) -> list[Node]:
+        """Choose a node in each wanted region, spread within that region. Raises: MistakesError."""
+        if list(nodes) == [NOWHERE]:
+            return [NOWHERE] * len(wanted)
+        counts, chosen = Counter(one.region for one in wanted), {}
+        for region, key in wanted:
+            if region not in chosen:
+                there = [node for node in nodes if node.region == region and node.name not in self.start_slots.later]
+                if not there:
+                    with inside(*key):
+                        zone = self._zones_by_region[region][0]
+                        raise MistakeError(f"none of its nodes is in {region}; add {zone} to the zones of its nodes")
+                chosen[region] = iter(self.choose_spread_nodes(counts[region], there, first_zones))
+        return [next(chosen[one.region]) for one in wanted]
+
+    def _regions_of_servers(self, store: str, count: int, key: str, *, has_nodes: bool) -> list[ServerRegion]:
+        """Return the region of each server of a store, or none. `key` is the one that would name their nodes."""
+        settings = self._stores.get(store)
+        if not isinstance(settings, PlacedStore):
+            return []
+        if key != "nodes":
+            wanted = [] if has_nodes else settings._auxiliary_regions(count)
+        elif getattr(settings, "per", None) and not self._zones_by_region:
+            with inside("per"):
+                raise MistakeError(f"got region, but there are no regions; {NO_REGIONS}")
+        else:
+            wanted = settings._server_regions(count, list(self._zones_by_region))
+        if wanted:
+            self._check_regions(wanted)
+        return wanted
+
+    def add_servers(
+        self,
+        name: str,
+        count: int,
+        pools: Sequence[str] | None,
+        key: str,
+        *,
+        flushing: bool,
+        shards: int = 1,
+        store: str = "",
+    ) -> tuple[Instance, ...]:
+        """Add the instances of a built-in service of a `store`, on the given node groups or each on its own host.
+
+        Raises: MistakesError, located at the key that names the groups or the regions.
         """
-        if pools is None:
-            hosts = nodes = self._create_dedicated_hosts(name, [DEFAULT_ZONE] * count, 1.0)
+        wanted = self._regions_of_servers(store, count, key, has_nodes=pools is not None)
+        settings, leader_zone = self._stores.get(store), getattr(self._stores.get(name), "leader_zone", None)
+        cores = (settings.cores if key == "nodes" and isinstance(settings, PlacedStore) else None) or 1.0
+        if pools is None and wanted:
+            hosts = nodes = self._create_regional_hosts(name, wanted, cores, leader_zone)
+        elif pools is None:
+            hosts = nodes = self._create_dedicated_hosts(name, [DEFAULT_ZONE] * count, cores)
         else:
             with inside(key):
                 read_each(pools, self._check_pool)
             self.lent.update(pools)
             self.flushed.update(pools if flushing else ())
             nodes = [node for pool in pools for node in self.pools.get(pool, ())] or [NOWHERE]
+        regions = {one.region for one in wanted}
+        if pools is not None and len(regions) == 1 and any(node.region in regions for node in nodes):
+            nodes, wanted = [node for node in nodes if node.region in regions], []
         allowed = self._nodes_for_primaries(name, nodes)
-        if pools is not None:
+        if pools is not None and wanted:
+            hosts = self._choose_regional_nodes(wanted, nodes, [leader_zone])
+        elif pools is not None:
             primaries = [self._choose_primary(allowed) for _ in range(shards)] if allowed else []
             self.load.update(node.name for node in primaries)
             hosts = self.choose_spread_nodes(count, nodes, chosen=primaries)
@@ -198,10 +301,23 @@ class Placement:
 
     def _choose_hosts(self, name: str, form: ServiceForm, count: int) -> list[Node]:
         try:
+            if form.edge:
+                text = "no traffic comes from a region; write from: {region: eu} there, or remove it"
+                self.findings.record_setting_effect(form, ("edge",), bool(self._user_regions), text)
+            if form.edge and self._user_regions:
+                return self._create_edge_hosts(name, count, _host_cores(form))
             return self._create_dedicated_hosts(name, [form.zone or DEFAULT_ZONE] * count, _host_cores(form))
         except MistakeError as error:
             self.findings.add(form, (), error.text, ("nodes",))
             return [NOWHERE] * count
+
+    def _create_edge_hosts(self, name: str, count: int, cores: float) -> list[Node]:
+        """Create hosts next to the users of each region, in zones of their own."""
+        regions = region_of_each(dict.fromkeys(self._user_regions, 1), count)
+        self.sites.region_of |= {edge_zone(region): region for region in regions}
+        hosts = self._create_dedicated_hosts(name, list(map(edge_zone, regions)), cores)
+        self.nodes |= {host.name: replace(host, _is_edge=True) for host in hosts}
+        return [self.nodes[host.name] for host in hosts]
 
     def _create_dedicated_hosts(self, name: str, zones: Sequence[str], cores: float) -> list[Node]:
         """Create one host per instance: name-host-1, name-host-2 … Raises: MistakeError if a node has such a name."""

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from sim.model import Network, Node, Service, Source
 from sim.model.forms.base import MistakeError, inside, unknown
+from sim.scenario._infrastructure.regions import NO_REGIONS, user_regions
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.machines import PoolForm
 from sim.scenario._sections.traffic import FromForm
@@ -32,9 +33,9 @@ class Sites(ABC):
         self.findings = findings
         self.region_of = form.network.region_by_zone
         """The region of each zone."""
-        self.clients_in_regions = {
-            region for source in form.traffic.values() if source.from_ for region in source.from_.region or ()
-        }
+        self.clients_in_regions = set(user_regions(form))
+        self.places_by_region = False
+        """Whether a service or store is placed by region, so that the zones of regions need no other use."""
 
     @abstractmethod
     def pool_positions(self, name: str, pool: PoolForm) -> list[NodePosition]:
@@ -55,8 +56,7 @@ class Sites(ABC):
             for region in where.region or ():
                 is_only_for_users = regions and region not in self.region_of and self.form.network.has_place(region)
                 if region not in regions and not is_only_for_users:
-                    advice = "write regions: {eu: [a, b], us: [c]} in network"
-                    raise MistakeError(unknown("region", region, regions, advice if not regions else ""))
+                    raise MistakeError(unknown("region", region, regions, NO_REGIONS if not regions else ""))
         return tuple((where.region or {}).items())
 
     @abstractmethod

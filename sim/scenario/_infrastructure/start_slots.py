@@ -33,7 +33,9 @@ class StandbySlotPlanner:
         """The nodes that an autoscaler may add later."""
 
     def nodes_of(self, service: ServiceForm) -> list[Node]:
-        return [node for pool in service.nodes or () for node in self._pools.get(pool, ())]
+        nodes = [node for pool in service.nodes or () for node in self._pools.get(pool, ())]
+        counts = service._counts_by_region
+        return [node for node in nodes if not counts or counts.get(node.region or "")]
 
     def is_drained(self, service: ServiceForm) -> bool:
         return any(node.name in hosts for node in self.nodes_of(service) for _, hosts in self._drains)
@@ -93,6 +95,9 @@ class StandbySlotPlanner:
                 findings.record_setting_effect(
                     form, ("services", name, "disruption_budget"), self.is_drained(service), text
                 )
+            if name in standby and sum(map(bool, service._counts_by_region.values())) > 1:
+                text = "got several regions, but its instances can move between nodes, and would leave their region"
+                findings.add(form, ("services", name, "instances"), f"{text}; write one number for all its nodes")
             if standby.get(name, 0) + service.instance_bounds[1] >= MAX_SLOTS and name in standby:
                 text = f"its instances could start in {MAX_SLOTS:,} slots or more; use fewer nodes or instances"
                 findings.add(form, ("services", name, "nodes"), text)

@@ -9,6 +9,7 @@ from pathlib import Path
 from sim.scenario._resolution.validation import ValidationResult, validate_variant
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._variants.patch import PatchProblems, apply_override
+from sim.scenario._variants.regional_counts import keep_regions, regional_services
 from sim.scenario._variants.unknowns import KEY, Corner, Unknown
 from sim.scenario._yaml.tree import YamlMapping, copy_tree, value_at
 from sim.scenario.findings import Finding
@@ -35,6 +36,7 @@ def resolve_with_unknown_values(
     """Resolve a scenario document with its uncertain values set to the given extremes. Services that those values do
     not affect are reused from `like`."""
     tree, problems = copy_tree(tree), PatchProblems()
+    regional = regional_services(tree)
     for unknown, corner in values.items():
         if unknown.entry is not None and corner in unknown.entry:
             value, mark = copy_tree(unknown.entry[corner]), unknown.entry.marks[corner]
@@ -42,6 +44,7 @@ def resolve_with_unknown_values(
                 service.put(unknown.key.rpartition(".")[2], value, mark)
             else:
                 problems.add(apply_override(tree, unknown.key, value, mark))
+    keep_regions(regional, tree)
     return validate_variant(tree, variant, folder, like).with_problems(problems)
 
 

@@ -68,7 +68,9 @@ class RegistryContext:
         self, count: int, nodes: Sequence[str] | None, *, role: str = "", key: str = "nodes", shards: int = 1
     ) -> Service:
         name = self._check_unused(f"{self.name}-{role}" if role else self.name)
-        instances = self.placement.add_servers(name, count, nodes, key, flushing=self.uses_disk, shards=shards)
+        instances = self.placement.add_servers(
+            name, count, nodes, key, flushing=self.uses_disk, shards=shards, store=self.name
+        )
         return self._new_service(name, instances)
 
     def zone_of(self, node: str) -> str:
@@ -111,7 +113,7 @@ class RegistryAdditions:
         """Add a registry or store with its own services. `called` names the services that have callers."""
         self.services += own
         hosts, agents, *_ = *(tuple(i.name for i in service.instances) for service in own), (), ()
-        if type(registry).start is not System.start:
+        if registry._runs_daemons:
             self.components.append(replace(registry, hosts=hosts, agents=agents))
         self.clusters[registry.name] = hosts if registry.has_role(ReplicatedLog) else ()
         if own:

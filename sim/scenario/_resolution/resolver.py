@@ -16,7 +16,7 @@ from sim.model.limits import bounded
 from sim.model.steps._body import BodyTransfer
 from sim.model.steps._process import BACKGROUND
 from sim.model.steps.step import Step, max_loop_depth
-from sim.scenario._calls.cached_blocks import check_cached_blocks
+from sim.scenario._calls.cached_blocks import check_cached_blocks, resolve_refills
 from sim.scenario._calls.caller_scope import CallerScope, contention_factor, cpu_wait_factor
 from sim.scenario._calls.calls import CallPolicyResolver, shared_caches
 from sim.scenario._calls.channels import channel_programs, report_deadlock
@@ -25,6 +25,7 @@ from sim.scenario._calls.elections import leadership_steps, resolve_elections
 from sim.scenario._calls.endpoints import EndpointDirectory
 from sim.scenario._calls.jobs import check_batches, with_job_kinds
 from sim.scenario._calls.localities import check_localities
+from sim.scenario._calls.origins import origin_steps
 from sim.scenario._calls.queues import connect_consumers, resolve_consumed_queues
 from sim.scenario._calls.server_cpu import ServerCpuResolver
 from sim.scenario._infrastructure.billing import check_prices, with_billing
@@ -154,10 +155,11 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     check_disks(form, services, placement, findings)
     check_memory(form, services, placement.nodes, findings)
     check_clocks(form, services, placement, findings)
-    check_prices(form, findings)
+    check_prices(form, everything, findings)
     check_batches(form, everything, findings)
     costs.check(everything, findings)
     check_cached_blocks(callees, everything, sources, findings)
+    refills = resolve_refills(callees, everything, faults, findings)
     check_purges(form, services, findings)
     check_named_keys(form, everything, sources, findings)
     check_fields(form, everything, findings)
@@ -192,6 +194,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
             *_varying_speeds(form, services),
             *workloads,
             *read_models,
+            *refills,
         ),
         directories=tuple(added.directories),
         probes=(*added.probes, *(probe for health in checks for probe in health.probes)),
@@ -258,7 +261,7 @@ def _resolve_endpoints(
     """
     service = scope.caller
     first: tuple[Step, ...] = leadership_steps(name, scope, sessions)
-    last: tuple[Step, ...] = () if service.batch is None else (service.batch,)
+    last: tuple[Step, ...] = (*origin_steps(service, scope), *filter(None, [service.batch]))
     if not service.buffering:
         first, last = (BodyTransfer(is_upload=True), *first), (*last, BodyTransfer(is_upload=False))
     if service.process:

@@ -18,7 +18,9 @@ from sim.model.forms._sharding import Sharding
 from sim.model.steps._effects.coordination import TwoPhaseCommit
 from sim.model.steps._effects.reach import Handlers, handlers_of, reachable_steps, steps_with_keys, transaction_store
 from sim.model.steps.step import walk_steps
+from sim.scenario._infrastructure.regions import with_edge_instances
 from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._sections.prices import PricesForm
 from sim.scenario._variants.shards import SECTIONS, SectionWithShards, with_shard_names
 from sim.scenario._yaml.tree import YamlMapping
 from sim.scenario.findings import Findings
@@ -36,6 +38,7 @@ class ShardPlan:
     """The sharded services and stores of a variant. In `form`, their shards take their places."""
 
     def __init__(self, form: ScenarioForm, findings: Findings) -> None:
+        form = with_edge_instances(form)
         self._written, self._findings = form, findings
         declared = {name: getattr(store, "sharding", None) for name, store in form.stores.items()}
         declared |= {name: service.shards for name, service in form.services.items()}
@@ -100,7 +103,7 @@ class ShardPlan:
             else:
                 shards = self.maps[rollout.service].shards
                 rollouts |= {f"{label} ({shard})": rollout.model_copy(update={"service": shard}) for shard in shards}
-        prices = form.prices and form.prices.model_copy(update={"requests": self._per_shard(form.prices.requests)})
+        prices = form.prices and self._prices_per_shard(form.prices)
         entries = {section: self._per_shard(getattr(form, section)) for section in SECTIONS}
         expanded = form.model_copy(update={**entries, "rollouts": rollouts, "prices": prices})
         assert isinstance(form.given, YamlMapping)
@@ -110,6 +113,22 @@ class ShardPlan:
             labels = {label: label.rpartition(" (")[0] for label in rollouts if label not in form.rollouts}
             tree["rollouts"] = SectionWithShards(tree["rollouts"], labels)
         return expanded
+
+    def _prices_per_shard(self, prices: PricesForm) -> PricesForm:
+        """Return the prices in which each shard has those of its service or store, unless it has its own."""
+
+        def expanded(entries: Mapping[str, float]) -> dict[str, float]:
+            found = {}
+            for reference, price in entries.items():
+                name, dot, endpoint = reference.partition(".")
+                for shard in self.maps[name].shards if name in self.maps else [name]:
+                    found[shard + dot + endpoint] = entries.get(shard + dot + endpoint, price)
+            return found
+
+        by_name = {
+            key: value for key in ("requests", "egress", "storage") if isinstance(value := getattr(prices, key), dict)
+        }
+        return prices.model_copy(update={key: expanded(entries) for key, entries in by_name.items()})
 
     def _per_shard(self, entries: Mapping[str, Any]) -> dict[str, Any]:
         """Return a section with each sharded entry repeated for its shards, which are adjacent and in order."""

@@ -27,6 +27,7 @@ from sim.scenario._sections.document import AUTO, ScenarioForm
 from sim.scenario._sections.services import ServiceForm
 from sim.scenario._sections.traffic import TrafficForm
 from sim.scenario._variants.patch import PatchProblems
+from sim.scenario._variants.traffic_defaults import with_traffic_defaults
 from sim.scenario._yaml.reader import Problem, parse_yaml_value
 from sim.scenario._yaml.tree import (
     SourceMark,
@@ -95,7 +96,9 @@ def validate_variant(
 
     Services that are unchanged from `like` are not read again.
     """
+    document, replaced_defaults = with_traffic_defaults(document)
     document, problems = with_profiles(document)
+    problems.idle |= replaced_defaults
     result = _validate_with_profiles(document, variant, folder, like).with_problems(problems)
     # A profile serves many systems, so it is usual that some of its keys have no effect in this one.
     return replace(result, idle={mark: text for mark, text in result.idle.items() if not mark.profile})
@@ -104,8 +107,8 @@ def validate_variant(
 def _validate_with_profiles(
     document: YamlMapping, variant: str, folder: Path | None, like: ScenarioForm | None
 ) -> ValidationResult:
-    context = {"folder": folder, "labels": _bits_of_labels(document), READ: _reusable_forms(document, like)}
     left_out: dict[SourceMark, str] = {}
+    context = {"folder": folder, "labels": _bits_of_labels(document), READ: _reusable_forms(document, like)}
     while True:
         try:
             form = ScenarioForm.model_validate(document, context=context)

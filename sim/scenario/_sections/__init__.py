@@ -2,6 +2,7 @@
 
 - `document`: The schema of a scenario file: its sections, keys, defaults and shorthands.
 - `services`: The scenario section `services`.
+- `instances`: The key `instances` of a service: a number, or a number for each region.
 - `service_parts`: The forms and field types of the values inside a service: endpoints, concurrency, consumers,
   channels and probes.
 - `processors`: Read and resolve the service keys `cores` and `scheduler`: its CPU allocation, and how its threads

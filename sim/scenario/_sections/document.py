@@ -43,7 +43,7 @@ from sim.scenario._sections.prices import PricesForm
 from sim.scenario._sections.profiles import ProfileForm
 from sim.scenario._sections.rollouts import RolloutForm
 from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
-from sim.scenario._sections.traffic import TrafficForm
+from sim.scenario._sections.traffic import TrafficDefaultsForm, TrafficForm
 from sim.systems.failures import Faults
 from sim.systems.failures.chaos import ChaosForm
 from sim.systems.registries import RegistryField, StoreField
@@ -205,6 +205,9 @@ class DefaultsForm(Form):
     shape = "a mapping such as {calls: {timeout: 250ms}}"
 
     calls: CallPolicyForm = declare_optional("the default policy for all calls", "{timeout: 250ms}", CallPolicyForm())
+    traffic: TrafficDefaultsForm | None = declare_optional(  # type: ignore[valid-type]
+        "keys for all traffic classes, except `to` and `arrivals`", "{from: {region: eu}}"
+    )
 
 
 Rate = Annotated[float, *parameter_field(Parameter("rate", above=0.0))]
@@ -306,7 +309,9 @@ class ScenarioForm(Form):
         left_out="no latency",
     )
     defaults: DefaultsForm = declare_optional(
-        "`calls:`, the default policy for all calls", "{calls: {timeout: 250ms}}", DefaultsForm()
+        "`calls:`, the default policy for all calls, and `traffic:`, keys for all traffic classes",
+        "{calls: {timeout: 250ms}}",
+        DefaultsForm(),
     )
     profiles: dict[Identifier, ProfileForm] = declare_optional(
         "your own profiles, beside those of `dsim list profiles`", "{backend: {service: {keep_alive: 60s}}}", {}

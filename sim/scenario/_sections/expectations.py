@@ -2,6 +2,7 @@
 
 expect:
   - availability >= 99.5% and errors < 0.1%           # every variant, all traffic taken together
+  - shoppers.eu.p99 < 300ms                           # the users of one region
   - worker.thumbnail.p99 < 10s                        # one flow
   - {variant: two_zones, that: shoppers.p99 < 50% of one_zone, after: 70s}
 """
@@ -55,6 +56,8 @@ _FLOW_METRICS = (
     *("availability", "errors", "offered", "throughput", "goodput", "backlog", "stale"),
 )
 """The metrics that a claim about a flow can use."""
+_REGION_METRICS = tuple(metric for metric in _FLOW_METRICS if metric not in ("backlog", "stale"))
+"""The metrics that a claim about the users of one region can use."""
 _FACTOR = Parameter("percentage", above=0.0)
 
 
@@ -67,6 +70,8 @@ class ClaimContext:
     run: RunPlan | None
     consumers: Collection[str] | None = None
     flows: Collection[_FlowName] | None = None
+    regional: Collection[str] = ()
+    """The users of each traffic class in each of its regions, as `feed.eu`."""
 
 
 def subject_error(
@@ -75,10 +80,16 @@ def subject_error(
     sources: Collection[str] | None,
     consumers: Collection[str] | None,
     flows: Collection[_FlowName] | None = (),
+    regional: Collection[str] = (),
 ) -> str:
-    """Return the error for `name.metric` if there is no such traffic class, consumer or flow, or else ""."""
+    """Return the error for `name.metric` if there is no such traffic class, region, consumer or flow, or else ""."""
     if name and _FlowName.is_reference(name):
-        return "" if flows is None else _flow_error(name, flows)
+        if flows is None:
+            return ""
+        is_flow = any(flow.is_meant_by(name) for flow in flows)
+        if not is_flow and name.partition(".")[0] in (sources or ()) and regional:
+            return _region_error(metric, name, regional)
+        return _flow_error(name, flows)
     if CLAIMED[metric]._of_consumers:
         advice = f"{metric} is measured for each service with `consume`"
         return (
@@ -88,9 +99,21 @@ def subject_error(
         )
     if name is None or sources is None or name in sources:
         return ""
+    if in_region := [users for users in regional if users.partition(".")[2] == name]:
+        return f"got {name}, which is a region; must follow a traffic class; write e.g. {in_region[0]}.{metric}"
     return unknown("source", name, sources) + (
         f"; for a consumer, write e.g. {name}.delivery_p99" if name in (consumers or ()) else ""
     )
+
+
+def _region_error(metric: str, reference: str, regional: Collection[str]) -> str:
+    """Return the error for a claim about `CLASS.REGION`, or an empty string."""
+    source, _, region = reference.partition(".")
+    if reference not in regional:
+        known = [users.partition(".")[2] for users in regional if users.partition(".")[0] == source]
+        advice = "" if known else f"write e.g. from: {{region: {region}}} in it"
+        return unknown(f"region of {source}", region, known, advice)
+    return "" if metric in _REGION_METRICS else f"got {metric} for a region; must be {listed(_REGION_METRICS, 'or')}"
 
 
 def _flow_error(reference: str, flows: Collection[_FlowName]) -> str:
@@ -229,7 +252,8 @@ def _parse_expectation(item: Any, variants: Mapping[str, ClaimContext], explored
         claims = [replace(claim, **given) for claim in parse_claims(form.that)]
         for claim in claims:
             _check_names(claim, form.variant, variants)
-            is_flow = _FlowName.is_reference(claim.source or "")
+            is_regional = any(known.flows is None or claim.source in known.regional for known in variants.values())
+            is_flow = _FlowName.is_reference(claim.source or "") and not is_regional
             if (CLAIMED[claim.metric].whole_run_only or is_flow) and (form.after, form.before) != (None, None):
                 subject = claim.source if is_flow else claim.metric
                 raise MistakeError(f"got {subject}, which is measured only over the whole run; remove after and before")
@@ -248,7 +272,11 @@ def _check_names(claim: Claim, variant: str | None, variants: Mapping[str, Claim
         raise MistakeError(f"got {claim.of}, compared with itself; must be another variant")
     for name in () if claim.source is None else [variant, claim.of] if variant else variants:
         known = variants[name] if name else None
-        if known and (error := subject_error(claim.metric, claim.source, known.sources, known.consumers, known.flows)):
+        if known and (
+            error := subject_error(
+                claim.metric, claim.source, known.sources, known.consumers, known.flows, known.regional
+            )
+        ):
             note = f" (in variant {name})" if len(variants) > 1 else ""
             raise MistakeError(error + note)
 

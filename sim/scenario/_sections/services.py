@@ -33,6 +33,7 @@ from sim.model.forms.fields import (
     Flag,
     Identifier,
     Probability,
+    Size,
     TimeoutField,
     choice_field,
     count_field,
@@ -63,6 +64,7 @@ from sim.model.steps._process import BACKGROUND, OWN_ENDPOINT, PROCESSES, corout
 from sim.model.steps.batch import Batching
 from sim.scenario._profiles.names import ProfileName
 from sim.scenario._sections import fan_out  # noqa: F401 (registers its steps)
+from sim.scenario._sections.instances import InstanceCount, read_counts_by_region
 from sim.scenario._sections.machines import MAX_NODES
 from sim.scenario._sections.processors import CoresField, SchedulerField
 from sim.scenario._sections.service_parts import (
@@ -85,15 +87,17 @@ EVERY_CALLEE = "default"
 INLINE = ("cpu", "io", "fail")
 """The step keys that may be written directly in a service, in the order in which they run."""
 _ONLY_BATCH = {
-    "allOf": [{"required": ["batch"]}],
+    "allOf": [at_least_one_key_rule("batch", "origin")],
     "not": at_least_one_key_rule("endpoints", "steps", "process", *INLINE),
 }
 """The schema of a service without steps. A plain `required` would make a variant's `batch` replace the steps."""
 _ONLY_PROFILE = {
     "allOf": [{"required": ["profile"]}],
-    "not": at_least_one_key_rule("endpoints", "steps", "process", "batch", *INLINE),
+    "not": at_least_one_key_rule("endpoints", "steps", "process", "batch", "origin", *INLINE),
 }
 """The schema of a service that leaves its steps to its profile."""
+_OTHER_PLACEMENTS = (("zone", "region"), ("nodes", "edge"), ("zone", "edge"), ("region", "edge"))
+"""Pairs of keys that each say where a service runs."""
 
 
 Scale = Annotated[float, *parameter_field(Parameter("percentage", at_least=0.0, at_most=MOST_LOAD))]
@@ -150,8 +154,8 @@ class ServiceForm(Form):
     zone: Identifier | None = declare_optional(
         "the zone of the service's dedicated hosts; cannot be combined with `nodes`", "a", left_out="`default`"
     )
-    instances: Annotated[int, *count_field(1, MAX_NODES)] = declare_optional(
-        "the number of instances, named `api-1`, `api-2` …", 3, 1
+    instances: InstanceCount = declare_optional(
+        "the number of instances, named `api-1`, `api-2` …; or one for each region: `{us: 3, eu: 2}`", 3, 1
     )
     shards: Annotated[Sharding | None, *parameter_field(Parameter("shards", of=Sharding))] = declare_optional(
         MEANING, 4, left_out="not sharded"
@@ -294,6 +298,18 @@ class ServiceForm(Form):
     workers: dict[Identifier, WorkersForm] = declare_optional(
         "the workers that receive from channels", "{resizers: {count: 4, range: jobs, steps: [{cpu: 5ms}]}}", {}
     )
+    region: Identifier | None = declare_optional(
+        "the region of all its instances, which are spread over its zones", "eu", left_out="that of its nodes or zone"
+    )
+    edge: Flag = declare_optional(
+        "one instance next to the users of each region, which survives an `outage` of that region", True, False
+    )
+    origin: Reference | None = declare_optional("the endpoint that it calls for the requests that miss", "media.get")
+    hits: Probability | None = declare_optional("the share of requests that it answers without its `origin`", "95%")
+    provider: Flag | None = declare_optional(
+        "whether someone else operates it, so that its instances cost nothing", True, left_out="inferred; see `prices`"
+    )
+    stored: Size | None = declare_optional("the data that it holds, for `prices.storage`", "200TB")
 
     rules = (
         {
@@ -306,7 +322,8 @@ class ServiceForm(Form):
                 _ONLY_PROFILE,
             ]
         },
-        {"not": {"required": ["nodes", "zone"]}},
+        *({"not": {"required": list(pair)}} for pair in (("nodes", "zone"), *_OTHER_PLACEMENTS)),
+        {"dependentRequired": {"origin": ["hits"], "hits": ["origin"]}},
         {"properties": {"endpoints": {"minProperties": 1}}},
     )
 
@@ -320,6 +337,13 @@ class ServiceForm(Form):
     def initial_instances(self) -> int:
         """The initial number of instances, at least one."""
         return self.instances if "instances" in self.given else max(self.instance_bounds[0], 1)
+
+    @property
+    def _counts_by_region(self) -> dict[str, int]:
+        """The initial number of instances in each region; empty unless the service is placed by region."""
+        if isinstance(written := self.given.get("instances"), Mapping):
+            return read_counts_by_region(written)
+        return {self.region: self.initial_instances} if self.region else {}
 
     @property
     def is_elastic(self) -> bool:
@@ -357,7 +381,7 @@ class ServiceForm(Form):
                 yield InputProblem((f"{kind}_probe", "endpoint"), unknown("endpoint", probe.endpoint, names))
         inline = [key for key in INLINE if key in self.given]
         styles = [key for key in ("endpoints", "steps") if key in self.given] + ([listed(inline)] if inline else [])
-        if not styles and self.batch is None and self.process is None:
+        if not styles and self.batch is None and self.process is None and self.origin is None:
             text = "has nothing to do; must have endpoints:, steps:, or some of cpu:, io: and fail:"
             yield InputProblem((), f"{text}; write e.g. cpu: exponential(5ms)")
         if len(styles) > 1:
@@ -370,6 +394,8 @@ class ServiceForm(Form):
             yield InputProblem(
                 ("zone",), f"got a zone together with nodes: {', '.join(self.nodes)}, which set the zones; remove zone"
             )
+        yield from self._placement_problems()
+        yield from self._origin_problems()
         yield from self._process_problems()
         yield from self._limit_problems()
         yield from self._slowdown_problems()
@@ -392,6 +418,26 @@ class ServiceForm(Form):
         has_steps = not self.process or any(key in self.given for key in ("steps", *INLINE))
         written = self.endpoints or (["main"] if has_steps and self._steps_are_main else [])
         return list(dict.fromkeys([*coroutines, *written]))
+
+    def _placement_problems(self) -> Iterator[InputProblem]:
+        for first, second in _OTHER_PLACEMENTS:
+            if getattr(self, first) and getattr(self, second):
+                yield InputProblem((second,), f"got {first} and {second}, which each say where it runs; remove one")
+        for key in ("zone", "region") if isinstance(self.given.get("instances"), Mapping) else ():
+            if key in self.given:
+                yield InputProblem((key,), f"got {key}, but instances has a number for each region; remove {key}")
+        for key in ("instances", "spare", "autoscale") if self.edge else ():
+            if key in self.given:
+                text = "a service at the edge has one instance for each region with users; remove it"
+                yield InputProblem((key,), text, is_idle=True)
+
+    def _origin_problems(self) -> Iterator[InputProblem]:
+        if self.origin is not None and self.hits is None:
+            text = "the key hits is missing, the share of requests that do not reach the origin; write e.g. hits: 95%"
+            yield InputProblem(("hits",), text, "95%")
+        if self.origin is None and self.hits is not None:
+            text = "the key origin is missing, the endpoint that a miss calls; write e.g. origin: media.get"
+            yield InputProblem(("hits",), text)
 
     def _process_problems(self) -> Iterator[InputProblem]:
         if self.process is None and self.message_cpu is not None:

@@ -22,6 +22,7 @@ from sim.model.forms.fields import (
     Probability,
     custom_parser_metadata,
     declare_optional,
+    make_form_subclass,
     read_identifier,
     read_reference,
     require,
@@ -192,3 +193,22 @@ class TrafficForm(CallPolicyForm):
             yield InputProblem(("tenants",), "a request's tenant is its key; remove key or tenants")
         if self.tenants and self.tenants.name == "sequential":
             yield InputProblem(("tenants",), "got sequential keys, which never repeat; write key instead of tenants")
+
+
+OWN_KEYS = ("to", "arrivals")
+"""The keys that each traffic class must have itself."""
+TrafficDefaultsForm = make_form_subclass(
+    {
+        name: (field.annotation, field)
+        for name, field in TrafficForm.model_fields.items()
+        if name not in OWN_KEYS and name not in CallPolicyForm.model_fields
+    },
+    "TrafficDefaultsForm",
+    CallPolicyForm,
+    {
+        "__module__": __name__,
+        "shape": "a mapping such as {from: {region: eu}, timeout: 2s}",
+        "known_as": dict.fromkeys(OWN_KEYS, "it in each traffic class"),
+    },
+)
+"""The form of `defaults.traffic`: all other keys of a traffic class."""

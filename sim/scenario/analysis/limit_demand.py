@@ -16,6 +16,7 @@ from sim.core.station_kinds import INSTANCE_CAPACITIES
 from sim.model import Service, Tcp
 from sim.model.limits import LIMITS
 from sim.model.limits.limit_req import CLIENT, LimitReq
+from sim.model.services import _NEAREST_ROLE
 from sim.model.steps._effects.outbox import Relay
 from sim.model.steps.batch import Batching
 from sim.model.steps.call import Call
@@ -85,7 +86,7 @@ def _connection_limits(flows: ModelFlows) -> Iterator[StationDemand]:
 
 def _servers_of(service: Service, endpoint: str) -> str:
     role = next(one.role for one in service.endpoints if one.name == endpoint)
-    return f"a {role} of {service.name}" if role else service.name
+    return f"a {'server' if role == _NEAREST_ROLE else role} of {service.name}" if role else service.name
 
 
 def _batches(flows: ModelFlows) -> Iterator[StationDemand]:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from sim.model import CallPolicy, Endpoint, Model, Node, PluginChoice, Service, clients_site
-from sim.model.services import _LEADER_ROLE
+from sim.model.services import _LEADER_ROLE, _NEAREST_ROLE
 from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.connections import max_reachable_servers
 from sim.scenario.analysis.network_latency import NetworkPaths
@@ -38,12 +38,20 @@ class InstanceRouting:
         entered = {target.service for source in model.sources if source.regions for target in source.targets}
         self._entered = entered & (looked_up | model._listed_across_regions)
         self._looked_up = looked_up
+        self._served_nearby = {
+            (service.name, endpoint.name)
+            for service in model.services
+            for endpoint in service.endpoints
+            if service._is_per_region or endpoint.role == _NEAREST_ROLE
+        }
+        """The endpoints of stores at which each caller uses only its nearest region."""
 
     def is_evenly_distributed(self, callee: EndpointName, policy: CallPolicy) -> bool:
         """Return whether calls go to all instances, wherever they come from."""
         by_level = bool(_supported_localities(policy))
         is_pinned = max_reachable_servers(policy, 1) < len(self._idle[callee])
-        return not (by_level or is_pinned or self._idle[callee].any() or callee[0] in self._entered)
+        is_regional = callee[0] in self._entered or callee in self._served_nearby
+        return not (by_level or is_pinned or self._idle[callee].any() or is_regional)
 
     def instance_shares(
         self, caller: InstanceLocations, callee: EndpointName, locations: InstanceLocations, policy: CallPolicy
@@ -58,7 +66,11 @@ class InstanceRouting:
         by_level = bool(_supported_localities(policy)) and not weighted
         rows = [
             self._nearby_server_mask(
-                site, locations.site, usual, self._enters_nearby(site, callee[0], policy), by_level
+                site,
+                locations.site,
+                usual,
+                callee in self._served_nearby or self._enters_nearby(site, callee[0], policy),
+                by_level,
             )
             for site in caller.site
         ]
@@ -109,6 +121,8 @@ def _standby_mask(service: Service, endpoint: Endpoint, nodes: Mapping[str, Node
     whose role (primary or replica) does not serve that endpoint."""
     if endpoint.role == _LEADER_ROLE:
         return np.arange(len(service.instances)) > 0
+    if endpoint.role == _NEAREST_ROLE:
+        return np.zeros(len(service.instances), bool)
     if service.has_primary:
         is_first = np.arange(len(service.instances)) == 0
         return np.asarray(is_first if endpoint.role else ~is_first)

@@ -69,12 +69,13 @@ def read_goals(
     variants: Collection[str],
     consumers: Sequence[str] = (),
     flows: Collection[_FlowName] = (),
+    regional: Collection[str] = (),
 ) -> tuple[CapacityGoal, ...]:
     """Parse a claim in the syntax of `expect:`, for a variant with these traffic classes. Raises: DsimError."""
     try:
         claims = parse_claims(text)
         for claim in claims:
-            _check_searchable(claim, sources, variants, consumers, flows)
+            _check_searchable(claim, sources, variants, consumers, flows, regional)
     except MistakeError as error:
         raise DsimError(f"the claim {text!r}: {error.text}") from error
     return tuple(CapacityGoal(claim, (claim.source,) if claim.source else tuple(sources)) for claim in claims)
@@ -86,12 +87,13 @@ def _check_searchable(
     variants: Collection[str],
     consumers: Sequence[str],
     flows: Collection[_FlowName],
+    regional: Collection[str],
 ) -> None:
     source, measure = claim.source, CLAIMED[claim.metric]
     good = ">" if measure.better == "more" else "<"
     if source in variants and source not in (*sources, *consumers):
         raise MistakeError(f"{source} is a variant, not a class of traffic; leave it out and add --variant {source}")
-    if error := subject_error(claim.metric, source, sources, consumers, flows):
+    if error := subject_error(claim.metric, source, sources, consumers, flows, regional):
         raise MistakeError(error)
     if claim.of is not None:
         raise MistakeError(f"{claim.text} compares two variants, whose loads would both change; {EXAMPLE}")

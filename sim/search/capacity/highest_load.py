@@ -98,7 +98,14 @@ def find_capacity(
             "traffic: is missing, so there is no load to raise; add traffic, or sweep a process's parameter"
         )
     goals = {
-        name: read_goals(claim, [s.name for s in model.sources], scenario.variants, model._consumers, flows_in(model))
+        name: read_goals(
+            claim,
+            [s.name for s in model.sources],
+            scenario.variants,
+            model._consumers,
+            flows_in(model),
+            model._regional_users,
+        )
         for name, model in models.items()
     }
     found, without, is_interrupted = [], {}, False

@@ -213,7 +213,10 @@ class FaultTargetIndex:
         """Return the hosts of a zone, rack or region, in scenario order. Raises MistakeError."""
         assert kind in AREAS
         found = self._in_area(kind, name)
-        hosts = tuple(node for node in self.nodes if node in found)
+        is_region = kind == "region"
+        hosts = tuple(
+            node.name for node in self.nodes.values() if node.name in found and not (is_region and node._is_edge)
+        )
         if not hosts:
             raise MistakeError(f"got {name}, which has clients but no nodes; must have nodes; remove it")
         return hosts

@@ -73,6 +73,8 @@ def read_store(value: Any, info: ValidationInfo) -> System:
 
     def read(name: str, given: Mapping[str, Any]) -> System:
         registry = _read_kind_with_settings(STORES, "store", name, given, info)
+        if problems := list(registry._placement_contradictions(given)):
+            raise MistakesError(problems)
         if idle := [key for key in given if key in registry.of_discovery]:
             text = "a store only keeps locks; remove it"
             raise MistakesError([InputProblem((key,), text, is_idle=True) for key in idle])

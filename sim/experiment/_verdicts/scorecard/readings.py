@@ -410,7 +410,7 @@ def _asked_readings(results: Replications, variant: str, questions: Sequence[Que
         if _FlowName.is_reference(source):
             flows = flows_of_run(results.of(variant)[0]).items()
             keys = {str(name): Flow(name, scope.kind == "flow") for name, scope in flows if name.is_meant_by(source)}
-            subjects = list(keys)
+            subjects = [source] if not keys and source.partition(".")[0] in classes else list(keys)  # a region
         elif source:
             subjects = [source] if source in (consumers if measure._of_consumers else classes) else []
         elif measure._of_consumers:

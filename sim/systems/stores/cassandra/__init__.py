@@ -31,11 +31,11 @@ from sim.model.steps.step import Step
 from sim.systems._data.value_store import ValueEndpoints, ValueStore
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 from sim.systems.roles import PartitionedOperation, PartitionLayout
+from sim.systems.stores._placement import PlacedStore
 from sim.systems.stores.cassandra import failures  # noqa: F401 (registers its measure)
 from sim.systems.stores.cassandra.consistency import LEVELS, Level, required_responses
 from sim.systems.stores.cassandra.keyspace import partition_of
 from sim.systems.stores.cassandra.steps import OPERATIONS, _Coordinate, _Respond
-from sim.systems.stores.store import Store
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -55,7 +55,7 @@ class PartitionCapacity(Settings):
 
 
 @dataclass(frozen=True)
-class Cassandra(Store, ValueStore):
+class Cassandra(PlacedStore, ValueStore):
     """A cluster in which each key has several replicas, all of which accept reads and writes."""
 
     kind = "cassandra"

@@ -23,6 +23,7 @@ from sim.model.steps.cpu import Cpu
 from sim.model.steps.enqueue import Enqueue
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 from sim.systems.roles import BrokerCounter, PartitionLayout
+from sim.systems.stores._placement import PlacedStore
 from sim.systems.stores.kafka import properties
 from sim.systems.stores.kafka.settings import ALL, DELIVERY_S, Poll, Topic
 from sim.systems.stores.store import BrokerStore
@@ -35,7 +36,7 @@ DEDICATED_HOSTS = "hosts of their own"
 
 
 @dataclass(frozen=True, kw_only=True)
-class Kafka(BrokerStore):
+class Kafka(PlacedStore, BrokerStore):
     kind = "kafka"
     _holds_data = True
     versions: ClassVar = {

@@ -31,6 +31,7 @@ from sim.model.steps.hooked import Hooked
 from sim.model.steps.step import Step
 from sim.systems._data.value_store import ValueEndpoints, ValueStore
 from sim.systems.registries.form import RegistryScope
+from sim.systems.stores._placement import RegionalCache
 from sim.systems.stores.memcached import _entries  # noqa: F401 (registers its hook)
 from sim.systems.stores.memcached.commands import MemcachedDelete, MemcachedGet, MemcachedSet
 from sim.systems.stores.memcached.slabs import (
@@ -42,14 +43,13 @@ from sim.systems.stores.memcached.slabs import (
     page_bytes,
     slab_class_of,
 )
-from sim.systems.stores.store import CacheStore
 
 if TYPE_CHECKING:
     from sim.systems._data.direct import DirectAccess
 
 
 @dataclass(frozen=True)
-class Memcached(CacheStore, ValueStore):
+class Memcached(RegionalCache, ValueStore):
     kind = "memcached"
     _value_endpoints = ValueEndpoints(write="set", reads=("get",), commands=("delete",))
     versions: ClassVar = {"1.6": {}}

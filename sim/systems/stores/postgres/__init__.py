@@ -19,7 +19,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, ClassVar, Literal, get_args
+from typing import TYPE_CHECKING, Any, ClassVar, Literal, Self, get_args
 
 from sim.core._tuning import CONCURRENCY_CAP, INTERVAL, LEASE
 from sim.core.distributions import Constant, Distribution
@@ -32,16 +32,17 @@ from sim.model.forms._initial_data import data_setting
 from sim.model.forms._sharding import Sharding, shards_setting
 from sim.model.forms.base import InputProblem
 from sim.model.machines import Threads
+from sim.model.services import _NEAREST_ROLE
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
 from sim.model.steps.replicate import Replicate
 from sim.systems._data.value_store import ValueEndpoints, ValueStore
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
-from sim.systems.stores.postgres import row_versions, wal
+from sim.systems.stores._placement import PlacedStore, ServerRegion
+from sim.systems.stores.postgres import _replicas, row_versions, wal
 from sim.systems.stores.postgres._tables import Table
 from sim.systems.stores.postgres.pgbouncer import PgBouncer
 from sim.systems.stores.postgres.roles import REPLICA
-from sim.systems.stores.store import Store
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -49,6 +50,7 @@ if TYPE_CHECKING:
 _PATRONI = "Patroni 3.2.2, Dynamic Configuration Settings"
 REPLAY_S = 20e-6
 """Seconds that a replica's startup process takes to replay one write."""
+_REPLICA_READS = "read_stale", "read_nearest"
 Commit = Literal["off", "local", "remote_write", "on", "remote_apply"]
 
 
@@ -83,7 +85,7 @@ class StreamedLog(Log):
 
 
 @dataclass(frozen=True)
-class Postgres(Store, ValueStore):
+class Postgres(PlacedStore, ValueStore):
     """A PostgreSQL database in which one primary at a time serves reads and writes."""
 
     kind = "postgres"
@@ -96,13 +98,20 @@ class Postgres(Store, ValueStore):
     has_transactions = True
     _replication_keys = ("replicas", "synchronous", "lag", "maximum_lag", "ttl")
     _value_endpoints = ValueEndpoints(write="write", reads=("read", "read_stale"))
+    _declared_only = ("read_nearest",)
     _has_compare_and_set = True
     _has_client_while_resharded = False
     uses_disk = True
     keeps = "rows"
 
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that its servers run on", None)
-    replicas: int = setting("integer", "servers that follow the primary", 1, at_least=0, at_most=MAX_SERVERS - 1)
+    replicas: int = setting(
+        _replicas.KIND,
+        "servers that follow the primary: a number, or the region of each: `[eu, eu]`",
+        1,
+        at_least=0,
+        at_most=MAX_SERVERS - 1,
+    )
     synchronous: Literal["off", "remote_write", "on", "remote_apply"] = choice_setting(
         "what commits wait for at replicas", "off", "remote_write", "on", "remote_apply"
     )
@@ -163,9 +172,19 @@ class Postgres(Store, ValueStore):
         "named", "initial rows and unique columns, for processes", None, of=Table, example="{stock: {rows: 10}}"
     )
     data: Mapping[str, Any] | None = data_setting("table_rows")
+    primary: str | None = setting("name", "a shorter name for `leader_region`", None, example="eu")
+    _replica_regions: tuple[str, ...] = ()
+    """The region of each replica, if `replicas` names them."""
+
+    @classmethod
+    def made(cls, version: str, values: Mapping[str, Any], /, **others: Any) -> Self:
+        if isinstance(regions := values.get("replicas"), tuple):
+            return super().made(version, {**values, "replicas": len(regions)}, _replica_regions=regions, **others)
+        return super().made(version, values, **others)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "members", 1 + self.replicas)
+        object.__setattr__(self, "leader_region", self.leader_region or self.primary)
 
     @classmethod
     def deployed(cls, instances: int, settings: str) -> dict[str, Any]:
@@ -209,6 +228,35 @@ class Postgres(Store, ValueStore):
             text = f"got {format_duration(self.ttl_s)}; must be at least {format_duration(least_s)}"
             yield InputProblem(("ttl",), f"{text}, which is loop_wait + 2 × retry_timeout, as Patroni demands")
 
+    def _placement_contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
+        yield from super()._placement_contradictions(given)
+        if self.primary not in (None, self.leader_region):
+            yield InputProblem(
+                ("primary",), f"got {self.primary}, but leader_region is {self.leader_region}; remove one"
+            )
+        if self._replica_regions and not (self.leader_region or self.region):
+            yield InputProblem(("replicas",), "got regions, but the primary has none; write e.g. primary: us")
+        if self.region and self.leader_region not in (None, self.region):
+            text = f"got {self.region}, but the primary is in {self.leader_region}"
+            yield InputProblem(("region",), f"{text}; remove it, and write replicas: [{self.region}]")
+
+    @property
+    def _stored_copies(self) -> int:
+        return self.members
+
+    def _server_regions(self, count: int, regions: Sequence[str]) -> list[ServerRegion]:
+        """Replicas without regions of their own are in the primary's region, or anywhere on the store's nodes."""
+        if not self._replica_regions and (self.nodes or not self.leader_region):
+            return super()._server_regions(count, regions)
+        key = next(key for key in ("primary", "leader_region", "region") if getattr(self, key))
+        primary = ServerRegion(getattr(self, key), (key,))
+        replicas = [ServerRegion(region, ("replicas", n)) for n, region in enumerate(self._replica_regions)]
+        return [primary, *(replicas or [primary] * self.replicas)]
+
+    def _auxiliary_regions(self, count: int) -> list[ServerRegion]:
+        """With replicas in other regions, the DCS stands for a quorum that survives the loss of any one region."""
+        return [] if self._replica_regions else super()._auxiliary_regions(count)
+
     def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
         return (AuxiliaryService(self.name, "dcs", explains_outages=True),) if self.replicas else ()
 
@@ -219,10 +267,17 @@ class Postgres(Store, ValueStore):
         return servers, scope.servers(1, self.dcs_nodes, role="dcs", key="dcs_nodes")
 
     def endpoints(self) -> tuple[Endpoint, ...]:
-        """Return the endpoints. The primary serves all but `read_stale`, which goes to a replica if there is one."""
+        """Return the endpoints. The primary serves all but `read_stale`, which goes to a replica if there is one,
+        and `read_nearest`, which goes to the healthy servers of the nearest region."""
         read = Endpoint("read", (Cpu(self.read_cpu),))
         write = Endpoint("write", (Cpu(self.write_cpu), Replicate(self.wal_bytes)))
-        return read, write, replace(read, name="read_stale", role=REPLICA if self.replicas else read.role)
+        stale = replace(read, name="read_stale", role=REPLICA if self.replicas else read.role)
+        return (
+            read,
+            write,
+            stale,
+            replace(read, name="read_nearest", role=_NEAREST_ROLE if self.replicas else read.role),
+        )
 
     def serving(self, servers: Service) -> Service:
         commit = "local" if self.synchronous == "off" else self.synchronous
@@ -237,30 +292,30 @@ class Postgres(Store, ValueStore):
 
     def adapt_to_calls(self, servers: Service, called: Collection[str]) -> Service:
         """Add the wait of a commit for a lagging replica, and the steps that find stale reads if there can be any."""
-        read, write, read_stale = servers.endpoints
+        read, write, *others = (one for one in servers.endpoints if one.name != "read_nearest" or one.name in called)
         if self.lag is not None and self.synchronous == "remote_apply":
             write = replace(write, steps=(*write.steps, Io(self.lag, activity=_waits.COMMIT)))
-        servers = replace(servers, endpoints=(read, write, read_stale))
+        servers = replace(servers, endpoints=(read, write, *others))
         return self._with_version_steps(servers) if self._has_replica_reads(called) else servers
 
     def adapt_to_caches(self, servers: Service, called: Collection[str], cached: Collection[str]) -> Service:
         """Add the steps that find stale reads if a cache can hold rows that are written."""
-        is_cached = "write" in called and ("read" in cached or "read_stale" in cached)
+        is_cached = "write" in called and any(name in cached for name in ("read", *_REPLICA_READS))
         return self._with_version_steps(servers) if is_cached and not self._has_replica_reads(called) else servers
 
     def _has_replica_reads(self, called: Collection[str]) -> bool:
         """Return whether replicas are read while the primary is written."""
-        return self.replicas > 0 and "write" in called and "read_stale" in called
+        return self.replicas > 0 and "write" in called and any(name in called for name in _REPLICA_READS)
 
     def _with_version_steps(self, servers: Service) -> Service:
-        read, write, read_stale = servers.endpoints
+        read, write, *others = servers.endpoints
         lag = None if self.synchronous == "remote_apply" else self.lag
         check = row_versions.TrackVersion(row_versions.CHECK_READ, lag)
-        read, read_stale = (replace(endpoint, steps=(*endpoint.steps, check)) for endpoint in (read, read_stale))
+        read, *others = (replace(endpoint, steps=(*endpoint.steps, check)) for endpoint in (read, *others))
         work, *commit = write.steps
         begin = row_versions.BeginWrite(row_versions.BEGIN_WRITE)
         end = row_versions.TrackVersion(row_versions.ACKNOWLEDGE_WRITE)
-        return replace(servers, endpoints=(read, replace(write, steps=(work, begin, *commit, end)), read_stale))
+        return replace(servers, endpoints=(read, replace(write, steps=(work, begin, *commit, end)), *others))
 
     @classmethod
     def _access_class(cls) -> type[DirectAccess]:

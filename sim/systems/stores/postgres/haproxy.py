@@ -3,7 +3,8 @@
 Follows Patroni's extras/confd/templates/haproxy.tmpl: `option httpchk`, `inter 3s fall 3 rise 2 on-marked-down
 shutdown-sessions`. When a health check marks a server down, all open calls to it end as `reset`. A client that wants a
 replica gets the primary if there is none, as with libpq's `target_session_attrs=prefer-standby` (PostgreSQL 17, section
-32.1.2).
+32.1.2). A client that wants the nearest server accepts either role, and uses the healthy servers of the nearest region
+that has any.
 
 Departure from the real system: the proxy adds no network hop.
 """
@@ -13,9 +14,11 @@ from __future__ import annotations
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any
 
+from sim.engine._control.regions import in_nearest_region
 from sim.engine._control.timers import SkippablePeriodicRequest
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
+from sim.model.services import _NEAREST_ROLE
 from sim.systems.registries.probing import HealthState
 
 if TYPE_CHECKING:
@@ -32,6 +35,7 @@ class Haproxy(Daemon):
         self.view = f"{settings.name}/{role}" if role else settings.name
         super().__init__(cluster, host, f"{self.view}/haproxy")
         self.servers, self.wants_primary = settings.hosts, not role
+        self._wants_nearest = role == _NEAREST_ROLE
         self.primary = settings.hosts[0]
         """The server that most recently reported itself as primary."""
         self._timers: list[SkippablePeriodicRequest] = []
@@ -45,12 +49,14 @@ class Haproxy(Daemon):
         """Start the health checks. The proxy is older than its client's process, so it already knows the roles."""
         if self.is_old:
             primary = self.servers[0]
-            self.verdicts = {s: HealthState(RISE, FALL, (s == primary) == self.wants_primary) for s in self.servers}
+            self.verdicts = {s: HealthState(RISE, FALL, self._accepts(s == primary)) for s in self.servers}
         else:
             roles = {server: member.is_primary for server, member in self._members.items() if member.is_up}
             self.primary = next((server for server in roles if roles[server]), self.primary)
             self.verdicts = {
-                server: HealthState.initial_state(RISE, FALL, is_healthy=roles.get(server) == self.wants_primary)
+                server: HealthState.initial_state(
+                    RISE, FALL, is_healthy=server in roles and self._accepts(roles[server])
+                )
                 for server in self.servers
             }
         self._publish()
@@ -61,6 +67,10 @@ class Haproxy(Daemon):
             for s in self.servers
         ]
 
+    def _accepts(self, is_primary: bool) -> bool:
+        """Return whether a server that responds with this role passes the check."""
+        return self._wants_nearest or is_primary == self.wants_primary
+
     def resume_checks(self) -> None:
         """Stop skipping health checks, because a server's role is about to change."""
         for timer in self._timers:
@@ -70,7 +80,7 @@ class Haproxy(Daemon):
         """Return a server's Patroni if checking it again would change nothing."""
         verdict, members = self.verdicts[server], self._members
         primaries = [host for host, member in members.items() if member.is_primary]
-        is_known = verdict.is_healthy == ((server in primaries) == self.wants_primary) and not verdict.contrary_results
+        is_known = verdict.is_healthy == self._accepts(server in primaries) and not verdict.contrary_results
         return members[server] if is_known and primaries == [self.primary] and self._pending[server] <= 1 else None
 
     def _check(self, server: str) -> None:
@@ -83,14 +93,15 @@ class Haproxy(Daemon):
         if is_new:
             self.primary = server
             self._publish()
-        if self.verdicts[server].record_result(
-            answer.outcome == "ok" and answer.message.is_primary == self.wants_primary
-        ):
+        if self.verdicts[server].record_result(answer.outcome == "ok" and self._accepts(answer.message.is_primary)):
             self._publish()
             if not self.verdicts[server].is_healthy:
                 self.cluster.cut_sessions(self.host, self.view, server)
 
     def _publish(self) -> None:
         healthy = [server for server, verdict in self.verdicts.items() if verdict.is_healthy]
+        if self._wants_nearest:
+            network = self.cluster.env.tables.model.network
+            healthy = in_nearest_region(self.cluster.hosts, network, self.host, healthy)
         others = [] if self.wants_primary else [self.primary]
         self.cluster.publish(self.host, self.view, healthy or others)

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
+from sim.model.services import _NEAREST_ROLE
 from sim.systems.stores.postgres import dcs
 from sim.systems.stores.postgres.dcs import AcquireLeaderLock, DcsState, RenewLeaderLock, SetFailoverCandidates
 from sim.systems.stores.postgres.haproxy import Haproxy
@@ -281,7 +282,7 @@ class Database:
         watchers = tuple(f"{host}/{NAME}" for host in settings.hosts)
         dcs.Dcs(cluster, settings.agents[0], settings.ttl_s, watchers, state)
         self.members = [Patroni(cluster, host, settings, self) for host in settings.hosts]
-        for role in ("", REPLICA):
+        for role in ("", REPLICA, _NEAREST_ROLE):
             for client in cluster.clients_of(f"{settings.name}/{role}" if role else settings.name):
                 self._proxies.append(Haproxy(cluster, client, settings, role))
 

@@ -30,12 +30,13 @@ from sim.model.forms.base import InputProblem
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.enqueue import Enqueue
 from sim.systems.registries.form import RegistryScope
+from sim.systems.stores._placement import PlacedStore
 from sim.systems.stores.rabbitmq.rules import _MAX_MESSAGE_BYTES, MessageQueue, QuorumQueues
 from sim.systems.stores.store import BrokerStore
 
 
 @dataclass(frozen=True, kw_only=True)
-class Rabbitmq(BrokerStore):
+class Rabbitmq(PlacedStore, BrokerStore):
     kind = "rabbitmq"
     _holds_data = True
     versions: ClassVar = {"4.3": {}, "4.2": {}}

@@ -28,9 +28,11 @@ from sim.model.forms.base import InputProblem
 from sim.model.machines import EventLoop, Threads
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
+from sim.model.steps.lock import lock_steps_in
 from sim.model.steps.step import Step
 from sim.systems._data.value_store import ValueEndpoints, ValueStore
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
+from sim.systems.stores._placement import RegionalCache
 from sim.systems.stores.redis import _entries  # noqa: F401 (registers its hook)
 from sim.systems.stores.redis.commands import (
     LFU,
@@ -43,7 +45,6 @@ from sim.systems.stores.redis.commands import (
     RedisGet,
     RedisSet,
 )
-from sim.systems.stores.store import CacheStore
 
 if TYPE_CHECKING:
     import asyncio
@@ -71,7 +72,7 @@ class Wait(Settings):
 
 
 @dataclass(frozen=True)
-class RedisCache(CacheStore, ValueStore):
+class RedisCache(RegionalCache, ValueStore):
     kind = "redis"
     _value_endpoints = ValueEndpoints(write="set", reads=("get",), commands=("delete",))
     _has_compare_and_set = True
@@ -164,6 +165,9 @@ class RedisCache(CacheStore, ValueStore):
             if count > self.replicas:
                 text = f"asks for {count} of {self.replicas} replicas, so every write would fail"
                 yield InputProblem((key,), f"{text}; write replicas: {count}, or remove it")
+        if self.per and self.members > 1:
+            key = "replicas" if self.replicas else "shards"
+            yield InputProblem((key,), f"got {key} with per: region, which gives each region one server; remove one")
         if self.shards == 2:
             yield InputProblem(("shards",), "got 2; must be 1, or at least 3, as Redis Cluster demands")
         if self.members > MAX_SERVERS:
@@ -218,7 +222,8 @@ class RedisCache(CacheStore, ValueStore):
         serving = EventLoop() if self.wait else Threads(workers=1)
         servers = scope.servers(self.members, self.nodes, shards=self.shards)
         servers = replace(servers, concurrency=serving, replicas=self.members - self.shards)
-        nodes, key = (self.nodes, "nodes") if self.sentinel_nodes is None else (self.sentinel_nodes, "sentinel_nodes")
+        shares_nodes = self.nodes is not None and self.sentinel_nodes is None
+        nodes, key = (self.nodes, "nodes") if shares_nodes else (self.sentinel_nodes, "sentinel_nodes")
         return (
             (servers, scope.servers(self.sentinels, nodes, role="sentinel", key=key))
             if self.has_sentinels
@@ -242,6 +247,14 @@ class RedisCache(CacheStore, ValueStore):
         if "processes" in cluster.components:
             self._access_class()  # imports redis-py and fakeredis, which must not happen in simulated code
         cluster.components[self.name] = RedisStoreDeployment(cluster, self)
+        super().start(cluster)
+
+    def objections(self, services: Sequence[Service]) -> Iterator[str]:
+        yield from super().objections(services)
+        for service in services if self.per else ():
+            if any(lock.store == self.name for lock in lock_steps_in(service.steps)):
+                text = f"has a server in each region, so a lock of {service.name} would not exclude other regions"
+                yield f"{text}; add a store without `per` for the locks"
 
     @property
     def room_bytes(self) -> float:

@@ -18,7 +18,7 @@ from sim.core.parameters import setting
 from sim.model import Service
 from sim.model.forms.base import InputProblem
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
-from sim.systems.stores.store import Store
+from sim.systems.stores._placement import PlacedStore
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -32,7 +32,7 @@ RETRIES, FOR_EVER = 3, -1
 
 
 @dataclass(frozen=True)
-class Redlock(Store):
+class Redlock(PlacedStore):
     """A Redlock store: locks held on a majority of independent Redis servers."""
 
     kind = "redlock"

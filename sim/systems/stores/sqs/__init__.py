@@ -23,13 +23,14 @@ from sim.model.forms.base import InputProblem
 from sim.model.steps.enqueue import Enqueue
 from sim.systems.base import RegistryScope
 from sim.systems.roles import BrokerCounter
+from sim.systems.stores._placement import PlacedStore
 from sim.systems.stores.sqs.rules import SqsRules
 from sim.systems.stores.sqs.settings import SqsConsumer, SqsQueue
 from sim.systems.stores.store import BrokerStore
 
 
 @dataclass(frozen=True, kw_only=True)
-class Sqs(BrokerStore):
+class Sqs(PlacedStore, BrokerStore):
     kind = "sqs"
     _holds_data = True
     traced_as = "aws_sqs"
