@@ -35,6 +35,8 @@ class Node:
     """The rate of the node's network interface in each direction, in bits per second; None if it is unlimited."""
     _is_edge: bool = False
     """Whether the node stands next to the users of its region, outside the region's data centres."""
+    _is_managed: bool = False
+    """Whether the node stands for a provider's servers in all zones of its region, and so is in none of them."""
 
     def __post_init__(self) -> None:
         if not self.site:

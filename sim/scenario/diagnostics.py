@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from sim.core.names import CallName
 from sim.core.numbers import format_configured_duration
-from sim.core.units import format_bit_rate, format_share
+from sim.core.units import format_bit_rate, format_share, format_size
 from sim.engine.sampling.eligibility import sampling_obstacle
 from sim.model import CallPolicy, Model, Threads
 from sim.model._default_health import services_with_default_health
@@ -19,6 +20,7 @@ from sim.scenario._infrastructure.billing import only_waits
 from sim.scenario._infrastructure.matrix_notes import matrix_notes
 from sim.scenario._resolution.estimates import ADVICE, estimate_caveats
 from sim.scenario._resolution.load_files import load_file_caveats
+from sim.scenario._resolution.resolver import DEFAULT_BYTES
 from sim.scenario._sections.machines import NetworkForm
 from sim.scenario.notes import Caveat, Note, _Clarification
 from sim.systems._sharding.steps import Broadcast
@@ -81,6 +83,7 @@ def _collect_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Ca
         (_shrinking_key_subsets, "Keys keep their instances, so set the autoscaler's min to the service's instances"),
         (_broadcasts_to_functions, "Nobody can address the instances of a function; write call instead"),
         (_caches_that_stay_warm, "A real cache starts empty; write e.g. refills_in: 1min beside hits"),
+        (_egress_without_sizes, "Write the size of its responses, e.g. response: 200kB"),
         (estimate_caveats, ADVICE),
     ):
         for variant in variants:
@@ -96,9 +99,17 @@ def _caches_that_stay_warm(model: Model) -> Iterator[str]:
     for service in model.services if model.faults else ():
         for block in walk_steps(service.steps):
             if isinstance(block, CachedBlock) and block.hits and block.refill_s is None:
-                store = stores[block.ask.service]
+                store, hits = stores[block.ask.service], format_share(block.hits)
                 for fault in restarting_faults(store, model.faults)[:1]:
-                    yield f"hits: {format_share(block.hits)} keeps {store.name} warm, although “{fault.name}” restarts it"
+                    yield f"hits: {hits} keeps {store.name} warm, although “{fault.name}” restarts it"
+
+
+def _egress_without_sizes(model: Model) -> Iterator[str]:
+    """Yield a warning for each service whose egress has a price, although no size of its responses is given."""
+    priced = {CallName.parse(call).to.service for call in model.billing.egress_prices}
+    for service in (service for service in model.services if service.name in priced):
+        if all(endpoint.response_bytes == DEFAULT_BYTES for endpoint in service.endpoints):
+            yield f"the egress of {service.name} is priced at the default of {format_size(DEFAULT_BYTES)} per response"
 
 
 def _shrinking_key_subsets(model: Model) -> Iterator[str]:

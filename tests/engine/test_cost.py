@@ -72,7 +72,9 @@ traffic: {users: {to: api, arrivals: constant(100/s)}}
 
 def test_the_answer_names_the_currency_and_what_has_no_price():
     line = answer(run("prices={currency: EUR, memory: 3/month}"), "baseline").lines["Monthly cost"]
-    assert line.startswith("12 EUR") and line.endswith("not priced: db")
+    assert line.startswith("12 EUR") and line.endswith(
+        "not priced: db, requests to psp, traffic between zones and egress of api"
+    )
 
 
 def test_claims_about_cost_survive_a_result_folder(tmp_path):

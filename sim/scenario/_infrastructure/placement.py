@@ -18,6 +18,7 @@ from sim.scenario._infrastructure.regions import (
     NO_REGIONS,
     check_region,
     edge_zone,
+    managed_zone,
     region_of_each,
     user_regions,
     zone_of_each,
@@ -131,7 +132,7 @@ class Placement:
         try:
             self._check_regions([ServerRegion(region, key_of(region)) for region in counts])
             if form.nodes is None:
-                return self._create_regional_hosts(name, wanted, _host_cores(form))
+                return self._create_regional_hosts(name, wanted, _host_cores(form), is_managed=bool(form.provider))
             return self._choose_regional_nodes(wanted, self._eligible_nodes(form), first_zones)
         except (MistakeError, MistakesError) as error:
             self.findings.add_error(form, error)
@@ -147,11 +148,19 @@ class Placement:
                 check_region(region, self._zones_by_region)
 
     def _create_regional_hosts(
-        self, name: str, wanted: Sequence[ServerRegion], cores: float, first_zone: str | None = None
+        self,
+        name: str,
+        wanted: Sequence[ServerRegion],
+        cores: float,
+        first_zone: str | None = None,
+        *,
+        is_managed: bool,
     ) -> list[Node]:
         if self._is_graph:
             with inside(*wanted[0].key):
                 raise MistakeError("got a region, but in a graph only nodes have one; give it `nodes` too")
+        if is_managed:
+            return self._create_outer_hosts(name, [one.region for one in wanted], cores, is_edge=False)
         zones = {
             region: sorted(own, key=lambda zone: zone != first_zone) for region, own in self._zones_by_region.items()
         }
@@ -209,7 +218,8 @@ class Placement:
         settings, leader_zone = self._stores.get(store), getattr(self._stores.get(name), "leader_zone", None)
         cores = (settings.cores if key == "nodes" and isinstance(settings, PlacedStore) else None) or 1.0
         if pools is None and wanted:
-            hosts = nodes = self._create_regional_hosts(name, wanted, cores, leader_zone)
+            is_managed = isinstance(settings, PlacedStore) and settings._is_managed
+            hosts = nodes = self._create_regional_hosts(name, wanted, cores, leader_zone, is_managed=is_managed)
         elif pools is None:
             hosts = nodes = self._create_dedicated_hosts(name, [DEFAULT_ZONE] * count, cores)
         else:
@@ -305,18 +315,19 @@ class Placement:
                 text = "no traffic comes from a region; write from: {region: eu} there, or remove it"
                 self.findings.record_setting_effect(form, ("edge",), bool(self._user_regions), text)
             if form.edge and self._user_regions:
-                return self._create_edge_hosts(name, count, _host_cores(form))
+                regions = region_of_each(dict.fromkeys(self._user_regions, 1), count)
+                return self._create_outer_hosts(name, regions, _host_cores(form), is_edge=True)
             return self._create_dedicated_hosts(name, [form.zone or DEFAULT_ZONE] * count, _host_cores(form))
         except MistakeError as error:
             self.findings.add(form, (), error.text, ("nodes",))
             return [NOWHERE] * count
 
-    def _create_edge_hosts(self, name: str, count: int, cores: float) -> list[Node]:
-        """Create hosts next to the users of each region, in zones of their own."""
-        regions = region_of_each(dict.fromkeys(self._user_regions, 1), count)
-        self.sites.region_of |= {edge_zone(region): region for region in regions}
-        hosts = self._create_dedicated_hosts(name, list(map(edge_zone, regions)), cores)
-        self.nodes |= {host.name: replace(host, _is_edge=True) for host in hosts}
+    def _create_outer_hosts(self, name: str, regions: Sequence[str], cores: float, *, is_edge: bool) -> list[Node]:
+        """Create a host in each of `regions` but in none of its declared zones: at the edge, or of a provider."""
+        zones = list(map(edge_zone if is_edge else managed_zone, regions))
+        self.sites.region_of |= dict(zip(zones, regions, strict=True))
+        hosts = self._create_dedicated_hosts(name, zones, cores)
+        self.nodes |= {host.name: replace(host, _is_edge=is_edge, _is_managed=not is_edge) for host in hosts}
         return [self.nodes[host.name] for host in hosts]
 
     def _create_dedicated_hosts(self, name: str, zones: Sequence[str], cores: float) -> list[Node]:

@@ -17,6 +17,11 @@ def edge_zone(region: str) -> str:
     return f"{region}-edge"
 
 
+def managed_zone(region: str) -> str:
+    """Return the zone of the providers in a region, which survive the loss of any of its zones."""
+    return f"{region}-managed"
+
+
 def user_regions(form: ScenarioForm) -> list[str]:
     """Return the regions that have users, in the order of the file."""
     origins = (source.from_ for source in form.traffic.values() if source.from_)

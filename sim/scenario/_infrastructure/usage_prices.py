@@ -46,28 +46,28 @@ class UsagePrices:
             self._name_unpriced_traffic(has_region_price=region_price is not None)
         if zone_price is None and region_price is None:
             return {}
-        from sim.scenario.analysis.zone_traffic import bytes_across_zones
+        from sim.scenario.analysis.zone_traffic import _volumes_by_source
 
-        near = bytes_across_zones(self._model)
-        far = dict.fromkeys(near, 0.0) if region_price is None else bytes_across_zones(self._model, only_regions=True)
-        near = {source: max(volume - far[source], 0.0) for source, volume in near.items()}
-        for key, volumes, area in (("across_zones", near, "zone"), ("across_regions", far, "region")):
+        volumes = _volumes_by_source(self._model)
+        crosses_regions = any(far for _, far in volumes.values())
+        crosses_zones = any(near for near, _ in volumes.values()) or (crosses_regions and region_price is None)
+        for key, is_used, area in (
+            ("across_zones", crosses_zones, "zone"),
+            ("across_regions", crosses_regions, "region"),
+        ):
             if getattr(self._prices, key) is not None:
                 text = f"no call goes to another {area}; remove it"
-                self._findings.record_setting_effect(self._prices, (key,), any(volumes.values()), text)
-        return {
-            source: near[source] * (zone_price or 0.0) + far[source] * (region_price or 0.0)
-            for source in near
-            if near[source] or far[source]
-        }
+                self._findings.record_setting_effect(self._prices, (key,), is_used, text)
+        near_price = zone_price or 0.0
+        far_price = near_price if region_price is None else region_price
+        return {source: near * near_price + far * far_price for source, (near, far) in volumes.items() if near or far}
 
     def _name_unpriced_traffic(self, *, has_region_price: bool) -> None:
         hosts = {instance.node for service in self._model.services for instance in service.instances}
         nodes = [node for node in self._model.nodes if node.name in hosts and not node._is_edge]
-        zones = {(node.region, node.zone) for node in nodes if node.zone != DEFAULT_ZONE}
-        regions = {region for region, _ in zones}
-        areas = ["zones"] if len(zones) > len(regions) else []
-        areas += ["regions"] if len(regions) > 1 and not has_region_price else []
+        zones = {(node.region, node.zone) for node in nodes if node.zone != DEFAULT_ZONE and not node._is_managed}
+        areas = ["zones"] if len(zones) > len({region for region, _ in zones}) else []
+        areas += ["regions"] if len({node.region for node in nodes if node.region}) > 1 and not has_region_price else []
         if any(section == "services" for (section, _), _, _ in self._calls):
             self._leave_out("traffic between", areas)
 

@@ -62,7 +62,7 @@ from sim.model.machines import (
 )
 from sim.model.steps._process import BACKGROUND, OWN_ENDPOINT, PROCESSES, coroutines_in
 from sim.model.steps.batch import Batching
-from sim.scenario._profiles.names import ProfileName
+from sim.scenario._profiles.names import BUILT_IN, ProfileName
 from sim.scenario._sections import fan_out  # noqa: F401 (registers its steps)
 from sim.scenario._sections.instances import InstanceCount, read_counts_by_region
 from sim.scenario._sections.machines import MAX_NODES
@@ -113,6 +113,8 @@ class ServiceForm(Form):
         "threads": "concurrency: {threads: {workers: 64}}",
         "gomaxprocs": "scheduler: {go: {gomaxprocs: 4}}",
         "resources": "cores: {request: 100m, limit: 500m}",
+        "per": "instances: {us: 3, eu: 3}",
+        **{name: f"endpoints: {{{name}: [{{io: 40ms}}]}}" for name in ("get", "put")},
         "latency": "io: 5ms for a wait, or cpu: 5ms for work",
         **dict.fromkeys(("preStop", "pre_stop", "lifecycle"), "stop: {pre_stop: 5s}"),
         **dict.fromkeys(("terminationGracePeriodSeconds", "grace_period", "grace"), "stop: {grace: 30s}"),
@@ -130,6 +132,8 @@ class ServiceForm(Form):
 
     @classmethod
     def place_of(cls, key: str) -> str:
+        if key in BUILT_IN:
+            return f"write profile: {key}, and put its keys beside that"
         if key in CallPolicyForm.model_fields:
             return f"put it where the calls are made: calls: {{NAME: {{{key}: …}}}} in a caller, or in traffic"
         return super().place_of(key)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 import numpy as np
 
 from sim.model import Model
@@ -9,19 +11,37 @@ from sim.scenario.analysis.link_demand import bits_between_sites
 from sim.scenario.analysis.operational import analyse_model
 
 
-def bytes_across_zones(model: Model, *, only_regions: bool = False) -> dict[str, float]:
-    """Return the mean bytes that one request sends between nodes in different zones, by traffic class. With
-    `only_regions`, these zones must be in different regions. What goes to the edge is egress, and not counted."""
+class _Volumes(NamedTuple):
+    """The mean bytes that one request sends between nodes."""
+
+    within_regions_bytes: float
+    """Between the zones of one region, or zones without a region."""
+    across_regions_bytes: float
+
+
+def bytes_across_zones(model: Model) -> dict[str, float]:
+    """Return the mean bytes that one request sends between nodes in different zones, by traffic class."""
+    return {source: sum(volumes) for source, volumes in _volumes_by_source(model).items()}
+
+
+def _volumes_by_source(model: Model) -> dict[str, _Volumes]:
+    """Return the data that crosses zones, by traffic class.
+
+    What goes to the edge is egress, and is not counted. Nor is what goes to a provider in the same region.
+    """
     with np.errstate(invalid="ignore", over="ignore"):
         analysis = analyse_model(model)
         paths = analysis.times.paths
-        zone_of = {
-            node.site: (node.region or "") if only_regions else node.zone for node in model.nodes if not node._is_edge
-        }
-        zones = np.array([zone_of.get(site, "") for site in paths.all[: paths.ends]])
-        crosses = (zones[:, None] != zones) & (zones != "") & (zones[:, None] != "")
-        return {
-            source.name: float(bits_between_sites(analysis.model, analysis.traffic, analysis.times, n)[crosses].sum())
-            / 8
-            for n, source in enumerate(model.sources)
-        }
+        nodes = [node for node in model.nodes if not node._is_edge]
+
+        def differ(area_by_site: dict[str, str]) -> np.ndarray:
+            areas = np.array([area_by_site.get(site, "") for site in paths.all[: paths.ends]])
+            return np.asarray((areas[:, None] != areas) & (areas != "") & (areas[:, None] != ""))
+
+        far = differ({node.site: node.region or "" for node in nodes})
+        near = differ({node.site: node.zone for node in nodes if not node._is_managed}) & ~far
+        found = {}
+        for number, source in enumerate(model.sources):
+            bits = bits_between_sites(analysis.model, analysis.traffic, analysis.times, number)
+            found[source.name] = _Volumes(float(bits[near].sum()) / 8, float(bits[far].sum()) / 8)
+        return found

@@ -28,6 +28,8 @@ from sim.systems.base import System
 
 MAX_SERVERS = 100
 """Limit on the servers of a registry, far above real deployments; each server talks to all others."""
+_OBJECT_STORES = ("object_storage", "object-storage", "object_store", "object-store", "s3")
+"""Names under which users look for an object store among the kinds of store."""
 
 
 @dataclass(frozen=True)
@@ -72,6 +74,9 @@ def read_store(value: Any, info: ValidationInfo) -> System:
     """Parse an entry of `stores`, in the same syntax as `read_registry`."""
 
     def read(name: str, given: Mapping[str, Any]) -> System:
+        if name in _OBJECT_STORES and name not in STORES:
+            example = "{profile: object-store, region: us, stored: 200TB, endpoints: {get: [{io: 40ms}]}}"
+            raise MistakeError(f"got {name}, which is a service with a profile; write {example} under services")
         registry = _read_kind_with_settings(STORES, "store", name, given, info)
         if problems := list(registry._placement_contradictions(given)):
             raise MistakesError(problems)

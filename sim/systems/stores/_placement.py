@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from sim.core.parameters import SIZE, setting, words
 from sim.model import Service
@@ -25,6 +25,9 @@ class ServerRegion(NamedTuple):
 @dataclass(frozen=True, kw_only=True)
 class PlacedStore(Store):
     """A store whose servers can be given a region and cores."""
+
+    _is_managed: ClassVar[bool] = False
+    """Whether a provider spreads it over the zones of its region, so that it survives the loss of one."""
 
     region: str | None = setting("name", "the region of its servers", None, example="eu", left_out="near all regions")
     cores: float | None = setting(

@@ -1,0 +1,12 @@
+description: An object store with the endpoints `get` and `put`, and no limit on requests. Give it `region` and `stored`.
+version: Amazon S3 Standard
+evidence: documentation
+sources:
+  - Amazon S3 User Guide, "Best practices design patterns - optimizing Amazon S3 performance", which gives roughly 100
+    to 200 ms for small objects. It also gives 3,500 PUT and 5,500 GET per second for each prefix, which is left out.
+  - That this range is uniform, and the same for `get` and `put`, is an assumption. Write your own times if you have any.
+service:
+  provider: true
+  endpoints:
+    get: {steps: [{io: {uniform: {min: 100ms, max: 200ms}}}]}
+    put: {steps: [{io: {uniform: {min: 100ms, max: 200ms}}}]}
