@@ -55,6 +55,9 @@ class FaultInjector:
         self._slowed: dict[int, ActiveEffects] = {}
         self._paces: dict[str, ActiveEffects] = {}
         """The active speed factors of each instance."""
+        self._error_shares: dict[str, ActiveEffects] = {}
+        self._services_with_errors = set[str]()
+        """The services of which a fault has made an instance return errors."""
         self._neighbours: dict[str, ActiveEffects] = {}
         """The cores that noisy neighbours demand on each node. Together they act as one neighbour."""
         self.starts = ColdStartRunner(env)
@@ -212,6 +215,16 @@ class FaultInjector:
         if name not in self._paces:
             self._paces[name] = ActiveEffects(lambda factors: control(loop.SET_PACE, row, amount=prod(factors)))
         return self._paces[name].add(factor)
+
+    def _fail_requests(self, service: str, name: str, share: float) -> Undo:
+        """Make an instance answer a share of its requests with an error. Overlapping faults draw independently."""
+        row = self._tables.state["instance"][self._instance_row(name)]
+
+        def apply(shares: list[float]) -> None:
+            row["error_share"] = 1.0 - prod(1.0 - one for one in shares)
+
+        self._services_with_errors.add(service)
+        return self._error_shares.setdefault(name, ActiveEffects(apply)).add(share)
 
     def slow_disk(self, name: str, factor: float) -> Undo:
         """Run a node's disk at `factor` times its speed. Overlapping factors multiply."""

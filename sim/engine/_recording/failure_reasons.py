@@ -115,7 +115,9 @@ class FailureReasons:
     def _of_steps(self, call: CallEdge, service: Service) -> Iterator[Reason]:
         endpoints = (one for version in service._versions for one in version.endpoints if one.name == call.endpoint)
         found = (reason for one in endpoints for step in walk_steps(one.steps) for reason in step._own_reasons())
-        return (reason for reason in found if reason.kind != "barrier" or reason.subject in self._barriers)
+        yield from (reason for reason in found if reason.kind != "barrier" or reason.subject in self._barriers)
+        if service.name in self._cluster._services_with_errors:
+            yield Reason("injected")
 
     @cached_property
     def _barriers(self) -> set[str]:

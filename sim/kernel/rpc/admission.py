@@ -5,6 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address
+from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.metrics._flows import count_wait
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
@@ -28,6 +29,8 @@ from sim.kernel.state.rows import attach_to_instance, detach_from_instance
 from sim.kernel.state.tables import STATE, annex
 
 NO_SLO = float("inf")
+_ERROR_SALT = np.uint64(0x4552524F52)
+"""Derives the draw of the fault `errors` from the random key of an attempt."""
 
 
 @kernel(i8, STATE, i8, i8, i8, i8, f8)
@@ -261,6 +264,9 @@ def deliver_request(S, row):
     elif S.ties and tied_requests.has_started_elsewhere(S, row):
         count_unserved_request(S, row, codes.CANCELLED)
         send_response(S, row, codes.CANCELLED)
+    elif instance.error_share != 0.0 and uniform(derive(task.fresh, _ERROR_SALT), 0) < instance.error_share:
+        count_unserved_request(S, row, codes.ERROR)
+        send_response(S, row, codes.ERROR)
     elif S.edge[task.edge].in_transaction:
         admit_request(S, row)
         call_compiled_unit(S, S.reports, codes.ADMITTED, row, 0)

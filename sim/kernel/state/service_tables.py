@@ -52,6 +52,7 @@ INSTANCE = row(
     ("cold_speed", "f8"),  # upper bound of its own speed while `cold_requests` is above 0
     ("cold_requests", "i8"),  # requests that it still has to serve until it is warm
     ("pace", "f8"),  # 1, or less while a fault slows the whole process
+    ("error_share", "f8"),  # of the requests that a fault makes it fail on arrival
     ("slowdown", "i8"),  # offset in the data of the slowdown factors for 0, 1, 2 … tasks present
     ("slowest", "i4"),  # number of tasks above which the slowdown is constant; 0: no slowdown
     ("drift", "i4"),  # number of its clock's drift among the model's; 0: none

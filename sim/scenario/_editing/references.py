@@ -6,7 +6,18 @@ import re
 from typing import Any
 
 _CALLEES = ("services", "stores", "calls", "consume", "to")
-_TARGETS = ("crash", "restart", "pause", "slow", "stress", "slow_disk", "memory_pressure", "clock_jump", "node")
+_TARGETS = (
+    "crash",
+    "restart",
+    "pause",
+    "slow",
+    "errors",
+    "stress",
+    "slow_disk",
+    "memory_pressure",
+    "clock_jump",
+    "node",
+)
 _USES = (
     "call",
     "scatter",

@@ -1,6 +1,12 @@
 """Fault injection. Each kind of fault is one file, imported here, that defines its scenario keys and its effect."""
 
-from sim.systems.failures import _clock_drift, _intercept, _messages, _replica_lag  # noqa: F401 (they register faults)
+from sim.systems.failures import (  # noqa: F401 (they register faults)
+    _clock_drift,
+    _errors,
+    _intercept,
+    _messages,
+    _replica_lag,
+)
 from sim.systems.failures.clock_jump import ClockJump
 from sim.systems.failures.common_cause import Together
 from sim.systems.failures.crash import Crash

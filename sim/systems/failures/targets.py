@@ -55,6 +55,11 @@ def _read_area(value: Any) -> GroupName:
         return GroupName(kind, read_identifier(name))
 
 
+def _read_machine_or_area(value: Any) -> TargetName | LeaderName | GroupName:
+    is_area = isinstance(value, Mapping) and any(key in AREAS for key in value)
+    return _read_area(value) if is_area else _read_target(value)
+
+
 def _read_areas(value: Any) -> Any:
     """Parse one or more zones, racks or regions; `{zone: [a, b]}` counts as a list."""
     if isinstance(value, Mapping) and len(value) == 1 and isinstance(names := next(iter(value.values())), list):
