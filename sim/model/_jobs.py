@@ -25,7 +25,8 @@ class ItemBatch(Settings):
 
 @dataclass(frozen=True, slots=True)
 class JobBackoff(Settings):
-    """The delay before retry n (1, 2 …) is min(max_s, initial_s·factor^(n-1)), randomized by `jitter`.
+    """The delay before retry n (1, 2 …) is min(max_s, initial_s·factor^(n-1) + (n-1)^power), randomized by `jitter`,
+    plus a uniform time of up to n·spread_s.
 
     The defaults are those of `retry_backoff=True` in Celery 5.2.6 (`celery/app/autoretry.py`). Celery rounds
     a random delay to whole seconds.
@@ -35,6 +36,18 @@ class JobBackoff(Settings):
     factor: float = setting("number", "how much longer each delay is than the one before", 2.0, at_least=1.0)
     max_s: float = setting("duration", "the longest delay, unless `initial` is longer", 600.0, above=0.0)
     jitter: Literal["full", "equal", "none"] = choice_setting("how delays are randomized", "full", "equal", "none")
+    power: int | None = setting(
+        "integer",
+        "polynomial growth: retry n waits (n − 1) to this power seconds longer",
+        None,
+        at_least=1,
+        at_most=10,
+        words=NEVER,
+        example="4",
+    )
+    spread_s: float = setting(
+        "duration", "retry n waits a random time of up to n times this longer", 0.0, at_least=0.0, example="10s"
+    )
 
 
 @dataclass(frozen=True, slots=True)

@@ -62,16 +62,6 @@ class Consuming(Settings):
             return self._retry.attempts
         return broker_limit if self.requeues_failures else 1
 
-    def _prefetch_problems(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
-        """Yield the conflicts between the keys of a consumer that has `prefetch`, `failed` and `retry`."""
-        from sim.model.forms.base import InputProblem
-
-        if self._batch_size > self.at_once:
-            text = f"got {self._batch_size}, but an instance holds at most {self.at_once} messages (prefetch)"
-            yield InputProblem(("batch", "size"), f"{text}; must be at most {self.at_once}")
-        if self._retry and not self.requeues_failures:
-            yield InputProblem(("failed",), "got discard, but `retry` repeats a failed message; remove one of them")
-
     @property
     def at_once(self) -> int:
         """Maximum number of messages that one instance processes concurrently."""
@@ -87,11 +77,94 @@ class Consuming(Settings):
         return ""
 
 
+def _failed_setting() -> Any:
+    """Declare the key `failed` of a consumer that prefetches."""
+    meaning = "what happens to a message whose handler fails; `acknowledge` drops it without a dead letter"
+    return choice_setting(meaning, "requeue", "discard", "acknowledge")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Prefetching(Consuming):
+    """The settings of a consumer that takes single messages from its broker, and acknowledges each one."""
+
+    if TYPE_CHECKING:  # the subclasses declare these keys, in their released order
+
+        @property
+        def prefetch(self) -> int: ...
+        @property
+        def failed(self) -> str: ...
+        @property
+        def retry(self) -> JobRetry | None: ...
+
+    prefetch_per_worker: int | None = setting(
+        "integer",
+        "sets `prefetch` to this many messages for each of the service's workers, unless `prefetch` is given",
+        None,
+        at_least=0,
+        at_most=MOST_PREFETCH,
+        words=NEVER,
+        example="4",
+        also=("prefetch multiplier",),
+    )
+    ack: Literal["after", "before"] = choice_setting(
+        "whether a message is acknowledged after its job, or before it, so that a crash loses the job",
+        "after",
+        "before",
+    )
+    on_stop: Literal["finish", "requeue", "requeue_at_exit"] = choice_setting(
+        "what a consumer that stops does with the prefetched jobs that it has not begun",
+        "finish",
+        "requeue",
+        "requeue_at_exit",
+    )
+    stop_timeout_s: float | None = setting(
+        "duration",
+        "a consumer that stops interrupts its jobs after this time, and requeues them",
+        None,
+        above=0,
+        words=NEVER,
+        example="25s",
+    )
+    _acknowledged: int = 0
+    """The number of running jobs that no longer count against `prefetch`, at most."""
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
+        from sim.model.forms.base import InputProblem
+
+        if self._batch_size > self.at_once:
+            text = f"got {self._batch_size}, but an instance holds at most {self.at_once} messages (prefetch)"
+            yield InputProblem(("batch", "size"), f"{text}; must be at most {self.at_once}")
+        if self.retry and self.failed == "discard":
+            yield InputProblem(("failed",), "got discard, but `retry` repeats a failed message; remove one of them")
+        elif self.ack == "before" and not self.retry and given.get("failed", "acknowledge") != "acknowledge":
+            text = f"got {self.failed}, but with `ack: before` the broker no longer has a message when its job fails"
+            yield InputProblem(("failed",), f"{text}; write ack: after, or repeat the job with `retry`")
+        if self.batch and self.stop_timeout_s:
+            yield InputProblem(("batch",), "a batch cannot be interrupted; write stop_timeout: none")
+
+    @property
+    def _retry(self) -> JobRetry | None:
+        return self.retry
+
+    @property
+    def at_once(self) -> int:
+        return min(self.prefetch + self._acknowledged, MOST_PREFETCH)
+
+    @property
+    def requeues_failures(self) -> bool:
+        return self.retry is not None or (self.failed == "requeue" and self.ack == "after")
+
+    @property
+    def _acknowledges_failures(self) -> bool:
+        """Whether a message that the consumer gives up is dropped, even if its queue has a dead-letter queue."""
+        return self.failed == "acknowledge" or (self.ack == "before" and self.retry is None)
+
+
 @dataclass(frozen=True, slots=True)
-class Consume(Consuming):
+class Consume(_Prefetching):
     """Consumer settings: each instance holds up to `prefetch` unacknowledged messages.
 
-    If a handler fails, its message is put back into the queue (`requeue`) or dropped (`discard`).
+    If a handler fails, its message is put back into the queue (`requeue`), rejected (`discard`) or acknowledged.
     """
 
     prefetch: int = setting(
@@ -103,25 +176,8 @@ class Consume(Consuming):
         example="20",
         tuning=CONCURRENCY_CAP,
     )
-    failed: Literal["requeue", "discard"] = choice_setting(
-        "what happens to a message whose handler fails", "requeue", "discard"
-    )
+    failed: Literal["requeue", "discard", "acknowledge"] = _failed_setting()
     retry: JobRetry | None = retry_setting()  # noqa: RUF009
-
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
-        return self._prefetch_problems(given)
-
-    @property
-    def _retry(self) -> JobRetry | None:
-        return self.retry
-
-    @property
-    def at_once(self) -> int:
-        return self.prefetch
-
-    @property
-    def requeues_failures(self) -> bool:
-        return self.failed == "requeue"
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,11 +9,12 @@ import numpy as np
 
 from sim.core.compiled.draws import stream_key
 from sim.engine._tables.devices import add_device, add_node, check_table_capacity, store_in_arena
+from sim.kernel.messaging._stopping import ON_STOP
 from sim.kernel.messaging.go_channels import GO_CHANNELS, handle_go_channel_operation
 from sim.kernel.state.codes import BY_LIBRARY, GOROUTINES, IN_PROCESS, NONE
 from sim.model import ChannelWorkerPool, Model, Service
 from sim.model.calls import JITTERS
-from sim.model.messaging import Consumption
+from sim.model.messaging import Consumption, _Prefetching
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -112,6 +113,10 @@ def _add_consumers(S: Any, service: Service, consumed: Consumption, number: int,
             backoff = how._retry.backoff
             row.attempts, row.backoff, row.factor = how._retry.attempts, backoff.initial_s, backoff.factor
             row.longest_backoff, row.least_share = max(backoff.max_s, backoff.initial_s), JITTERS[backoff.jitter][0]
+            row.backoff_power, row.backoff_spread = backoff.power or 0, backoff.spread_s
+        if isinstance(how, _Prefetching):
+            row.acks_early, row.acks_failures = how.ack == "before", how._acknowledges_failures
+            row.on_stop, row.stop_timeout = ON_STOP[how.on_stop], how.stop_timeout_s or 0.0
         row.up = not S.instance[first + ordinal].down
 
 

@@ -18,7 +18,7 @@ from sim.experiment._storage.tables import make_data_frame
 if TYPE_CHECKING:
     import pandas as pd
 
-REPEATS = ("killed", "redelivered", "retried", "expired", "dead_lettered", "duplicates")
+REPEATS = ("killed", "redelivered", "retried", "expired", "dead_lettered", "duplicates", "lost_jobs")
 """The counts of work that was cut off, repeated or given up."""
 
 
@@ -50,6 +50,7 @@ class FlowSummary:
     duplicates: float
     reads: float
     stale_reads: float
+    lost_jobs: float = math.nan
 
 
 def summarize_flows(runs: Sequence[Run], outline: Outline) -> tuple[FlowSummary, ...]:

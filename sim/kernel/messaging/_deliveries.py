@@ -19,6 +19,8 @@ from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.traces import DELIVERED
 
 RETRY_SALT = np.uint64(0x5245545259)
+JOB_BEGINS = 65
+"""The broker operation by which a consumer acknowledges a message before its job."""
 
 
 @kernel()
@@ -76,6 +78,7 @@ def new_delivery(S, m, c, lane):
     if delivery.is_repeat:
         flow_of(S, m).redelivered += message.measured
     delivery.is_repeat = 1
+    delivery.is_acknowledged = 0
     message.deliveries += 1
     trace_if(S, message.path, DELIVERED, row, m)
     return row
@@ -100,10 +103,17 @@ def begin_retry(S, m, c):
     backoff_s = consumer.backoff
     for _ in range(delivery.retries):
         backoff_s = min(backoff_s * consumer.factor, consumer.longest_backoff)
-    share = uniform(derive(derive(message.fresh, RETRY_SALT), np.uint64(message.deliveries)), 0)
+    if consumer.backoff_power:
+        growth_s = 1.0
+        for _ in range(consumer.backoff_power):
+            growth_s *= delivery.retries
+        backoff_s = min(backoff_s + growth_s, consumer.longest_backoff)
+    key = derive(derive(message.fresh, RETRY_SALT), np.uint64(message.deliveries))
+    share = uniform(key, 0)
     flow_of(S, m).retried += message.measured
     delivery.retries += 1
     delivery.is_repeat = 0
     delay_s = backoff_s * (consumer.least_share + (1.0 - consumer.least_share) * share)
+    delay_s += consumer.backoff_spread * delivery.retries * uniform(key, 1)
     trace_if(S, message.path, _path_codes.MESSAGE_DELAYED, m, np.float64(delay_s).view(np.int64))
     return delay_s

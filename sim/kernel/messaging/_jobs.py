@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from sim.core.compiled.jit import CompilationUnit, b1, f8, i8, kernel, void
 from sim.kernel.messaging import _batches
+from sim.kernel.messaging._deliveries import JOB_BEGINS
 from sim.kernel.messaging._work_items import count_work_item
 from sim.kernel.metrics import _periods
 from sim.kernel.metrics._flows import count_wait
@@ -15,7 +16,7 @@ from sim.kernel.resources.processors import start_burst
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.events import schedule
-from sim.kernel.state.hooks import HOOK, state_at
+from sim.kernel.state.hooks import HOOK, call_compiled_unit, state_at
 from sim.kernel.state.tables import STATE, annex
 
 START, JOIN, RUN, FINISH, DUE, CPU_FOR_ITEMS, WAIT_FOR_ITEMS = range(7)
@@ -49,6 +50,15 @@ def count_first_start(S, flow, measured, since_s):
 
 
 @kernel(void, STATE, i8, i8, inline=True)
+def acknowledge_early(S, m, call_row):
+    """Acknowledge a message whose job begins, if its consumer does so and the broker has not taken it back."""
+    consumer = S.consumer[annex(S).delivery_call[call_row].consumer]
+    if consumer.acks_early and S.message[m].call == call_row:
+        rules = S.broker[S.queue[consumer.queue].broker].rules
+        call_compiled_unit(S, rules, JOB_BEGINS, m, annex(S).delivery_call[call_row].consumer)
+
+
+@kernel(void, STATE, i8, i8, inline=True)
 def count_start(S, row, flow):
     """Count the wait of a job whose work begins now, unless it has begun before."""
     if _batches.is_work_item(S, row):
@@ -56,6 +66,8 @@ def count_start(S, row, flow):
         annex(S).job[row].since = NONE
         return
     m = message_of_task(S, row)
+    if m != NONE:
+        acknowledge_early(S, m, S.task[row].call)
     if (
         m != NONE and not annex(S).delivery[m].has_started and annex(S).delivery[m].flow == flow
     ):  # not a dead letter now
@@ -120,7 +132,7 @@ def spend_time_on_items(S, row):
 
 @kernel(void, STATE, i8)
 def kill_jobs(S, host):
-    """Count the jobs of a crashing process. Work items are lost, and messages stay with their broker."""
+    """Count the jobs of a crashing process. Work items are lost, and the brokers decide about messages."""
     row = S.instance[host].first_resident
     while row != NONE:
         task, flow = S.task[row], flow_of_task(S, row)
@@ -130,6 +142,7 @@ def kill_jobs(S, host):
                 _batches.release_batch_origin(S, row)
             if _batches.is_work_item(S, row):
                 annex(S).flow[flow].killed += task.measured
+                annex(S).flow[flow].lost_jobs += task.measured
                 count_work_item(S, row, 0)
             elif task.state != codes.QUEUED and task.state != codes.HELD_BACK:
                 annex(S).flow[flow].killed += task.measured

@@ -8,6 +8,7 @@ broker's `rules` are one function with the signature HOOK, also called by addres
     PUBLISH_ASYNC        call                start this call, which carries a message that no task waits for
     ACKNOWLEDGE          message   outcome   the message's latest delivery has ended
     HANDLED              call      outcome   a delivery over an IN_PROCESS edge has ended
+    JOB_BEGINS           message   consumer  a consumer with `ack: before` begins the message's job
     WRITTEN              broker *  custom    one of the broker's I/O jobs (QUEUE_PC) is done
     ALARM                broker *  custom    one of the broker's timers fires (`schedule_broker_timer`)
     LAPSED … SILENCED    consumer  custom    an event that the broker scheduled
@@ -28,6 +29,7 @@ from __future__ import annotations
 
 from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.jit import CompilationUnit, f8, i8, kernel, void
+from sim.kernel.messaging import _stopping
 from sim.kernel.messaging._deliveries import count_delivery, flow_of
 from sim.kernel.messaging._request_starts import start_of_request
 from sim.kernel.messaging.completion import (
@@ -240,6 +242,7 @@ def notify_shutdown(S, instance):
     for c in range(S.consumers):
         if S.consumer[c].instance == instance:
             call_broker_hook(S, S.consumer[c].queue, codes.SIGN_OFF, c, 0)
+            _stopping.begin_stop(S, c)
     for b in range(S.brokers):
         if S.instance[S.broker[b].instance].service == S.instance[instance].service:
             call_compiled_unit(S, S.broker[b].rules, codes.SHUT_DOWN, b, instance)
@@ -270,6 +273,8 @@ def handle_queue_operation(address, row, key, value, unused, operation):
         call_compiled_unit(S, S.broker[row % BROKERS].rules, operation, row, value)
     elif operation == codes.SIGN_OFF:
         notify_shutdown(S, row)
+    elif operation == codes.SIGNED_OFF and value == _stopping.STOP_TIMEOUT:
+        _stopping.interrupt_jobs(S, row)
     elif operation == codes.CHECK_LIVENESS:
         check_liveness(S)
     elif operation == codes.UPDATE_AGES:

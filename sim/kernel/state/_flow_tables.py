@@ -9,6 +9,7 @@ FLOW_COUNTERS = (
     "batches",
     "batched",  # items in these batches
     "killed",  # items that were in the hands of a process when it died
+    "lost_jobs",  # those of them that no queue has any more
     "redelivered",  # deliveries after the first, other than delayed retries
     "retried",  # delayed retries
     "expired",  # visibility or acknowledgement timeouts

@@ -59,6 +59,14 @@ CONSUMER = row(
     ("batch_size", "i4"),  # 1 without batches
     ("has_ack_timer", "i4"),
     ("attempts", "i4"),  # of a message, with delayed retries; 0: there are none
+    ("backoff_power", "i4"),  # retry n waits (n - 1) to this power s longer; 0: it does not
+    ("acks_early", "i4"),  # 1: it acknowledges a message when its job begins
+    ("acks_failures", "i4"),  # 1: a message that it gives up does not go to the dead letters
+    ("on_stop", "i4"),  # `sim.kernel.messaging._stopping.FINISH` …
+    ("stopping", "i4"),  # 1 + the crash count of the last process that got SIGTERM and gives messages back
+    ("stop_timeout", "f8"),  # s from SIGTERM until it interrupts its jobs; 0: never
+    ("stop_due", "f8"),  # s, when that is
+    ("backoff_spread", "f8"),  # s; retry n waits up to n times this longer
     ("backoff", "f8"),  # s before the first retry
     ("factor", "f8"),
     ("longest_backoff", "f8"),  # s
@@ -107,6 +115,7 @@ _DELIVERY = row(
     ("retries", "i4"),  # delayed ones so far
     ("is_repeat", "i4"),  # 1: its next delivery is a redelivery
     ("has_started", "i4"),  # 1: a handler has begun to work on it
+    ("is_acknowledged", "i4"),  # 1: its present delivery was acknowledged when the job began
     ("item", "i4"),  # of its request (`sim.kernel._effects.items`)
     ("payload", "i4"),  # the message of the process that published it (`sim.kernel.state._payloads`); 0: none
 )

@@ -13,7 +13,9 @@ from sim.model._jobs import MAX_BATCH_SIZE, ItemBatch
 from sim.model.forms import MistakeError, MistakesError
 from sim.model.forms.base import unknown
 from sim.model.forms.policy import DEFAULT_BALANCE
-from sim.model.messaging import MOST_PREFETCH, BrokerRules, Consume, Consuming, Consumption
+from sim.model.limits.limit import bounded
+from sim.model.machines import Threads
+from sim.model.messaging import MOST_PREFETCH, BrokerRules, Consume, Consuming, Consumption, _Prefetching
 from sim.model.steps.call import Call
 from sim.model.steps.enqueue import Enqueue
 from sim.model.steps.step import calls_in
@@ -27,6 +29,8 @@ from sim.systems.stores import BrokerStore
 
 DELIVERY_POLICY = CallPolicy(BalancerChoice(DEFAULT_BALANCE))
 """The call policy of deliveries: the broker picks the consumer, and waits for its acknowledgement while it is alive."""
+_CONDITIONAL_KEYS = ("prefetch_per_worker", "on_stop", "stop_timeout")
+"""The keys of a consumer whose effect depends on other keys of its service."""
 
 
 def resolve_consumed_queues(
@@ -67,12 +71,14 @@ def _consumer_settings(
     """Build a consumer's settings from the keys that this kind of broker supports, and report the other keys."""
     consuming = broker.consuming if isinstance(broker, BrokerStore) else Consume
     keys = consuming.parameters
-    for key in values:
+    for key in (key for key in values if key not in keys or key not in _CONDITIONAL_KEYS):
         text = f"{broker.kind} has no {key}; remove it, or write {listed(keys, 'or')}"
         findings.record_setting_effect(form, ("consume", reference, key), key in keys, text)
     own = {key: value for key, value in values.items() if key in keys}
-    own = _defaults_for_batches(form, own.get("batch"), keys) | own
-    how = consuming.made("", own)
+    how = consuming.made("", _defaults_for_batches(form, own.get("batch"), keys) | own)
+    if isinstance(how, _Prefetching):
+        how = _sized_for_workers(form, how, "prefetch" in own)
+        _check_job_settings(form, reference, own, findings)
     if errors := list(how.contradictions(own)):
         findings.add_error(form, MistakesError(errors), "consume", reference)
     if getattr(how, "commit", "") == "manual" and not form.process:
@@ -81,9 +87,48 @@ def _consumer_settings(
     return how
 
 
+def _is_function(form: ServiceForm) -> bool:
+    return form.autoscale is not None and form.autoscale.name == "lambda"
+
+
+def _worker_count(form: ServiceForm) -> int | None:
+    """Return the number of handlers that an instance runs at once, or None if that is unlimited."""
+    pool = bounded(form.concurrency, form.limit)
+    return pool.workers if isinstance(pool, Threads) else None
+
+
+def _sized_for_workers(form: ServiceForm, how: _Prefetching, has_prefetch: bool) -> _Prefetching:
+    """Apply `prefetch_per_worker`, and make room for the running jobs that are already acknowledged."""
+    if _is_function(form):
+        return how
+    workers, is_early, changes = _worker_count(form), how.ack == "before", dict[str, Any]()
+    if is_early:
+        changes["_acknowledged"] = workers * how._batch_size if workers else MOST_PREFETCH
+    if workers and how.prefetch_per_worker is not None and not has_prefetch:
+        each = max(how.prefetch_per_worker, 0 if is_early else 1)  # an unacknowledged job needs a slot while it runs
+        changes["prefetch"] = min(each * workers * how._batch_size, MOST_PREFETCH)
+    return replace(how, **changes)
+
+
+def _check_job_settings(form: ServiceForm, reference: str, given: Mapping[str, Any], findings: Findings) -> None:
+    """Note the keys that have no effect without a pool of workers, or in a process that does not handle SIGTERM."""
+    no_pool = "" if _worker_count(form) else "the service has no pool of workers, so no job waits in it"
+    advice = "; write e.g. concurrency: {threads: {workers: 8}}"
+    no_handler = form.stop is not None and form.stop.on_sigterm != "finish"
+    unhandled = "the process does not stop gracefully; write stop: {on_sigterm: finish}" if no_handler else ""
+    overridden = "prefetch is given too; remove one of them" if "prefetch" in given else ""
+    reasons = {
+        "prefetch_per_worker": overridden or (no_pool and no_pool + advice),
+        "on_stop": unhandled or (no_pool and no_pool + advice),
+        "stop_timeout": unhandled,
+    }
+    for key in (key for key in _CONDITIONAL_KEYS if key in given):
+        findings.record_setting_effect(form, ("consume", reference, key), not reasons[key], reasons[key])
+
+
 def _defaults_for_batches(form: ServiceForm, batch: ItemBatch | None, keys: Mapping[str, Parameter]) -> dict[str, int]:
     """Return the settings with which a consumer holds enough messages to fill a batch while another one runs."""
-    if "prefetch" in keys and form.autoscale and form.autoscale.name == "lambda":
+    if "prefetch" in keys and _is_function(form):
         return {"prefetch": batch.size if batch else 1}
     if "prefetch" in keys and batch:
         return {"prefetch": min(max(2 * batch.size, keys["prefetch"].default), MOST_PREFETCH)}

@@ -105,7 +105,9 @@ def _longest_backoff_s(retry: JobRetry) -> float:
     delay_s = backoff.initial_s
     for _ in range(retry.attempts - 2):
         delay_s = max(delay_s, min(delay_s * backoff.factor, backoff.max_s))
-    return delay_s
+    if backoff.power:
+        delay_s = max(delay_s, min(delay_s + (retry.attempts - 2) ** backoff.power, backoff.max_s))
+    return delay_s + backoff.spread_s * (retry.attempts - 1)
 
 
 def process_durations_s(model: Model) -> list[float]:

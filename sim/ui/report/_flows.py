@@ -17,6 +17,7 @@ COUNTS = {
     "failed": "given up",
     "unfinished": "unfinished",
     "killed": "killed",
+    "lost_jobs": "lost",
     "retried": "retried",
     "redelivered": "redelivered",
     "expired": "timed out",

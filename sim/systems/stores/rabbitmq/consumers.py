@@ -4,6 +4,9 @@ A process that dies resets its connections. A dead host is silent, as is a pause
 checks once per `heartbeat` whether it has received anything, and closes the connection after two silent checks
 (`rabbit_heartbeat.erl`). In both cases it requeues the consumer's unacknowledged messages. Handlers that still finish
 are duplicated work, because their acknowledgements are ignored. Consumers monitor the broker in the same way.
+
+A message that was acknowledged when its job began stays in its consumer's list, so that its outcome can be counted. The
+real broker has forgotten it, so nothing that happens to the connection or to the broker brings it back.
 """
 
 from __future__ import annotations
@@ -13,6 +16,8 @@ import numpy as np
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.messaging._deliveries import flow_of, has_retries_left
+from sim.kernel.messaging._stopping import is_stopping
+from sim.kernel.messaging.queues import count_handled_message
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.rpc.call_completion import cancel_call
 from sim.kernel.rpc.latency import instance_latency
@@ -28,8 +33,9 @@ from sim.systems.stores.rabbitmq.deliveries import (
     detach_from_consumer,
     dispatch_messages,
 )
-from sim.systems.stores.rabbitmq.log import discard_unwritten_commands, log_command, requeue
+from sim.systems.stores.rabbitmq.log import apply_command, discard_unwritten_commands, log_command, requeue
 from sim.systems.stores.rabbitmq.tables import (
+    _DROP,
     _RETRY_LATER,
     DISCARD,
     NO_COMMAND,
@@ -66,6 +72,49 @@ def abandon_delivery(S, m):
         cancel_call(S, row, 0)
 
 
+@kernel(i8, STATE, i8, i8)
+def _command_after_job(S, m, outcome):
+    """Return what becomes of a message whose consumer has finished it, failed it or given it back."""
+    c = S.message[m].consumer
+    consumer, may_repeat = S.consumer[c], outcome != codes.TOO_DEEP
+    if outcome == codes.OK:
+        return SETTLE
+    if outcome == codes.CANCELLED or (may_repeat and consumer.puts_back and not consumer.attempts):
+        return PUT_BACK
+    if may_repeat and has_retries_left(S, m, c):
+        return _RETRY_LATER
+    return _DROP if consumer.acks_failures else DISCARD
+
+
+@kernel(void, STATE, i8, i8)
+def _end_acknowledged_job(S, m, outcome):
+    """Count the outcome of a job that was acknowledged when it began. If its process has died, it is lost."""
+    message = S.message[m]
+    if outcome == codes.RESET:
+        flow_of(S, m).lost_jobs += message.measured
+        message.command = _DROP
+    else:
+        message.command = _command_after_job(S, m, outcome)
+    apply_command(S, m)
+
+
+@kernel(void, STATE, i8)
+def _end_unless_running(S, m):
+    """Stop waiting for the response of an acknowledged job that has ended, since its connection is gone."""
+    message = S.message[m]
+    row = message.call
+    attempt = S.task[S.call[row].first_attempt]
+    if attempt.state != codes.REPLYING and attempt.state != codes.SILENT:
+        return
+    outcome = attempt.result if attempt.state == codes.REPLYING else codes.RESET
+    message.call = NONE
+    message.calls -= 1
+    cancel_call(S, row, 0)
+    if outcome == codes.OK:
+        count_handled_message(S, m)
+    _end_acknowledged_job(S, m, outcome)
+
+
 @kernel(void, STATE, i8)
 def close_connection(S, c):
     """Close a consumer's connection at the broker and requeue its unacknowledged messages."""
@@ -75,7 +124,9 @@ def close_connection(S, c):
     m = consumer.first
     while m != NONE:
         following = S.message[m].after
-        if S.message[m].call != NONE:
+        if annex(S).delivery[m].is_acknowledged:
+            _end_unless_running(S, m)
+        elif S.message[m].call != NONE:
             abandon_delivery(S, m)
             log_command(S, m, PUT_BACK)
         m = following
@@ -215,12 +266,15 @@ def disconnect(S, c):
     consumer.subscribed = 0
     consumer.epoch += 1
     consumer.dialling = 0
-    while consumer.first != NONE:
-        m = consumer.first
-        S.message[m].call = NONE
-        detach_from_consumer(S, m)
-        if S.message[m].command == NO_COMMAND:
-            requeue(S, m)
+    m = consumer.first
+    while m != NONE:
+        following = S.message[m].after
+        if not annex(S).delivery[m].is_acknowledged:
+            S.message[m].call = NONE
+            detach_from_consumer(S, m)
+            if S.message[m].command == NO_COMMAND:
+                requeue(S, m)
+        m = following
 
 
 @kernel(void, STATE, i8, i8)
@@ -228,18 +282,20 @@ def settle_delivery(S, m, outcome):
     """Settle, requeue or discard a message according to the outcome of its delivery."""
     c = S.message[m].consumer
     consumer = S.consumer[c]
-    if outcome == codes.OK:
-        log_command(S, m, SETTLE)
-    elif outcome == codes.RESET or outcome == codes.REFUSED:
+    is_acknowledged = annex(S).delivery[m].is_acknowledged
+    if outcome == codes.REFUSED and is_stopping(S, c):  # it was in flight at SIGTERM
+        outcome = codes.CANCELLED
+    is_broken = outcome == codes.RESET or outcome == codes.REFUSED
+    if is_broken or (outcome == codes.CANCELLED and is_stopping(S, c)):
         consumer.subscribed = 0
-        log_command(S, m, PUT_BACK)
+    if is_acknowledged:
+        _end_acknowledged_job(S, m, outcome)
+    else:
+        log_command(S, m, PUT_BACK if is_broken else _command_after_job(S, m, outcome))
+    if is_broken:
         close_connection(S, c)
         if consumer.dialling == 0:
             subscribe_later(S, c, consumer_broker_state(S, c).reconnect)
-    elif consumer.attempts and outcome != codes.TOO_DEEP:
-        log_command(S, m, _RETRY_LATER if has_retries_left(S, m, c) else DISCARD)
-    else:
-        log_command(S, m, PUT_BACK if consumer.puts_back and outcome != codes.TOO_DEEP else DISCARD)
 
 
 @kernel(void, STATE, i8)
@@ -259,6 +315,8 @@ def _check_ack_timeout(S, c):
     """
     consumer, broker = S.consumer[c], consumer_broker_state(S, c)
     consumer.has_ack_timer, m = 0, consumer.first
+    while m != NONE and annex(S).delivery[m].is_acknowledged:
+        m = S.message[m].after
     if m != NONE and S.message[m].call != NONE and annex(S).delivery[m].delivered + broker.consumer_timeout < S.now:
         was_subscribed = consumer.subscribed
         while m != NONE and annex(S).delivery[m].delivered + broker.consumer_timeout < S.now:

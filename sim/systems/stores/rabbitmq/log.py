@@ -29,7 +29,16 @@ from sim.systems.stores.rabbitmq.deliveries import (
     detach_from_consumer,
     dispatch_messages,
 )
-from sim.systems.stores.rabbitmq.tables import _RETRY_DUE, _RETRY_LATER, DISCARD, NO_COMMAND, PUT, SETTLE, broker_state
+from sim.systems.stores.rabbitmq.tables import (
+    _DROP,
+    _RETRY_DUE,
+    _RETRY_LATER,
+    DISCARD,
+    NO_COMMAND,
+    PUT,
+    SETTLE,
+    broker_state,
+)
 
 NO_SLO = np.inf
 ENTRY_BYTES = 100.0
@@ -129,6 +138,8 @@ def apply_command(S, m):
     detach_from_consumer(S, m)
     if command == SETTLE:
         leave_queue(S, m, OK)
+    elif command == _DROP:
+        leave_queue(S, m, codes.ERROR)
     elif command == DISCARD:
         dead_letter(S, m)
     elif command == _RETRY_LATER and c != NONE:

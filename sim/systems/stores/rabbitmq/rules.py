@@ -21,11 +21,13 @@ import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit
 from sim.core.parameters import NEVER, Settings, setting
+from sim.kernel.messaging._deliveries import JOB_BEGINS
 from sim.kernel.messaging.queues import BROKERS
 from sim.kernel.rpc.calls import start_call
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import HOOK, state_at
+from sim.kernel.state.tables import annex
 from sim.model.messaging import BrokerRules, Consume
 from sim.systems.stores.rabbitmq.consumers import (
     _check_ack_timeout,
@@ -142,6 +144,8 @@ def handle_rabbitmq_event(address, row, key, value, unused, what):
         start_call(S, row)
     elif what == codes.ACKNOWLEDGE:
         settle_delivery(S, row, value)
+    elif what == JOB_BEGINS:
+        annex(S).delivery[row].is_acknowledged = 1 - S.consumer[value].silent
     elif what == codes.WRITTEN:
         end_write(S, row)
     elif what == codes.ALARM and value == _RETRY_DUE:

@@ -10,6 +10,8 @@ NO_COMMAND, PUT, SETTLE, PUT_BACK, DISCARD = range(5)
 """Log commands for a message: none, enqueue, acknowledge, requeue and discard."""
 _RETRY_LATER = 5
 """The log command that acknowledges a failed message, and publishes it again after a delay."""
+_DROP = 6
+"""The log command that acknowledges a message whose job has not succeeded."""
 _RETRY_DUE, _ACK_DUE = range(2)
 """The timers of a message and of a consumer."""
 _CHANNEL_ERROR = 64

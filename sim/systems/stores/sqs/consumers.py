@@ -7,7 +7,8 @@ open while it has a free worker. A message's timeout runs while the message wait
 from __future__ import annotations
 
 from sim.core.compiled.jit import b1, i8, kernel, void
-from sim.kernel.messaging._deliveries import has_retries_left, new_delivery
+from sim.kernel.messaging._deliveries import flow_of, has_retries_left, new_delivery
+from sim.kernel.messaging._stopping import REQUEUE_AT_EXIT, is_stopping
 from sim.kernel.messaging.completion import free_message
 from sim.kernel.rpc.call_completion import cancel_call
 from sim.kernel.rpc.calls import start_call
@@ -35,6 +36,7 @@ from sim.systems.stores.sqs.messages import (
     first_visible,
     move_to_dead_letters,
     receive_message,
+    set_message_state,
     update_queue_gauges,
 )
 from sim.systems.stores.sqs.tables import SQS, message_delay, queue_state, schedule_event
@@ -113,15 +115,36 @@ def answer_long_polls(S, own, q):
 
 @kernel(void, STATE, SQS, i8, i8, i8)
 def _settle_message(S, own, m, c, kind):
-    """Delete, delay or dead-letter a message, as its consumer has asked."""
+    """Delete, delay, return or dead-letter a message, as its consumer has asked."""
     message = S.message[m]
+    is_held = message.command == tables.HIDDEN or message.command == tables._ACKNOWLEDGED
     if kind == tables._RETRY_LATER:
-        if message.command == tables.HIDDEN:
+        if is_held:
             _delay_retry(S, own, m, c)
+    elif kind == tables._RETURN:
+        if is_held:
+            set_message_state(S, own, m, tables.EXPIRED)
     elif kind == tables._GIVE_UP and S.queue[message.queue].dead_letters != NONE:
         move_to_dead_letters(S, own, m)
     else:
-        delete_message(S, own, m, codes.ERROR if kind in (tables.DISCARD, tables._GIVE_UP) else codes.OK)
+        if kind == tables._LOSE:
+            flow_of(S, m).lost_jobs += message.measured
+        delete_message(S, own, m, codes.OK if kind in (tables.DELETE, tables.DELETE_LATE) else codes.ERROR)
+
+
+@kernel(void, STATE, SQS, i8, i8)
+def _delete_before_job(S, own, m, c):
+    """Delete a message whose job begins, if the consumer can reach a running store."""
+    message, server = S.message[m], S.broker[own.row].instance
+    is_reachable = are_mutually_reachable(S, S.instance[S.consumer[c].instance].node, S.instance[server].node)
+    if message.present == 1 and message.queue == S.consumer[c].queue and is_running(S, server) and is_reachable:
+        set_message_state(S, own, m, tables._ACKNOWLEDGED)
+
+
+@kernel(b1, STATE, i8, i8, inline=True)
+def _is_acknowledged(S, m, row):
+    """Return whether the delivery call `row` has deleted its message before the job."""
+    return S.message[m].command == tables._ACKNOWLEDGED and S.message[m].call == row
 
 
 @kernel(void, STATE, SQS, i8, i8, i8)
@@ -130,7 +153,8 @@ def end_delivery(S, own, m, c, kind):
     message, consumer = S.message[m], S.consumer[c]
     is_ignored = kind == tables.DELETE_LATE and queue_state(S, own, consumer.queue).ignores_old_receipts == 1
     is_in_queue = message.present == 1 and message.queue == consumer.queue
-    if kind != tables.RELEASE and is_in_queue and not is_ignored and is_running(S, S.broker[own.row].instance):
+    has_arrived = message.command == tables._ACKNOWLEDGED or is_running(S, S.broker[own.row].instance)
+    if kind != tables.RELEASE and is_in_queue and not is_ignored and has_arrived:
         _settle_message(S, own, m, c, kind)
     message.calls -= 1
     _count_if_idle(S, own, m)
@@ -159,23 +183,61 @@ def consumer_of_delivery(S, row):
     return annex(S).delivery_call[row].consumer
 
 
+@kernel(i8, STATE, i8, i8)
+def _end_of_delivery(S, row, outcome):
+    """Return what a consumer asks of the store when the handler of the delivery call `row` has ended."""
+    m, c = -2 - S.call[row].ticket, consumer_of_delivery(S, row)
+    consumer, is_latest = S.consumer[c], S.message[m].call == row
+    if outcome == codes.OK:
+        return tables.DELETE if is_latest else tables.DELETE_LATE
+    if outcome == codes.CANCELLED or (outcome == codes.REFUSED and is_stopping(S, c)):
+        return tables._RETURN if is_latest else tables.RELEASE
+    if outcome in (codes.RESET, codes.REFUSED):
+        return tables._LOSE if _is_acknowledged(S, m, row) else tables.RELEASE
+    if outcome == codes.TOO_DEEP or (consumer.puts_back == 0 and consumer.attempts == 0):
+        return tables.DISCARD
+    if consumer.attempts == 0 or not is_latest:
+        return tables.RELEASE
+    if has_retries_left(S, m, c):
+        return tables._RETRY_LATER
+    return tables.DISCARD if consumer.acks_failures else tables._GIVE_UP
+
+
 @kernel(void, STATE, SQS, i8, i8)
 def finish_handler(S, own, row, outcome):
     """Send the delete for a message whose handler has ended, if the handler succeeded or failures are discarded."""
     m, c = -2 - S.call[row].ticket, consumer_of_delivery(S, row)
-    consumer, kind = S.consumer[c], tables.RELEASE
-    if outcome == codes.OK:
-        kind = tables.DELETE if S.message[m].call == row else tables.DELETE_LATE
-    elif outcome == codes.TOO_DEEP or (consumer.puts_back == 0 and outcome not in (codes.RESET, codes.REFUSED)):
-        kind = tables.DISCARD
-    elif consumer.attempts and S.message[m].call == row and outcome not in (codes.RESET, codes.REFUSED):
-        kind = tables._RETRY_LATER if has_retries_left(S, m, c) else tables._GIVE_UP
-    server_node = S.instance[S.broker[own.row].instance].node
-    delay_s = message_delay(S, own, S.instance[consumer.instance].node, server_node, CONTROL_MESSAGE_BYTES)
-    if delay_s == NEVER:
+    kind, server_node = _end_of_delivery(S, row, outcome), S.instance[S.broker[own.row].instance].node
+    delay_s = message_delay(S, own, S.instance[S.consumer[c].instance].node, server_node, CONTROL_MESSAGE_BYTES)
+    if _is_acknowledged(S, m, row):
+        delay_s = 0.0
+    elif delay_s == NEVER:
         kind, delay_s = tables.RELEASE, 0.0
     S.message[m].calls += 1  # keeps the row until the delete arrives
     schedule_event(S, own, S.now + delay_s, kind, m, c)
+
+
+@kernel(b1, STATE, i8, i8, inline=True)
+def _is_delivery_call(S, row, c):
+    call = S.call[row]
+    return call.ticket < NONE and annex(S).flow[call.edge].counted_at != NONE and consumer_of_delivery(S, row) == c
+
+
+@kernel(void, STATE, SQS, i8)
+def _end_kept_deliveries(S, own, c):
+    """Return the messages that a consumer has kept until its exit. A process that was killed cannot do so."""
+    was_killed = False
+    for row in range(S.calls.length):
+        if _is_delivery_call(S, row, c) and S.call[row].first_attempt != NONE:
+            attempt = S.task[S.call[row].first_attempt]
+            was_killed |= attempt.state == codes.REPLYING and attempt.result == codes.RESET
+    for row in range(S.calls.length):
+        attempt_row = S.call[row].first_attempt
+        if _is_delivery_call(S, row, c) and attempt_row != NONE and S.task[attempt_row].state == codes.SILENT:
+            m = -2 - S.call[row].ticket
+            kind = tables._RETURN if S.message[m].call == row and not was_killed else tables.RELEASE
+            cancel_call(S, row, 0)
+            end_delivery(S, own, m, c, kind)
 
 
 @kernel(void, STATE, SQS, i8)
@@ -183,14 +245,16 @@ def watch_consumer(S, own, c):
     """React to a crash, restart, pause or partition. The handlers on a dead host never end by themselves."""
     consumer = S.consumer[c]
     up = is_instance_up(S, consumer.instance)
+    has_ended = consumer.up == 1 and not up
     if up != consumer.up:
         consumer.up = consumer.subscribed = up
     if S.node[S.instance[consumer.instance].node].down and consumer.room < consumer.prefetch:
         for row in range(S.calls.length):
-            call = S.call[row]
-            is_delivery = call.ticket < NONE and annex(S).flow[call.edge].counted_at != NONE
-            if is_delivery and consumer_of_delivery(S, row) == c:
-                m = -2 - call.ticket
+            if _is_delivery_call(S, row, c):
+                m = -2 - S.call[row].ticket
+                kind = tables._LOSE if _is_acknowledged(S, m, row) else tables.RELEASE
                 cancel_call(S, row, 0)
-                end_delivery(S, own, m, c, tables.RELEASE)
+                end_delivery(S, own, m, c, kind)
+    elif has_ended and consumer.on_stop == REQUEUE_AT_EXIT:
+        _end_kept_deliveries(S, own, c)
     start_long_poll(S, own, c)

@@ -96,6 +96,8 @@ def set_message_state(S, own, m, state):
     elif before == tables._DELAYED:
         extra.hidden -= 1
         extra.idle -= 1
+    elif before == tables._ACKNOWLEDGED:
+        extra.hidden -= 1
     if state == tables.NEW:
         append_new(queue, S.message, m)
     elif state == tables.EXPIRED:
@@ -106,6 +108,8 @@ def set_message_state(S, own, m, state):
     elif state == tables._DELAYED:
         extra.hidden += 1
         extra.idle += 1
+    elif state == tables._ACKNOWLEDGED:
+        extra.hidden += 1
     if state in (tables.EXPIRED, tables._DELAYED):
         _repeats.add_repeat(S, m)
     else:

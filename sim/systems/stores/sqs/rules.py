@@ -10,6 +10,7 @@ from typing import Any
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, void
+from sim.kernel.messaging._deliveries import JOB_BEGINS
 from sim.kernel.messaging.queues import BROKERS
 from sim.kernel.rpc.calls import start_call
 from sim.kernel.state import codes
@@ -132,6 +133,8 @@ def handle_sqs_event(address, row, key, value, unused, operation):
         start_call(S, row)
     elif operation == codes.HANDLED:
         consumers.finish_handler(S, store_of_queue(S, S.message[-2 - S.call[row].ticket].queue), row, value)
+    elif operation == JOB_BEGINS:
+        consumers._delete_before_job(S, store_of_queue(S, S.consumer[value].queue), row, value)
     elif operation == codes.SIGN_OFF:
         S.consumer[row].subscribed = 0
     elif operation == codes.WATCH:

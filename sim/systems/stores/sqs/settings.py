@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from typing import Any, Literal
+from typing import Literal
 
 from sim.core._tuning import CONCURRENCY_CAP, LEASE
 from sim.core.parameters import NEVER, Settings, choice_setting, setting
 from sim.model._jobs import JobRetry, retry_setting
-from sim.model.forms.base import InputProblem
-from sim.model.messaging import MOST_PREFETCH, Consuming
+from sim.model.messaging import MOST_PREFETCH, _failed_setting, _Prefetching
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +35,7 @@ class SqsQueue(Settings):
 
 
 @dataclass(frozen=True, slots=True)
-class SqsConsumer(Consuming):
+class SqsConsumer(_Prefetching):
     """The settings of a consumer, each instance of which holds up to `prefetch` received messages."""
 
     prefetch: int = setting(
@@ -49,22 +47,5 @@ class SqsConsumer(Consuming):
         example="4",
         tuning=CONCURRENCY_CAP,
     )
-    failed: Literal["requeue", "discard"] = choice_setting(
-        "what happens to a message whose handler fails", "requeue", "discard"
-    )
+    failed: Literal["requeue", "discard", "acknowledge"] = _failed_setting()
     retry: JobRetry | None = retry_setting()  # noqa: RUF009
-
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
-        return self._prefetch_problems(given)
-
-    @property
-    def _retry(self) -> JobRetry | None:
-        return self.retry
-
-    @property
-    def at_once(self) -> int:
-        return self.prefetch
-
-    @property
-    def requeues_failures(self) -> bool:
-        return self.failed == "requeue"

@@ -17,6 +17,10 @@ _DELAYED = 4
 """The state of a hidden message whose consumer has set its visibility timeout to the delay of a retry."""
 _RETRY_LATER, _RETRY_DUE, _GIVE_UP = range(7, 10)
 """Further timers: a delivery ends with such a delay; the delay is over; a delivery ends after the last attempt."""
+_ACKNOWLEDGED = 5
+"""The state of a message that its consumer has deleted before the job. It is kept until the job's outcome is known."""
+_RETURN, _LOSE = range(10, 12)
+"""Further ends of a delivery: its consumer makes the message visible at once; the acknowledged job has been killed."""
 MESSAGES = CAPACITY["message"]
 
 SQS = row(
