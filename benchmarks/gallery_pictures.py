@@ -30,7 +30,7 @@ PICTURES = Path(__file__).resolve().parents[1] / "results/pictures.toml"
 QUESTION_FONT, ANSWER_FONT = 11.0, 13.5
 QUESTION_CHARS, ANSWER_CHARS, FOOTNOTE_CHARS = 106, 76, 124
 LINE_SPACING, GAP_IN, LEGEND_IN = 1.25, 0.12, 0.4
-NEUTRAL_COUNTS = ("instance_hours", "messages_per_operation", "release")
+NEUTRAL_COUNTS = ("instance_hours", "messages_per_operation", "monthly_cost", "release")
 """All other counts are harm, and get its colour."""
 LABELS = {
     "availability": "requests that succeed in time",

@@ -93,6 +93,8 @@ def _compared_parts(source: PathSource, variants: tuple[str, str], cell: Cell) -
     assert cell.key is not None
     before = after = cell.key
     users = source.users
+    if isinstance(before, TrafficClass) and (region := cell.flow.partition(".")[2]):
+        users = replace(users, regions={region})
     if isinstance(before, Flow):
         after = replace(before, name=_FlowName.parse(cell.flow_after)) if cell.flow_after != cell.flow else before
         old, new = (_causes(source, variant, flow) for variant, flow in zip(variants, (before, after), strict=True))

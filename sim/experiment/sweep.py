@@ -44,6 +44,7 @@ from sim.experiment.results import Results, build_results
 from sim.experiment.store import REPAIR, _load_plugins, load_results, save_results
 from sim.model import Model
 from sim.model.forms import unknown
+from sim.model.billing import Billing, cost_caveats
 from sim.scenario import Scenario, scenario_of
 from sim.scenario._variants.ranges import KeyRange, attribute_errors_to_ranges, read_ranges
 from sim.scenario.loader import ScenarioLike
@@ -101,6 +102,7 @@ class Sweep(NotebookDisplay):
     """Number of runs that were read from the run store instead of being simulated."""
     extras: tuple[str, ...] = ()
     """Names of the optional measures that are relevant at some point."""
+    _cost_caveats: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)
     _runs: SweepRuns | None = field(default=None, kw_only=True, repr=False, compare=False)
 
     def __repr__(self) -> str:
@@ -292,10 +294,12 @@ class _SweepBuilder:
         self._objectives: dict[str, Objective] = {}
         self._relevant: set[str] = set()
         self._runs = SweepRuns()
+        self._billings: list[Billing] = []
 
     def add(self, index: int, results: Results) -> None:
         point = self._points[index]
         sources = results.models[point.variant].sources
+        self._billings.append(results.models[point.variant].billing)
         self._objectives.update(
             {source.name: found for source in sources if (found := _class_objective(source)) is not None}
         )
@@ -323,7 +327,8 @@ class _SweepBuilder:
         extras = [measure.name for measure in measures_of("extra")]
         points = tuple(_without_metrics(point, set(extras) - self._relevant) for point in self._points)
         shown = tuple(name for name in extras if name in self._relevant)
-        return Sweep(title, ranges, variants, self._objectives, points, runs, stored, shown, _runs=self._runs)
+        sweep = Sweep(title, ranges, variants, self._objectives, points, runs, stored, shown, _runs=self._runs)
+        return replace(sweep, _cost_caveats=tuple(cost_caveats(self._billings)))
 
 
 def _harm(results: Results, variant: str) -> tuple[str, ...]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from sim.core.words import listed
@@ -62,3 +63,9 @@ class Billing:
     @staticmethod
     def egress_key(caller: str, service: str, endpoint: str) -> str:
         return f"{caller} → {service}.{endpoint}"
+
+
+def cost_caveats(billings: Iterable[Billing]) -> list[str]:
+    """Return the sentence, without a full stop, that names what the costs of some designs leave out, if anything."""
+    omissions = dict.fromkeys(name for billing in billings for name in billing.omissions)
+    return [f"The cost leaves out what has no price: {listed(omissions)}"] if omissions else []

@@ -29,6 +29,7 @@ from sim.experiment._verdicts.scorecard.cells import Cell
 from sim.experiment._verdicts.scorecard.readings import VariantReadings, measure_reading, read_variant, samples_reading
 from sim.experiment._verdicts.scorecard.verdict import OverallVerdict, judge
 from sim.experiment.display import NotebookDisplay
+from sim.model.billing import cost_caveats
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -345,5 +346,6 @@ def _comparison_notes(results: Replications, baseline: str) -> Iterator[str]:
         yield from results.scenario.comparison_notes
     if results.warmup is not None and not results.warmup.found:
         yield results.warmup.sentence
+    yield from (f"{text}." for text in cost_caveats(model.billing for model in results.models.values()))
     if results._part:
         yield _PART_NOTE

@@ -111,6 +111,7 @@ def harms(seen: MeasureInput) -> list[tuple[Concern, float]]:
 def objectives(results: Replications, variant: str, expectations: Iterable[Expectation] = ()) -> Sequence[Claim]:
     """Return a variant's availability objectives, and the claims under `expect` that limit how bad it may be."""
     outline = results.models[variant]
+    classes = {source.name for source in outline.sources}
     claims = [
         claim
         for expectation in (*results.origin.expectations, *expectations)
@@ -118,7 +119,8 @@ def objectives(results: Replications, variant: str, expectations: Iterable[Expec
         if expectation.variant in (None, variant) and claim.of is None and claim.metric in CLAIMED
         if claim.op[0] == {"more": ">", "less": "<"}.get(CLAIMED[claim.metric].better)
         if outline.run.span(claim.after_s, claim.before_s) in (None, *outline.run.spans)
-        if claim.source in (None, *(part.name for part in outline.sources), *(part.name for part in outline.services))
+        if claim.source in (None, *(part.name for part in outline.services))
+        or str(claim.source).partition(".")[0] in classes  # a traffic class, or its users in one region
     ]
     for source in outline.sources:
         if (target := source.slo_availability) is not None:

@@ -40,6 +40,7 @@ def fix_scorecard(trials: FixTrials, plan: Plan, replications: Sequence[int]) ->
     )
     old, new = cost_text(before, reruns.actual.model), cost_text(after, fixed.model)
     cost = f"{old}, as before" if old == new else f"{old} → {new}"
+    cost = "; ".join(filter(None, (cost, fixed.model.billing.omissions_text)))
     return FixScorecard(
         verdict=verdict.word if is_tested else "",
         rows=rows,

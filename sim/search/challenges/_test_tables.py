@@ -13,6 +13,7 @@ from sim.core.errors import DsimError
 from sim.core.grid import TextTable
 from sim.experiment._selection.breakdown.cohorts import PERCENTILE
 from sim.experiment.results import Results
+from sim.experiment._selection.selection import Selection
 from sim.model.claims import Claim
 
 
@@ -23,11 +24,18 @@ def failure_tables(results: Results, failed: Sequence[Claim]) -> tuple[TextTable
     return (*Tables(results, [variant]).grids, *breakdowns)
 
 
+def _selection_of(results: Results, subject: str) -> Selection:
+    """Return the traffic class, the flow or the regional users that a claim names."""
+    source, _, region = subject.partition(".")
+    is_regional = region and source in results.sources
+    return results.select(flow=source, region=region) if is_regional else results.select(flow=subject)
+
+
 def _percentile_breakdowns(results: Results, failed: Sequence[Claim]) -> Iterator[TextTable]:
     """Yield the breakdown at the percentile of the first failed claim about one, which the mean may not explain."""
     for claim in [claim for claim in failed if PERCENTILE.fullmatch(claim.metric)][:1]:
         with suppress(DsimError):
-            selection = results.select(flow=claim.source) if claim.source else results.select()
+            selection = _selection_of(results, claim.source) if claim.source else results.select()
             breakdown = selection.breakdown(claim.metric, replay=False)
             for subject in breakdown._subjects:
                 for rows in (subject.times(breakdown._cohort), subject.failures()):

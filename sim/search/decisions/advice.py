@@ -16,6 +16,7 @@ from sim.experiment._storage.folder import write_atomically
 from sim.experiment._storage.tables import make_data_frame
 from sim.experiment._verdicts.judging import ClaimJudgement
 from sim.experiment.display import NotebookDisplay
+from sim.model.billing import cost_caveats
 from sim.scenario import Scenario
 from sim.scenario._editing.editing import text_for_other_folder, with_overrides
 from sim.search.budget import resume_advice
@@ -86,7 +87,7 @@ class Advice(NotebookDisplay):
     def sentences(self) -> list[str]:
         """Return the answer, followed by its evidence and its limits."""
         if self.best is None:
-            return [*self._sentences_without_winner(), *self.notes, self._effort_sentence()]
+            return [*self._sentences_without_winner(), *self._cost_caveats, *self.notes, self._effort_sentence()]
         best, assured = self.best, self.best.confirmation
         assert assured is not None
         action = f"Set {self.changes_text(best)}" if best.changes else "Keep the file as it is"
@@ -115,7 +116,11 @@ class Advice(NotebookDisplay):
             )
         if self.runner_up:
             found.append(f"Runner-up, not confirmed: {self._design_text(self.runner_up)}")
-        return [*found, *self._range_end_sentences(best), *self.notes, self._effort_sentence()]
+        return [*found, *self._range_end_sentences(best), *self._cost_caveats, *self.notes, self._effort_sentence()]
+
+    @property
+    def _cost_caveats(self) -> list[str]:
+        return [] if self._is_billed_alike else cost_caveats([self.scenario.resolve(self.variant).billing])
 
     def _sentences_without_winner(self) -> list[str]:
         if self.runner_up:

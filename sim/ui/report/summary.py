@@ -17,6 +17,7 @@ from sim.answer.outlier_groups import WORST_HIT
 from sim.core.grid import TextTable, html_paragraph, to_html
 from sim.core.words import listed
 from sim.experiment import Results
+from sim.model.billing import cost_caveats
 from sim.scenario.notes import summarize_notes
 from sim.ui.report._causes import cause_html, print_fixes, print_why
 from sim.ui.report._detail_tables import background_grids, detail_tables
@@ -59,6 +60,8 @@ def print_summary(
     _print_head(results, found, outcomes, console)
     if len(found) > MOST_BLOCKS:
         _print_rows(found, console)
+        for text in cost_caveats(model.billing for model in results.models.values()):
+            print_paragraph(console, f"{text}.")
     for answer in found if len(found) <= MOST_BLOCKS else ():
         _print_block(answer, outcomes[answer.variant], chains, console, is_alone=not found[1:], full=full)
         print_tables(console, outcome_grids(results, answer.variant) if found[1:] else ())

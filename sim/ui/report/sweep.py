@@ -104,6 +104,7 @@ def sweep_sentences(sweep: Sweep) -> list[str]:
     for line in {(line.variant, line.held): line for line in series}.values():
         if changes := _trends_text(line, shared):
             sentences.append(f"{series_label(sweep, replace(line, source='whole system'))}: {changes}.")
+    sentences += [f"{text}." for text in sweep._cost_caveats]
     troubles = [(point.invalid, "Not run", point) for point in sweep.points if point.invalid]
     troubles += [(point.stopped, "Unstable", point) for point in sweep.points if point.stopped]
     for (reason, label), found in groupby(sorted(troubles, key=lambda entry: entry[:2]), key=lambda entry: entry[:2]):

@@ -406,11 +406,13 @@ def _asked_readings(results: Replications, variant: str, questions: Sequence[Que
         measure = MEASURES[metric]
         if measure.better == "neither" or metric in SUMS:
             continue
-        keys: dict[str, Flow] = {}
+        keys: dict[str, Flow | TrafficClass] = {}
         if _FlowName.is_reference(source):
             flows = flows_of_run(results.of(variant)[0]).items()
             keys = {str(name): Flow(name, scope.kind == "flow") for name, scope in flows if name.is_meant_by(source)}
-            subjects = [source] if not keys and source.partition(".")[0] in classes else list(keys)  # a region
+            if not keys and (owner := source.partition(".")[0]) in classes:  # the users of one region
+                keys = {source: TrafficClass(owner)}
+            subjects = list(keys)
         elif source:
             subjects = [source] if source in (consumers if measure._of_consumers else classes) else []
         elif measure._of_consumers:

@@ -12,6 +12,7 @@ from matplotlib.figure import SubFigure
 
 from sim.answer import runs_sentence
 from sim.experiment import Results
+from sim.model.billing import cost_caveats
 from sim.ui.report import style
 from sim.ui.report.finding import charts
 from sim.ui.report.finding.bars import draw_bars
@@ -49,6 +50,8 @@ def draw_picture(results: Results, plan: PicturePlan, title: str) -> style.Pictu
     runs = f"{runs_sentence(results)}{'; thin lines are 95 % intervals' if has_intervals else ''}."
     if any(_has_estimates(model.get("network")) for model in results.origin.models.values()):
         runs += " Network latencies are estimates."
+    if any(indicator.metric == "monthly_cost" for indicator in plan.bars):
+        runs += "".join(f" {text}." for text in cost_caveats(model.billing for model in results.models.values()))
     notes = filter(
         None,
         (runs, plan.timeline.note if plan.timeline else "", *_missing_value_notes(plan), capitalized(results.caveat)),
