@@ -185,8 +185,18 @@ class Cluster(FaultInjector):
     def publish(self, client: str, service: str, members: Sequence[str]) -> None:
         """Set the instances, in order, over which a client (an instance, or `source:NAME`) balances its calls to a
         service. With none, its calls end `unavailable`."""
+        if not members and self._ignores_empty_list(client, service):
+            return
         self._published[client, service] = tuple(members)
         self._update_view(client, service)
+
+    def _ignores_empty_list(self, client: str, service: str) -> bool:
+        """Return whether a client keeps its last instances (`ignore_empty`). A process that starts remembers none."""
+        components = (one for one in self._tables.model.components if getattr(one, "ignore_empty", False))
+        if not any(service in getattr(one, "registered", ()) for one in components):
+            return False
+        host = self.hosts.find_host(client)
+        return host.up and host.up_since_s < self.env.now
 
     def published(self, client: str, service: str) -> tuple[str, ...]:
         """Return the instances of a service that service discovery has given a client, including those that the client

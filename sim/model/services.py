@@ -165,7 +165,7 @@ class Service:
     """The service's `liveness` and `startup` probes, if it has them."""
     standby: int | None = None
     """Number of switched-off instances, at the end of `spare`, that exist only so that a pod can move to another node
-    during a node drain or node autoscaling."""
+    when nodes are drained, lost or added."""
     request_cores: float = 0.0
     """Free cores that a node needs for an instance to start on it."""
     budget: DisruptionBudget | None = None
@@ -179,6 +179,8 @@ class Service:
     """What it does with a request whose caller has left; None: it stops only if it gets a cancel message."""
     _is_per_region: bool = False
     """Whether each instance is an independent copy, which only the callers that are nearest to it use."""
+    _is_stateful: bool = False
+    """Whether its pods stay on a lost node, as those of a StatefulSet do."""
 
     @property
     def most(self) -> int:

@@ -34,7 +34,10 @@ KINDS = {
         "failed {detail} probes restart {subjects}", "fault paused", settings="period+timeout+failures", is_state=False
     ),
     "eviction": Kind("the drain evicts {subjects}", FAULT, is_state=False),
-    "stopping": Kind("{subjects} [is|are] told to stop", "fault eviction restarted"),
+    "rescheduled": Kind(
+        "{component} replaces {subjects} on another node", _SILENT, settings="grace+toleration", is_state=False
+    ),
+    "stopping": Kind("{subjects} [is|are] told to stop", "fault eviction restarted rescheduled"),
     "killed": Kind("{subjects} [is|are] killed with work in flight", "stopping", settings="grace", is_state=False),
     "down": Kind("{subjects} [goes|go] down", "fault stopping restarted out_of_memory", "paused stopping"),
     "off": Kind("{subjects} [exits|exit]", "stopping", "stopping", is_state=False),

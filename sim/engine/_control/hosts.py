@@ -46,6 +46,7 @@ class Host:
     node_up: bool = True
     paused: bool = False
     incarnation: int = 0
+    up_since_s: float = 0.0
     daemons: list[Daemon] = field(default_factory=list)
     pauses: list[tuple[float, float]] = field(default_factory=list)
     """The start and end of each pause, on the node's monotonic clock."""
@@ -146,7 +147,7 @@ class HostTable:
             daemon.handle_process_death()
 
     def _mark_up(self, host: Host) -> None:
-        host.up = True
+        host.up, host.up_since_s = True, self.env.now
         self._record("truth", "up", host.name, "")
         for daemon in host.daemons:
             daemon.started()

@@ -1,4 +1,4 @@
-"""Pod scheduling where nodes are drained or added, after Kubernetes 1.35's ReplicaSet controller and scheduler.
+"""Pod scheduling where nodes are drained, lost or added, as in Kubernetes 1.35's ReplicaSets and scheduler.
 
 A terminating pod no longer counts, so its replacement is created at once (`pkg/controller/replicaset`). It goes to a
 schedulable node with enough free cores (`NodeUnschedulable`, `NodeResourcesFit`), and is pending while there is none. A
@@ -65,8 +65,12 @@ class PodScheduler:
 
     def replace(self, service: str, instance: Instance) -> None:
         """Stop a pod and create a replacement."""
-        self.running[service].remove(instance)
         self._cluster.stop_instance(instance.name)
+        self._create_replacement(service, instance)
+
+    def _create_replacement(self, service: str, instance: Instance) -> None:
+        """Create a replacement for a pod that has been deleted, whether or not it has stopped."""
+        self.running[service].remove(instance)
         self.pending.append(self.services[service])
         self.schedule_pending_pods()
 

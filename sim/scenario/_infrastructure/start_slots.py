@@ -1,5 +1,5 @@
-"""Pre-allocate switched-off instances ("slots") to which pods can move, for services on nodes that are drained or added
-(`sim.engine._lifecycle.pods`)."""
+"""Pre-allocate switched-off instances ("slots") to which pods can move, for services on nodes that are drained, lost or
+added (`sim.engine._lifecycle.pods`)."""
 
 from __future__ import annotations
 
@@ -14,10 +14,13 @@ from sim.scenario._sections.processors import requested_cores
 from sim.scenario._sections.services import ServiceForm
 from sim.scenario.findings import Findings
 from sim.systems.failures.drain import DrainForm
+from sim.systems.registries.kubernetes import Kubernetes
 from sim.systems.scaling.nodes import NodeScaling, ScalableNodeGroup
 
 MAX_SLOTS = 20_000
 """Maximum number of instances of one service, including those that are off."""
+MOST_NODES_PER_SURVIVOR = 3
+"""With `reschedule`, a service has slots for all its pods as long as one in this many of its nodes is left."""
 
 
 class StandbySlotPlanner:
@@ -43,9 +46,19 @@ class StandbySlotPlanner:
     def may_grow(self, service: ServiceForm) -> bool:
         return any(node.name in self.later for node in self.nodes_of(service))
 
+    def _has_rescheduling(self, service: ServiceForm) -> bool:
+        """Return whether the registry that lists a service replaces the pods of lost nodes."""
+        default = self._form.registry
+        has_default = service.registry is None or (default and service.given.get("registry") == default.kind)
+        registry = default if has_default else service.registry
+        return isinstance(registry, Kubernetes) and registry.reschedule
+
+    def is_rescheduled(self, service: ServiceForm) -> bool:
+        return self._has_rescheduling(service) and not service.stateful and len(self.nodes_of(service)) > 1
+
     def is_scheduled(self, service: ServiceForm) -> bool:
         """Return whether the placement of a service's instances is decided during the run."""
-        return self.is_drained(service) or self.may_grow(service)
+        return self.is_drained(service) or self.may_grow(service) or self.is_rescheduled(service)
 
     def additional_slots(self, service: ServiceForm, taken: Sequence[str]) -> list[Node]:
         """Return the node of each additional switched-off instance that a service needs, beyond the instances on the
@@ -66,7 +79,10 @@ class StandbySlotPlanner:
         closed = sum(
             min(len(hosts & names), drain.at_once if drain.for_ else len(names)) for drain, hosts in self._drains
         )
-        return min(fit, 2 * math.ceil(most / max(len(names) - closed, 1)))
+        slots = 2 * math.ceil(most / max(len(names) - closed, 1))
+        if self.is_rescheduled(service):
+            slots = max(slots, math.ceil(most / max(len(names) // MOST_NODES_PER_SURVIVOR, 1)))
+        return min(fit, slots)
 
     def node_autoscalers(self) -> Iterator[NodeScaling]:
         """Yield the node autoscaler, if any group has one."""
@@ -98,18 +114,37 @@ class StandbySlotPlanner:
             if name in standby and sum(map(bool, service._counts_by_region.values())) > 1:
                 text = "got several regions, but its instances can move between nodes, and would leave their region"
                 findings.add(form, ("services", name, "instances"), f"{text}; write one number for all its nodes")
+            if service.stateful:
+                text = "nothing replaces the pods of a lost node; write registry: {kubernetes: {reschedule: true}}"
+                findings.record_setting_effect(
+                    form, ("services", name, "stateful"), self._has_rescheduling(service), text
+                )
             if standby.get(name, 0) + service.instance_bounds[1] >= MAX_SLOTS and name in standby:
                 text = f"its instances could start in {MAX_SLOTS:,} slots or more; use fewer nodes or instances"
                 findings.add(form, ("services", name, "nodes"), text)
+        self._check_rescheduling(findings)
         for drain, hosts in self._drains:
             self._check_drain(drain, hosts, findings)
         for name, rollout in form.rollouts.items():
             if rollout.service in standby:
-                text = f"got {rollout.service}, whose nodes are drained or added; a roll-out there is not supported yet"
+                moves = "nodes are drained or added"
+                if self.is_rescheduled(form.services[rollout.service]):
+                    moves = "pods are rescheduled when a node is lost"
+                text = f"got {rollout.service}, whose {moves}; a roll-out there is not supported yet"
                 findings.add(form, ("rollouts", name, "service"), f"{text}; give each its own variant")
         for name, pool in form.nodes.items():
             if pool.autoscale is not None:
                 self._check_growth(name, findings)
+
+    def _check_rescheduling(self, findings: Findings) -> None:
+        """Note a `reschedule` under which no pod has another node to go to."""
+        form, text = self._form, "no service that it lists could move; give one nodes: with a group of several nodes"
+        for name, service in form.services.items():
+            if self._has_rescheduling(service):
+                is_own = isinstance(service.given.get("registry"), Mapping)
+                at = ("services", name, "registry") if is_own else ("registry",)
+                [kind] = service.given["registry"] if is_own else form.given["registry"]
+                findings.record_setting_effect(form, (*at, kind, "reschedule"), self.is_rescheduled(service), text)
 
     def _check_drain(self, drain: DrainForm, hosts: set[str], findings: Findings) -> None:
         if drain.force_after is not None:
@@ -138,7 +173,10 @@ class StandbySlotPlanner:
             text = f"has {pool.count * pool.cores:g} cores at first, but the first instances there request {asked:g}"
             findings.add(form, ("nodes", name), f"{text}; raise count, or start fewer instances", ("services",))
         waits = any(
-            self.is_drained(service) or (service.is_elastic and requested_cores(service.cores)) for service in there
+            self.is_drained(service)
+            or self.is_rescheduled(service)
+            or (service.is_elastic and requested_cores(service.cores))
+            for service in there
         )
         text = "no instance ever waits for a node; give a service there autoscale and cores: {request: 1}, or remove it"
         findings.record_setting_effect(form, ("nodes", name, "autoscale"), waits, text)

@@ -246,6 +246,7 @@ def _resolve_service(name: str, scope: CallerScope, placement: Placement, sessio
         standby=standby,
         request_cores=requested_cores(form.cores),
         budget=form.disruption_budget,
+        _is_stateful=form.stateful,
         bandwidth_bps=form.bandwidth,
         buffering=form.buffering,
         when_caller_leaves=form.when_caller_leaves,

@@ -243,6 +243,9 @@ class ServiceForm(Form):
     disruption_budget: Annotated[DisruptionBudget | None, *settings_field(DisruptionBudget)] = declare_optional(
         "how many instances must stay ready during a node `drain`", "{max_unavailable: 1}"
     )
+    stateful: Flag = declare_optional(
+        "it is a StatefulSet, whose pods Kubernetes does not replace while their node is lost", True, False
+    )
     readiness_probe: ReadinessField = declare_optional(
         "with `registry: kubernetes`: an instance that fails this probe gets no requests",
         "{period: 5s, failures: 2}",

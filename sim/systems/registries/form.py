@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import KW_ONLY, dataclass
 from typing import Annotated, Any, ClassVar
 
 from pydantic import ValidationInfo
 
+from sim.core.parameters import setting
 from sim.core.units import format_duration
 from sim.model.forms import MistakeError, MistakesError, unknown
 from sim.model.forms.base import InputProblem, read_named_kind, resolve_name
@@ -37,6 +38,11 @@ class Registry(System):
     """Base class of service registries, which have the role `Discovery`. All keys are optional."""
 
     is_registry: ClassVar[bool] = True
+
+    _: KW_ONLY
+    ignore_empty: bool = setting(
+        "flag", "a client that gets an empty list of instances keeps the last instances that it knew", False
+    )
 
     def _client_name(self, library: str) -> str:
         """Return the name of a client daemon, which is unique even if its host uses two registries of this kind."""
@@ -80,7 +86,7 @@ def read_store(value: Any, info: ValidationInfo) -> System:
         registry = _read_kind_with_settings(STORES, "store", name, given, info)
         if problems := list(registry._placement_contradictions(given)):
             raise MistakesError(problems)
-        if idle := [key for key in given if key in registry.of_discovery]:
+        if idle := [key for key in given if key in (*registry.of_discovery, "ignore_empty")]:
             text = "a store only keeps locks; remove it"
             raise MistakesError([InputProblem((key,), text, is_idle=True) for key in idle])
         return registry

@@ -6,11 +6,18 @@ default if a scenario names no registry.
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from typing import Any
 
+from sim.model.forms.base import InputProblem
 from sim.systems.registries.form import Registry
 
 
 @dataclass(frozen=True)
 class Static(Registry):
     kind = "static"
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
+        if "ignore_empty" in given:
+            yield InputProblem(("ignore_empty",), "a static list is never empty; remove it", is_idle=True)

@@ -28,6 +28,10 @@ variants:
     stores: {db: {postgres: {nodes: data}}}
     services: {api: {steps: [{call: db.write}, {io: 100ms}, {call: db.read_stale}]}}
     failures: {lag: {at: 2s, replica_lag: db, by: 1s, for: 4s}}
+  postgres_errors:
+    stores: {db: {postgres: {nodes: data}}}
+    services: {api: {steps: [{call: db.write}]}}
+    failures: {broken: {at: 2s, errors: db, share: 30%, for: 4s}}
   cassandra:
     stores: {db: {cassandra: {nodes: data, down_after: 5s}}}
     services: {api: {steps: [{call: db.write}, {call: db.read}]}}

@@ -427,6 +427,8 @@ FAULTS = {
     "SlowForm.factor": case(entry("slow: app-2, factor: 0.1, at: 800ms", SLOWED), "failures.x.factor", "0.5", "0.05"),
     **faults("StressForm", "stress: far-2, cores: 2", "far-1", "[far-1, far-2]", "{node: app-1}", text=SLOWED),
     "StressForm.cores": case(entry("stress: far-2, cores: 2, at: 800ms", SLOWED), "failures.x.cores", "0.5", "0.8"),
+    **faults("ErrorsForm", "errors: far-1", "api", "[far-1, app-1]"),
+    "ErrorsForm.share": case(entry("errors: api, at: 800ms"), "failures.x.share", "30%"),
     **faults("SlowDiskForm", "slow_disk: far-2, factor: 0.1", "far-1", "[far-1, far-2]", text=DISKS),
     "SlowDiskForm.factor": case(entry("slow_disk: far-2, factor: 0.1, at: 800ms", DISKS), "failures.x.factor", "0.5"),
     **faults("MemoryPressureForm", "bytes: 78MB, memory_pressure: db-2", "db-1", "[db-1, db-2]", text=FULL),

@@ -36,12 +36,39 @@ stores: {bus: {rabbitmq: {queues: {jobs: {}}}}}
 services: {worker: {io: 5min, consume: {bus.jobs: {}}}}
 traffic: {users: {to: bus.jobs, arrivals: constant(1/min)}}
 """
+STOPPED = """\
+scenario: s
+run: {duration: 4s, warmup: 0s, drain: 1s, window: 500ms}
+stores: {bus: BROKER}
+services:
+  worker:
+    instances: 2
+    concurrency: {threads: {workers: 2}}
+    io: 500ms
+    stop: {grace: 3s}
+    consume: {bus.jobs: {prefetch_per_worker: 3}}
+traffic: {users: {to: bus.jobs, arrivals: poisson(12/s)}}
+failures:
+  deploy: {at: 1s, restart: worker-1, graceful: true, for: 100ms}
+  crash: {at: 3s, crash: worker-2, for: 100ms}
+"""
+STOP_KEYS = {
+    "prefetch_per_worker": ("1",),
+    "ack": ("before",),
+    "on_stop": ("requeue", "requeue_at_exit"),
+    "stop_timeout": ("50ms",),
+}
 CONSUMER, WORKERS = "services.worker.consume.bus.jobs", "services.api.workers.writers"
-BACKOFF = {"initial": "200ms", "factor": "4", "max": "60ms", "jitter": "none"}
+BACKOFF = {"initial": "200ms", "factor": "4", "max": "60ms", "jitter": "none", "power": "2", "spread": "100ms"}
 CASES: dict[str, Case] = {
     **{f"{kind}.batch": case(text, f"{CONSUMER}.batch", "{size: 3, wait: 50ms}") for kind, text in PLAIN.items()},
     **{f"{kind}.retry": case(PLAIN[kind], f"{CONSUMER}.retry", "{attempts: 2}") for kind in ("Consume", "SqsConsumer")},
     **{f"JobBackoff.{key}": case(RETRYING, f"{CONSUMER}.retry.backoff.{key}", value) for key, value in BACKOFF.items()},
+    **{
+        f"{kind}.{key}": case(STOPPED.replace("BROKER", BROKERS[kind]), f"{CONSUMER}.{key}", *values)
+        for kind in ("Consume", "SqsConsumer")
+        for key, values in STOP_KEYS.items()
+    },
     "JobRetry.attempts": case(RETRYING, f"{CONSUMER}.retry.attempts", "2"),
     "JobRetry.backoff": case(RETRYING, f"{CONSUMER}.retry.backoff", "{initial: 10ms}"),
     "Poll.concurrent": case(PLAIN["Poll"], f"{CONSUMER}.concurrent", "2", "8"),
@@ -55,3 +82,4 @@ CASES: dict[str, Case] = {
     "Rabbitmq.consumer_timeout": case(SLOW, "stores.bus.rabbitmq.consumer_timeout", "1min", "3min"),
 }
 CASES["Consuming.batch"] = CASES["Consume.batch"]
+CASES |= {f"_Prefetching.{key}": CASES[f"Consume.{key}"] for key in ("batch", *STOP_KEYS)}

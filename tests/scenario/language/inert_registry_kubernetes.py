@@ -23,6 +23,16 @@ failures:
   servers: {at: 30s, crash: [kubernetes-1, kubernetes-2], for: 2s}
   unseen: {at: 30100ms, crash: [db-4, db-5], for: 25s}
 """
+LOST = """\
+scenario: s
+run: {duration: 20s, warmup: 0s, drain: 1s, window: 1s}
+nodes: {app: {count: 2}}
+services: {api: {nodes: app, instances: 2, cpu: 50ms}}
+registry: {kubernetes: {servers: 1, grace: 2s, lease: 1s, monitor: 1s, period: 1s, reschedule: true}}
+traffic: {users: {to: api, arrivals: poisson(15/s)}}
+failures: {host: {at: 1s, crash: app-2}}
+"""
+SOON = LOST.replace("reschedule: true", "reschedule: true, toleration: 2s")
 KUBERNETES = "registry.kubernetes"
 
 CASES: dict[str, Case] = {
@@ -38,5 +48,8 @@ CASES: dict[str, Case] = {
     "Kubernetes.monitor": case(FOUND, f"{KUBERNETES}.monitor", "500ms", "3s"),
     "Kubernetes.grace": case(FOUND, f"{KUBERNETES}.grace", "2s", "6s"),
     "Kubernetes.endpoint_batch": case(FOUND, f"{KUBERNETES}.endpoint_batch", "500ms", "2s"),
+    "Kubernetes.reschedule": case(SOON, f"{KUBERNETES}.reschedule", "false"),
+    "Kubernetes.toleration": case(LOST, f"{KUBERNETES}.toleration", "2s", "6s"),
+    "ServiceForm.stateful": case(SOON, "services.api.stateful", "true"),
     "Kubernetes.proxy_sync": case(FOUND, f"{KUBERNETES}.proxy_sync", "0s", "4s"),
 }

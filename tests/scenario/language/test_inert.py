@@ -68,6 +68,7 @@ ELSEWHERE = {
     *(f"ScenarioForm.{key}" for key in ("unknowns", "origins", "recorded", "prices", "design")),
     *(f"DesignForm.{key}" for key in ("choices", "facts", "only")),
     "RunForm.sampling",
+    "Static.ignore_empty",
     *NOTED,
     *(f"PricesForm.{key}" for key in ("currency", "nodes", "core", "memory", "across_zones", "requests")),
     *(f"RecordedForm.{key}" for key in ("rate", "peak")),

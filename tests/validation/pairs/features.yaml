@@ -81,6 +81,7 @@ jobs:
     batch: {api: {consume: {bus.q: {batch: {size: 3, wait: 100ms}}}}, steps: [{cpu: 0.1ms, each: 0.1ms}], needs: [queue=sqs]}
     kinds: {before: [{publish: bus.q, endpoint: other}], api: {endpoints: {other: [{io: 3ms}]}}, needs: [queue=rabbitmq]}
     retry: {api: {consume: {bus.q: {retry: {attempts: 3, backoff: {initial: 200ms}}}}}, needs: [queue=rabbitmq]}
+    early_ack: {api: {consume: {bus.q: {ack: before, stop_timeout: 1s}}}, needs: [queue=rabbitmq]}
     concurrent: {api: {consume: {bus.q: {concurrent: 4}}}, needs: [queue=kafka]}
     channel batch:
       steps: [{send: rows}]
@@ -244,6 +245,7 @@ fault:
     drain: {drain: app-1}
     pause: {pause: app-1}
     slow: {slow: api, factor: 0.1}
+    errors: {errors: app-1, share: 50%}
     partition: {partition: [{zone: a}, {zone: [b, c]}]}
     loss: {loss: 20%}
     latency: {latency: 50ms}

@@ -16,7 +16,7 @@ only probes notice. A `crash` keeps a process down for its whole duration, altho
 
 Departures: an API server, its etcd member and its controllers are one process, without internal latency; kubelets and
 proxies choose API servers themselves and leave one that cannot write, as a load balancer that checks `/readyz` would;
-pods are never evicted to other nodes (really after 300 s); clients outside all nodes have their own proxy; API servers
+only with `reschedule` are the pods of a lost node replaced; clients outside all nodes have their own proxy; API servers
 have no priority and fairness queues; a pod without a readiness probe is ready once its process is up, whereas a real
 one gets requests while it boots.
 """
@@ -80,9 +80,25 @@ class Kubernetes(Registry):
     proxy_sync_s: float = setting(
         "duration", "minimum time from one change of a proxy's rules to the next", 1.0, at_least=0, tuning=INTERVAL
     )
+    reschedule: bool = setting("flag", "replace the pods of a lost node on the other nodes of their service", False)
+    toleration_s: float = setting(
+        "duration",
+        "how long the pods of a lost node stay there once it is tainted",
+        300.0,
+        at_least=0,
+        example="30s",
+        also=("tolerationSeconds",),
+        tuning=LEASE.within(10.0),
+    )
+
+    @property
+    def _unused_timers(self) -> tuple[str, ...]:
+        return () if self.reschedule else ("toleration",)
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         yield from check_outlasts_renewal("grace", self.grace_s, "lease", self.lease_s)
+        if "toleration" in given and not self.reschedule:
+            yield InputProblem(("toleration",), "pods stay on a lost node; write reschedule: true", is_idle=True)
 
     def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
         return (AuxiliaryService(self.name, "node"),)
@@ -105,6 +121,7 @@ class Kubernetes(Registry):
         return own or ReadinessProbe(self.period_s, self.timeout_s, self.failures, self.successes)
 
     def start(self, cluster: Cluster) -> None:
+        from sim.systems.registries.kubernetes._evictions import LostNodes, TaintController
         from sim.systems.registries.kubernetes.api import ApiServer, ControllerManager
         from sim.systems.registries.kubernetes.node import Kubelet, Pod
         from sim.systems.registries.kubernetes.store import KubernetesStore
@@ -118,8 +135,11 @@ class Kubernetes(Registry):
         )
         group = cluster.components[self.name] = RaftGroup(cluster, self.name, self.hosts, etcd_timers())
         servers = [ApiServer(cluster, host, group, founding) for host in self.hosts]
+        lost_nodes = LostNodes(cluster, self) if self.reschedule else None
         for server in servers:
-            ControllerManager(cluster, server.host, self, server)
+            manager = ControllerManager(cluster, server.host, self, server)
+            if lost_nodes is not None:
+                manager._taints = TaintController(manager, server, lost_nodes, self.toleration_s)
         group.bootstrap()
         own = {service.name: service.readiness for service in cluster.env.tables.model.services}
         pods: dict[str, dict[str, tuple[str, ReadinessProbe]]] = {node: {} for node in agents}

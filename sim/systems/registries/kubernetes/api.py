@@ -32,6 +32,7 @@ from sim.systems.registries.raft_member import RaftMember, StateMachine
 
 if TYPE_CHECKING:
     from sim.systems.registries.kubernetes import Kubernetes
+    from sim.systems.registries.kubernetes._evictions import TaintController
 
 
 Reply = Callable[[Any], None]
@@ -183,6 +184,8 @@ class ControllerManager(Daemon):
     def __init__(self, cluster: Cluster, host: str, settings: Kubernetes, api: ApiServer) -> None:
         super().__init__(cluster, host, "controllers")
         self.settings, self._api = settings, api
+        self._taints: TaintController | None = None
+        """Replaces the pods of lost nodes, if the registry has `reschedule`."""
         api.changed = self._on_change
         self._reset_volatile_state()
 
@@ -239,6 +242,8 @@ class ControllerManager(Daemon):
 
     def _start_monitoring(self, monitor_s: float) -> None:
         self.acts = True
+        if self._taints is not None:
+            self._taints.restart()
         if self._monitoring is not None:
             self._monitoring.cancel()
         self._monitoring = self.after(monitor_s, self._monitor_node_leases)
@@ -253,12 +258,16 @@ class ControllerManager(Daemon):
         if not self.acts:
             return
         self._monitoring = self.after(self.settings.monitor_s, self._monitor_node_leases)
+        expired = set[str]()
         for node, renewed in self._api.store.renewals.items():
             renewals, since_s = self._probed.get(node, (-1, 0.0))
             if renewed != renewals:
                 self._probed[node] = renewed, self.clock_s
             elif self.clock_s - since_s >= self.settings.grace_s - 1e-6:
+                expired.add(node)
                 self._mark_not_ready(node)
+        if self._taints is not None:
+            self._taints.check(expired)
 
     def _mark_not_ready(self, node: str) -> None:
         store = self._api.store
