@@ -51,6 +51,7 @@ TEN_MINUTES = {"run.duration": "10min"}
 SYSTEMS = "rides", "tickets", "chat", "chat-full"
 """The default cases, from small to large, because a process's peak memory only grows."""
 ROWS = str(HERE / "scenarios" / "rows.yaml")
+DISHDASH = str(HERE / "scenarios" / "dishdash.yaml")
 BATCHES = {"services.writer.consume.log.rows.batch": "{size: 100, wait: 200ms}"}
 MM1 = "services: {api: {concurrency: {threads: {workers: 1}}, cpu: exponential(0.8ms)}}\n"
 MM1 += "traffic: {users: {to: api, arrivals: poisson(1000/s)}}"
@@ -58,6 +59,8 @@ CASES = {
     **{name: Case(name, str(HERE / "scenarios" / f"{name}.yaml")) for name in SYSTEMS},
     "mm1": Case("M/M/1, two million requests", MM1, {"run.duration": "2000s"}, rounds=9),
     "iot": Case("iot-channels", str(HERE / "scenarios" / "iot-channels.yaml"), rounds=9),
+    "dishdash": Case("dishdash, etcd locks", DISHDASH, rounds=9),
+    "dishdash-consul": Case("dishdash, Consul locks", DISHDASH, {"stores.locks": "{consul: {nodes: infra}}"}, rounds=5),
     "batches": Case("single messages, and now batches", ROWS, rounds=5, new_settings=BATCHES),
     "batches-long": Case("the same for ten minutes", ROWS, TEN_MINUTES, rounds=1, new_settings=BATCHES),
     "idle": Case("10 idle minutes", TICKETS, TEN_MINUTES | {"traffic.fans.arrivals": "poisson(0.1/s)"}),
