@@ -19,6 +19,7 @@ _HAS_GENERIC_FLAGS = sys.platform == "linux" and platform.machine() in ("x86_64"
 MAP_NORESERVE: int = getattr(mmap, "MAP_NORESERVE", 0x4000 if _HAS_GENERIC_FLAGS else 0)
 """Without this flag, Linux refuses a mapping that exceeds RAM plus swap. Python 3.11 lacks the constant; the value is
 that of Linux's `asm-generic/mman.h`."""
+_RARE_COLLECTION_OBJECTS = 20_000
 
 
 def reserve_zeroed(size: int, huge_page_ranges: Iterable[tuple[int, int]] = ()) -> mmap.mmap | memoryview:
@@ -90,6 +91,24 @@ def collect_until_freed(memory: weakref.ref[Any]) -> None:
     for generation in range(3):
         if memory() is not None:
             gc.collect(generation)
+
+
+@contextmanager
+def rare_garbage_collection() -> Iterator[None]:
+    """Collect the youngest generation less often, so that most objects of a run die before they are scanned.
+
+    With Python's default, a run with many control messages promotes enough of them to have all modules scanned too.
+    """
+    before = gc.get_threshold()
+    if not 0 < before[0] < _RARE_COLLECTION_OBJECTS:
+        yield
+        return
+    gc.set_threshold(_RARE_COLLECTION_OBJECTS, *before[1:])
+    try:
+        yield
+    finally:
+        if gc.get_threshold()[0] == _RARE_COLLECTION_OBJECTS:  # otherwise, other code has chosen its own meanwhile
+            gc.set_threshold(*before)
 
 
 @contextmanager

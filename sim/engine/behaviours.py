@@ -58,6 +58,7 @@ VISITS = 1 << 20
 OPERATIONS = 64
 """Size of the range of operation numbers reserved for each execution of a user-written handler step. An operation's
 number selects its random draws."""
+_LOG_SIGNALS = frozenset((*range(codes.SIGNAL_COMMAND, codes.SIGNAL_CAUGHT_UP + 1), codes._SIGNAL_OVERDUE))
 _GONE = object()
 """The cause of the interrupt that ends the handler of a cancelled or killed request."""
 _NO_GENERATOR = "must be a generator: a function that yields what the request does, e.g. yield request.cpu(0.001)"
@@ -386,6 +387,17 @@ class CustomHandlerRunner:
             yield
 
     @property
+    def _runs_user_code(self) -> bool:
+        return self._runtime is not None or any(self._is_users)
+
+    def _close_handlers(self) -> None:
+        """Close the handlers that a finished run has left. If the garbage collector did that, their clean-up would
+        keep the whole run alive until the next full collection."""
+        for process in self.processes.values():
+            if generator := getattr(process, "_generator", None):  # None if it has not started
+                generator.close()
+
+    @property
     def waiting(self) -> dict[tuple[int, int], dict[int, simpy.Event]]:
         """The pending operations of each task."""
         return {task: process.request._waiting for task, process in self.processes.items()}
@@ -414,13 +426,15 @@ class CustomHandlerRunner:
     def read_signals(self) -> None:
         """Process the kernel's pending notifications for Python code, such as that a user-written handler starts or
         that one of its operations has ended."""
-        tables = self.env.tables
-        signals = tables.signals[: tables.signal_count.item()].tolist()
-        tables.signal_count[()] = 0
+        count = self._columns.outbox_length
+        signals = self.env.tables.signals[: count[0]].tolist()
+        count[0] = 0
         for kind, task, generation, operation, outcome in signals:
             if self._runtime and self._runtime.take(kind, task, generation, operation, outcome):
                 continue
-            if kind == codes.SIGNAL_START:
+            if kind in _LOG_SIGNALS:
+                self.cluster.groups.handle_signal(kind, task, generation, operation, outcome)
+            elif kind == codes.SIGNAL_START:
                 started = self.processes[task, generation] = _HandlerProcess(self, task, generation)
                 self.env._urgent_event(self.env.now).callbacks.append(started._start)
             elif kind == codes.SIGNAL_DONE:
@@ -435,8 +449,6 @@ class CustomHandlerRunner:
                 self.cluster.cold_starters[task]()
             elif kind == codes.SIGNAL_NEWS:
                 record_broker_event(self.cluster, task, generation, operation, outcome)
-            elif kind >= codes.SIGNAL_COMMAND:
-                self.cluster.groups.handle_signal(kind, task, generation, operation, outcome)
             else:
                 process = self.processes.pop((task, generation), None)
                 if process is not None and process.is_alive:

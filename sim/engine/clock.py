@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Generator, Iterable, Iterator
 from contextlib import contextmanager
-from heapq import heappop, heappush
+from heapq import heapify, heappop, heappush
 from struct import Struct
 from threading import TIMEOUT_MAX, Event, Thread
 from typing import Any
@@ -31,6 +31,8 @@ STANDSTILL_EVENTS = 20_000_000
 """Number of events without progress in time after which a run is aborted."""
 LOOK_EVERY_S = 0.1
 """Wall-clock interval between checks for progress reports and Ctrl-C."""
+_MIN_PURGED_CALLS = 200
+"""Number of cancelled calls from which they are removed from the event heap, if they fill half of it."""
 _fill_mailbox = Struct("6q3dq").pack_into
 _TOO_MANY_OPERATIONS = "the simulation starts more concurrent operations than the kernel has room for (about a million)"
 
@@ -186,11 +188,13 @@ class Environment(simpy.Environment):
             self._drive(self.step)
             return
         agenda, queue, called_off = self._agenda, self._queue, self._called_off
+        if len(called_off) > _MIN_PURGED_CALLS and 2 * len(called_off) > len(agenda):
+            self._purge_cancelled_calls()
         while True:
             while agenda and agenda[0][3] in called_off:
                 called_off.remove(heappop(agenda)[3])
             due_s = agenda[0][0] if agenda else Infinity
-            is_simpy = bool(queue) and queue[0][0] <= due_s
+            is_simpy = queue and queue[0][0] <= due_s
             if is_simpy:
                 due_s = queue[0][0]
             if due_s > self._now:
@@ -203,11 +207,19 @@ class Environment(simpy.Environment):
         if is_simpy:
             self._here = (due_s, -1)
             super().step()
-        else:
-            self._run_next_call()
+        else:  # `_run_next_call`, without the cost of calling it
+            event = self._here = heappop(agenda)
+            self._now = due_s
+            event[4](*event[5])
         if time.perf_counter() > self._next_look_s:
             self.on_look()
             self._next_look_s = time.perf_counter() + self.look_every_s
+
+    def _purge_cancelled_calls(self) -> None:
+        """Free the cancelled calls. Most are the timeouts of answered requests, which would stay until they are due."""
+        self._agenda[:] = [event for event in self._agenda if event[3] not in self._called_off]
+        heapify(self._agenda)
+        self._called_off.clear()
 
     @contextmanager
     def periodic_interrupts(self) -> Iterator[None]:

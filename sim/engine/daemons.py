@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING, Any, Literal
 
 from sim.core.compiled.draws import draw, stream_key
 from sim.core.errors import DsimError
 from sim.engine import loop
-from sim.engine._control.timers import PeriodicTimer, SkippablePeriodicRequest, Timer
+from sim.engine._control.timers import PeriodicTimer, ScheduledTimer, SkippablePeriodicRequest, Timer
 from sim.engine._log_entries import Countdown, State
 from sim.kernel.state.codes import NONE
 
@@ -28,7 +28,7 @@ the 5 s of etcd 3.4's rafthttp and the 10 s of yamux, allow less."""
 Outcome = Literal["ok", "refused", "reset", "timeout"]
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True, unsafe_hash=True)  # a frozen class takes three times as long to construct
 class RpcResult:
     """The result of `Daemon.ask`. `refused`: no process listens there; `reset`: the process died but its host is up."""
 
@@ -63,10 +63,11 @@ class Daemon:
         self.host = host
         self.address = f"{host}/{name}"
         self.kept: dict[str, Any] = {}
-        self._at = cluster.hosts.find_host(host)
+        self._at, self._env = cluster.hosts.find_host(host), cluster.env
         self._asks: dict[int, tuple[Callable[[RpcResult], None], int]] = {}
         """For each pending request: the callback for its result, and its timeout event."""
-        self._serves: dict[tuple[str, int], Daemon] = {}
+        self._serves: dict[_Rpc, None] = {}
+        """The requests that have arrived and await a reply, in order."""
         self._streams: dict[str, MessageStream] = {}
         self._incoming: list[MessageStream] = []
         self._withdrawn: set[int] = set()
@@ -112,12 +113,12 @@ class Daemon:
     @property
     def now(self) -> float:
         """The true simulated time in seconds. Use it for logging only; protocols must read the node's own clock."""
-        return self.cluster.env.now
+        return float(self._env._now)
 
     @property
     def clock_s(self) -> float:
         """The reading of the node's monotonic clock, in seconds."""
-        return self._at.clock.monotonic()
+        return float(self._env._now) * self._at.clock.rate
 
     @property
     def is_up(self) -> bool:
@@ -135,19 +136,19 @@ class Daemon:
 
     def after(self, delay_s: float, function: Callable[..., object], *arguments: Any) -> Timer:
         """Call a function when the node's monotonic clock has advanced by `delay_s`."""
-        return self._set_timer(self.now + self._at.clock.true_s(max(delay_s, 0.0)), function, arguments)
+        return self._set_timer(self.now + max(delay_s, 0.0) / self._at.clock.rate, function, arguments)
 
     def at_clock(self, clock_s: float, function: Callable[..., object], *arguments: Any) -> Timer:
         """Call a function once the node's monotonic clock has reached `clock_s`."""
         return self._set_timer(max(self._at.clock.time_s(clock_s), self.now), function, arguments)
 
     def _set_timer(self, time_s: float, function: Callable[..., object], arguments: tuple[Any, ...]) -> Timer:
-        timer = Timer(partial(function, *arguments) if arguments else function)
-        timer.due_s = time_s
+        act = partial(function, *arguments) if arguments else function
         if self._at.up:
-            self._call_at(time_s, timer.fire)
-        else:
-            timer.cancel()
+            return ScheduledTimer(self._env, self._at, act, time_s)
+        timer = Timer(act)
+        timer.due_s = time_s
+        timer.cancel()
         return timer
 
     def every(
@@ -237,31 +238,20 @@ class Daemon:
         answer_bytes: float = MESSAGE_BYTES,
     ) -> None:
         """Send a request over TCP. `then` receives the reply or the failure, after `timeout_s` at the latest."""
-        if not self._at.up:
+        at, env, cluster = self._at, self._env, self.cluster
+        if not at.up:
             return
         number = self._asked
-        self._asked += 1
-        receiver, network = self.cluster.daemon(to), self.cluster.messages
-        record = network.record_message(self.address, to, message)
-
-        def arrive() -> None:
-            if number in self._withdrawn:
-                return
-            if not receiver.is_up:
-                self._send_reply(number, receiver, RpcResult("refused"), MESSAGE_BYTES)
-                return
-            if record is not None:
-                record.arrived_s = self.now
-            receiver._serves[self.address, number] = self
-            receiver._deliver(receiver.asked, self.address, message, reply)
-
-        def reply(answer: Any) -> None:
-            if receiver._serves.pop((self.address, number), None) is not None:
-                self._send_reply(number, receiver, RpcResult("ok", answer), answer_bytes)
-
-        network.send_message(self._at, receiver._at, size_bytes, arrive, lambda _: number in self._asks)
-        wait_s = self._at.clock.true_s(max(timeout_s, 0.0))
-        self._asks[number] = then, self._call_at(self.now + wait_s, self._complete_request, number, TIMED_OUT)
+        self._asked = number + 1
+        receiver, network = cluster.daemons.get(to) or cluster.daemon(to), cluster.messages
+        record = None if network.trace is None else network.record_message(self.address, to, message)
+        rpc = _Rpc(self, receiver, number, message, answer_bytes, record)
+        network.send_message(at, receiver._at, size_bytes, rpc.arrive, rpc.is_wanted)
+        due_s = float(env._now) + (timeout_s / at.clock.rate if timeout_s > 0.0 else 0.0)
+        timeout = env.call_at(
+            due_s, at.rank, at.call_when_running, self._complete_request, at.incarnation, number, TIMED_OUT
+        )
+        self._asks[number] = then, timeout
 
     def flush(self, size_bytes: float, then: Callable[[], None]) -> None:
         """Write bytes to the node's disk and fsync them, then call `then`, unless the host dies first."""
@@ -314,8 +304,8 @@ class Daemon:
         if self._at.node_up:
             for stream in incoming:
                 stream.reset()
-            for (_, number), asker in serves.items():
-                asker._send_reply(number, self, RpcResult("reset"), MESSAGE_BYTES)
+            for rpc in serves:
+                rpc.send_result(RpcResult("reset"), MESSAGE_BYTES)
         self.crashed()
 
     def _withdraw_requests(self, first: int) -> None:
@@ -324,23 +314,11 @@ class Daemon:
             self.cluster.env.cancel_call(self._asks.pop(number)[1])
             self._withdrawn.add(number)
 
-    def _send_reply(self, number: int, receiver: Daemon, answer: RpcResult, size_bytes: float) -> None:
-        """Send a reply back to the requester."""
-        incarnation = self._at.incarnation
-        record = self.cluster.messages.record_message(receiver.address, self.address, answer)
-
-        def arrive() -> None:
-            if record is not None:
-                record.arrived_s = self.now
-            self._at.call_when_running(self._complete_request, incarnation, number, answer)
-
-        self.cluster.messages.send_message(receiver._at, self._at, size_bytes, arrive, lambda _: number in self._asks)
-
     def _complete_request(self, number: int, answer: RpcResult) -> None:
-        if number in self._asks:
-            then, timeout = self._asks.pop(number)
+        if pending := self._asks.pop(number, None):
+            then, timeout = pending
             if answer is not TIMED_OUT:
-                self.cluster.env.cancel_call(timeout)
+                self._env.cancel_call(timeout)
             then(answer)
 
     def _deliver(self, act: Callable[..., None], *arguments: Any) -> None:
@@ -348,7 +326,61 @@ class Daemon:
 
     def _call_at(self, time_s: float, act: Callable[..., object], *arguments: Any) -> int:
         at = self._at
-        return self.cluster.env.call_at(time_s, at.rank, at.call_when_running, act, at.incarnation, *arguments)
+        return self._env.call_at(time_s, at.rank, at.call_when_running, act, at.incarnation, *arguments)
+
+
+@dataclass(eq=False, slots=True, repr=False)
+class _Rpc:
+    """One request of `Daemon.ask`, on its way to the receiver and back."""
+
+    asker: Daemon
+    receiver: Daemon
+    number: int
+    message: Any
+    answer_bytes: float
+    record: MessageRecord | None
+    """The trace record of the message that is in flight: the request, or later the result."""
+    result: RpcResult = field(init=False)
+    asker_incarnation: int = field(init=False)
+    """The incarnation of the asker when the result was sent."""
+
+    def is_wanted(self, since_s: float) -> bool:
+        return self.number in self.asker._asks
+
+    def arrive(self) -> None:
+        asker, receiver = self.asker, self.receiver
+        if self.number in asker._withdrawn:
+            return
+        at = receiver._at
+        if not at.up:
+            self.send_result(RpcResult("refused"), MESSAGE_BYTES)
+            return
+        if self.record is not None:
+            self.record.arrived_s = asker.now
+        receiver._serves[self] = None
+        if at.paused:
+            receiver._deliver(receiver.asked, asker.address, self.message, self.reply)
+        else:
+            receiver.asked(asker.address, self.message, self.reply)
+
+    def reply(self, answer: Any) -> None:
+        serves = self.receiver._serves
+        if self in serves:
+            del serves[self]
+            self.send_result(RpcResult("ok", answer), self.answer_bytes)
+
+    def send_result(self, result: RpcResult, size_bytes: float) -> None:
+        asker, receiver = self.asker, self.receiver
+        at, network = asker._at, asker.cluster.messages
+        self.result, self.asker_incarnation = result, at.incarnation
+        self.record = None if network.trace is None else network.record_message(receiver.address, asker.address, result)
+        network.send_message(receiver._at, at, size_bytes, self.come_back, self.is_wanted)
+
+    def come_back(self) -> None:
+        asker = self.asker
+        if self.record is not None:
+            self.record.arrived_s = asker.now
+        asker._at.call_when_running(asker._complete_request, self.asker_incarnation, self.number, self.result)
 
 
 class MessageStream:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import time
 from collections.abc import Callable
 from contextlib import nullcontext, redirect_stdout, suppress
@@ -14,7 +15,7 @@ from typing import Any
 import numpy as np
 from simpy.core import StopSimulation
 
-from sim.core._memory import collect_until_freed, watch_memory
+from sim.core._memory import collect_until_freed, rare_garbage_collection, watch_memory
 from sim.core.compiled._wasm import IN_BROWSER
 from sim.core.compiled.jit import KERNEL
 from sim.core.errors import DsimError, PluginError
@@ -59,6 +60,7 @@ from sim.model import Fault, Model
 
 _FIRST_CHECK_S = 0.05
 """The first interval between checks for abandoned work. Each further interval is twice as long."""
+_MANY_CONTROL_EVENTS = 10_000
 
 Progress = Callable[[float, int], None]
 """Progress callback, called periodically with the simulated time in seconds and the number of events handled so far."""
@@ -418,12 +420,20 @@ def simulate(
     `stopped` set."""
     simulation = Simulation(model, replication, requests_path=requests_path, progress=progress, tracing=tracing)
     memory = watch_memory(simulation.tables.state)
-    try:
-        run = simulation.run()
-    finally:
-        simulation.tables.release_memory()
-    first_messages = simulation.behaviours._runtime and simulation.behaviours._runtime.network.first_messages
-    del simulation
+    # The runtime of a user's code decides by itself when to collect garbage.
+    runs_user_code = simulation.behaviours._runs_user_code
+    with nullcontext() if runs_user_code else rare_garbage_collection():
+        try:
+            run = simulation.run()
+        finally:
+            simulation.tables.release_memory()
+        first_messages = simulation.behaviours._runtime and simulation.behaviours._runtime.network.first_messages
+        has_much_garbage = not runs_user_code and simulation.env.next_sequence_number() > _MANY_CONTROL_EVENTS
+        if has_much_garbage:
+            simulation.behaviours._close_handlers()
+        del simulation
+        if has_much_garbage:
+            gc.collect(1)  # the control plane consists of reference cycles, which are cheap to free while young
     collect_until_freed(memory)  # a component may keep a view of a table
     if first_messages and replication == 0:
         _check_repeats(model, first_messages)

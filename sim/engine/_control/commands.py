@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
 from sim.kernel.state.codes import NONE
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True, unsafe_hash=True)  # a frozen class takes three times as long to construct
 class LogCommand:
     index: int
     """The index of the command's log entry."""
@@ -52,24 +51,32 @@ class CommandLog:
         """Commit an entry, and all entries before it in its log."""
         if index <= self._index:
             return
+        if epoch == self._epoch:
+            self._take_appended(epoch, index)
+            self._index = index
+            return
         parts = [(epoch, index)]
         while epoch not in (self._epoch, NONE):
             epoch, last, _ = self._tables.epochs["origin"].item(epoch)
             parts.append((epoch, last))
         for part, last in reversed(parts):
-            appended = self._appended.get(part)
-            while appended and (first := next(iter(appended))) <= last:
-                self.committed.append(appended.pop(first))
+            self._take_appended(part, last)
         self._epoch, self._index = parts[0]
         for old in [part for part in self._appended if part < self._epoch]:
             del self._appended[old]
 
-    def commands_between(self, position: int, index: int) -> Iterator[LogCommand]:
-        """Yield the commands after the first `position`, up to log entry `index`."""
-        place = position - self.discarded
-        while place < len(self.committed) and self.committed[place].index <= index:
-            yield self.committed[place]
-            place += 1
+    def _take_appended(self, epoch: int, last: int) -> None:
+        appended = self._appended.get(epoch)
+        while appended and (first := next(iter(appended))) <= last:
+            self.committed.append(appended.pop(first))
+
+    def commands_between(self, position: int, index: int) -> list[LogCommand]:
+        """Return the commands after the first `position`, up to log entry `index`."""
+        committed = self.committed
+        first = end = position - self.discarded
+        while end < len(committed) and committed[end].index <= index:
+            end += 1
+        return committed[first:end]
 
     def compact(self, checkpoint: Checkpoint, kept: int) -> None:
         """Replace all commands but the last `kept` by a checkpoint."""

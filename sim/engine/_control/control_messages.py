@@ -84,6 +84,7 @@ class MessageRoute:
         """The send time and size of the last message on this route, and the number of equal messages sent before it at
         that time. The second entry is used while skipped messages are replayed."""
         self._constant_latency_s: float | None = None
+        """The latency of every message while the network is constant. None until it is known, and with bandwidths."""
         self._keys: dict[float, int] = {}
         self._has_bandwidths = bool(env.tables.state["links_unit"])
         self._instances = tuple(env.tables.instance_row.get(host.name, NONE) for host in (sender, receiver))
@@ -233,7 +234,32 @@ class ControlNetwork:
         """Send a message. `arrive` is called if and when it reaches a machine that has power. A lost message is sent
         again while `is_wanted(first_sent_s)` is true; without `is_wanted` it is sent once."""
         route = self._routes.get((sender, receiver)) or self.route(sender, receiver)
-        MessageInFlight(self, route, size_bytes, arrive, is_wanted).transmit()
+        latency_s, network = route._constant_latency_s, self.network
+        if latency_s is None or latency_s < 0.0 or not network.is_constant:
+            MessageInFlight(self, route, size_bytes, arrive, is_wanted).transmit()
+            return
+        env = self.env
+        now_s = float(env._now)
+        env.call_at(
+            now_s + latency_s, route.rank, self._deliver, route, size_bytes, arrive, is_wanted, now_s, network.changes
+        )
+
+    def _deliver(
+        self,
+        route: MessageRoute,
+        size_bytes: float,
+        arrive: Callable[[], object],
+        is_wanted: Callable[[float], bool] | None,
+        sent_s: float,
+        changes: int,
+    ) -> None:
+        """Deliver a message that was sent on a constant network. It becomes an object only if it may be lost."""
+        if changes == self.network.changes and route.receiver.node_up:
+            arrive()
+            return
+        message = MessageInFlight(self, route, size_bytes, arrive, is_wanted)
+        message.sent_s, message.changes = sent_s, changes
+        message.deliver()
 
     # Fast-forwarding of exchanges
 

@@ -125,6 +125,7 @@ class ReplicationGroups:
         self._rows = {name: row for row, name in enumerate(self._names)}
         self._group = [number for number, service in enumerate(groups) for _ in service.instances]
         self._commands = [CommandLog(env.tables) for _ in groups]
+        self._log_of = [self._commands[group] for group in self._group]
         self._members: dict[int, LogListener] = {}
         self._on_overdue: dict[int, Callable[[], None]] = {}
         self._proposed: dict[int, Any] = {}
@@ -167,7 +168,7 @@ class ReplicationGroups:
         """Subscribe the listener `member` to changes of an instance's replicated log, and return the replica group's
         committed commands."""
         self._members[self._replica_row(instance)] = member
-        return self._commands[self._group[self._replica_row(instance)]]
+        return self._log_of[self._replica_row(instance)]
 
     def bootstrap_group(self, leader: str, commands: Sequence[Any]) -> None:
         """Initialize a group in its steady state: all members have these commands and follow `leader` in term 1."""
@@ -198,7 +199,7 @@ class ReplicationGroups:
     def propose(self, instance: str, number: int, data: Any, size_bytes: float) -> None:
         """Propose a command through a member."""
         self._proposed[number] = data
-        self._notify_member(COMMAND, instance, number, size_bytes=size_bytes)
+        self.env.apply_control_action(loop.TELL_MEMBER, self._replica_row(instance), 0, number, COMMAND, size_bytes)
 
     def start_linearizable_read(self, instance: str, number: int) -> None:
         """Start a read at a member. The read waits until the member has applied all entries that are committed now."""
@@ -210,13 +211,13 @@ class ReplicationGroups:
         if kind == SIGNAL_COMMAND:
             data = self._proposed.pop(value)
             if other != NONE:
-                self._commands[self._group[replica]].append(other, LogCommand(outcome, value, data))
+                self._log_of[replica].append(other, LogCommand(outcome, value, data))
             return
         member = self._members.get(replica)
         if member is None:
             return
         if kind == SIGNAL_APPLIED:
-            self._commands[self._group[replica]].commit(other, value)
+            self._log_of[replica].commit(other, value)
             member.applied(value)
         elif kind == SIGNAL_ANSWERED:
             member.answered(value, OUTCOMES[outcome])
@@ -314,8 +315,8 @@ class ReplicationGroups:
         epoch, index, _ = self._tables.replicas[which].item(self._replica_row(instance))
         return (0 if epoch == NONE else self._tables.epochs["term"].item(epoch)), index
 
-    def _notify_member(self, action: int, instance: str, value: int, key: int = 0, size_bytes: float = 0.0) -> None:
-        self.env.apply_control_action(loop.TELL_MEMBER, self._replica_row(instance), key, value, action, size_bytes)
+    def _notify_member(self, action: int, instance: str, value: int, key: int = 0) -> None:
+        self.env.apply_control_action(loop.TELL_MEMBER, self._replica_row(instance), key, value, action)
 
     def _replica_row(self, instance: str) -> int:
         row = self._rows.get(instance)

@@ -34,6 +34,20 @@ class Timer:
             self.act()
 
 
+class ScheduledTimer(Timer):
+    """A one-shot timer at a host that is up. Cancelling it also cancels its event."""
+
+    __slots__ = ("_env", "_event")
+
+    def __init__(self, env: Environment, host: Host, act: Callable[[], object], due_s: float) -> None:
+        self.act, self.due_s, self.is_cancelled, self._env = act, due_s, False, env
+        self._event = env.call_at(due_s, host.rank, host.call_when_running, self.fire, host.incarnation)
+
+    def cancel(self) -> None:
+        self.is_cancelled = True
+        self._env.cancel_call(self._event)
+
+
 class PeriodicTimer(Timer):
     """A timer that fires at ticks 0, 1, 2 … Of the ticks during a pause of its host, only one fires, as with Go's
     `Ticker`.
@@ -69,11 +83,12 @@ class PeriodicTimer(Timer):
 
     def tick_time_s(self, tick: float) -> float:
         """Return the simulated time of a tick."""
-        return self._begin_s + self._host.clock.true_s(self._offset_s + tick * self._period_s)
+        return self._begin_s + (self._offset_s + tick * self._period_s) / self._host.clock.rate
 
     def tick_clock_s(self, tick: float) -> float:
         """Return the time of a tick on the node's monotonic clock."""
-        return self.tick_time_s(tick) * self._host.clock.rate
+        rate = self._host.clock.rate
+        return (self._begin_s + (self._offset_s + tick * self._period_s) / rate) * rate
 
     @property
     def tick(self) -> int:

@@ -4,6 +4,7 @@ otherwise a wait for its store. So a store that cannot be reached does not look 
 from __future__ import annotations
 
 import math
+from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
@@ -15,13 +16,13 @@ LockId = tuple[str, str]
 """The store, and the name of one of its locks."""
 
 
-@dataclass
+@dataclass(slots=True)
 class Waiter:
     wait: Wait
     held_before_s: float
 
 
-@dataclass
+@dataclass(slots=True)
 class LockState:
     holder: Task | None = None
     """A holder that has died keeps the lock until the next one gets it, as its lease does."""
@@ -36,7 +37,7 @@ class LockState:
 class LockWaits:
     def __init__(self, waits: NamedWaits) -> None:
         self._waits = waits
-        self._locks: dict[LockId, LockState] = {}
+        self._locks: defaultdict[LockId, LockState] = defaultdict(LockState)
 
     def acquiring(self, task: Task, lock: LockId, key: str) -> AbstractContextManager[None]:
         """Return the context in which a task acquires a lock. `key` names the lock without its row."""
@@ -44,7 +45,7 @@ class LockWaits:
 
     @contextmanager
     def _acquiring(self, task: Task, lock: LockId, key: str) -> Iterator[None]:
-        state, store = self._locks.setdefault(lock, LockState()), lock[0]
+        state, store = self._locks[lock], lock[0]
         waiter = state.waiters[task] = Waiter(Wait(LOCK, key, store), state.held_until(self._waits.env.now))
         with self._waits.waiting(task, Wait(STORE, f"acquiring {key}", store)):
             # If a caller gives up first, the state of the lock at this moment stands for the whole wait.
@@ -57,7 +58,7 @@ class LockWaits:
                 self._forget_if_unused(lock)
 
     def acquired(self, task: Task, lock: LockId) -> None:
-        self._set_holder(self._locks.setdefault(lock, LockState()), task)
+        self._set_holder(self._locks[lock], task)
 
     def released(self, task: Task, lock: LockId) -> None:
         if (state := self._locks.get(lock)) and state.holder == task:

@@ -27,9 +27,15 @@ class NamedWaits:
     def __init__(self, env: Environment) -> None:
         self.env = env
         self.record: np.record | None = None
+        self._work: tuple[np.ndarray, np.ndarray] | None = None
+        """The columns `work_label` and `work` of the record's nodes, which take long to look up."""
         self.numbers: dict[Wait | Reason, int] = {}
         self._open: dict[Task, list[Wait]] = {}
         """The coroutines of one request can wait for several things at once. The newest wait counts."""
+
+    def set_record(self, record: np.record | None) -> None:
+        self.record = record
+        self._work = None if record is None else (record["node"]["work_label"], record["node"]["work"])
 
     def is_followed(self, task: Task) -> bool:
         row, generation = task
@@ -66,9 +72,9 @@ class NamedWaits:
 
     def charge_part(self, task: Task, wait: Wait, length_s: float) -> None:
         """Charge so many seconds of a task's current wait to another one."""
-        if self.record is not None and self.is_followed(task):
-            node = self.record["node"][self.env.tables._columns.task_path[task[0]]]
-            node["work_label"], node["work"] = self._label(task[0], wait), length_s
+        if self._work is not None and self.is_followed(task):
+            (labels, lengths_s), node = self._work, self.env.tables._columns.task_path[task[0]]
+            labels[node], lengths_s[node] = self._label(task[0], wait), length_s
 
     def note_failure(self, row: int, reason: Reason, is_passed_on: bool) -> None:
         if self.record is not None and self.env.tables._columns.task_path[row] > UNSAMPLED:

@@ -51,7 +51,7 @@ class PathRecorder:
             flows = max(sum(edge.is_root for edge in self._tables.edges), 1)
             record["per_slice"] = min(max(FOLLOWED_PER_RUN / flows, FEWEST_PER_FLOW), FOLLOWED_PER_FLOW) / SLICES
             record["least_share"] = LEAST_SHARE
-        cluster._named_waits.record = record
+        cluster._named_waits.set_record(record)
         cluster._failure_notes.on_note = cluster._named_waits.note_failure
 
     def _set_focus(self, focus: PathFocus) -> None:
@@ -76,7 +76,7 @@ class PathRecorder:
     def count_unfinished(self) -> None:
         """Charge the work in flight. This must precede the clean-up of processes, which ends their waits."""
         self._cluster._lock_waits.finish()
-        self._cluster._named_waits.record = None
+        self._cluster._named_waits.set_record(None)
         self._tables.now[()] = self._cluster.env.now
         with np.errstate(over="ignore"):
             entry.TRACER.callable(entry.count_unfinished)(self._tables.entry)

@@ -122,7 +122,6 @@ class KernelTables:
         self.now: Any = state["now"]
         self.recalled: Any = state["recalled"]
         self.signals: Any = state["outbox"].view(np.int32).reshape(-1, len(SIGNAL.names or ()))
-        self.signal_count: Any = state["outbox_length"]
         self.tasks: Any = state["task"]
         self.steps: Any = state["step"]
         self.replicas: Any = state["replica"]
@@ -244,7 +243,7 @@ class KernelTables:
             drop_views()
         if "_columns" in vars(self):
             self._columns.release()
-        self.state = self.entry = self.wires = self.now = self.recalled = self.signals = self.signal_count = None
+        self.state = self.entry = self.wires = self.now = self.recalled = self.signals = None
         self.tasks = self.steps = self.replicas = self.epochs = None
         release_addresses(self.data, self.bins, *self.kept, *self.broker_tables.values())
         self.data = self.bins = np.empty(0)

@@ -187,14 +187,17 @@ class LockAttempt(ABC):
 class SessionHeldLock(HeldLock):
     """A held lock whose key is deleted when its session ends."""
 
-    attempt: LockAttempt
+    attempt: LockAttempt | None
+    """None once the lock has been released. Its token is remembered for long, and must not keep the session alive."""
 
     def released(self) -> Steps:
         self.is_over = True
-        yield from self.attempt.released()
+        if self.attempt is not None:
+            yield from self.attempt.released()
+            self.attempt = None
 
     def abandon(self) -> None:
-        if not self.is_over:
+        if not self.is_over and self.attempt is not None:
             self.is_over = True
             self.attempt.close()
 

@@ -89,7 +89,7 @@ def hashicorp_timers(multiplier: int = 5) -> RaftTimers:
     )
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True, unsafe_hash=True)  # a frozen class takes three times as long to construct
 class RaftResult:
     """The outcome of a proposal or read at the member that received it. `result` is what applying it returned.
 

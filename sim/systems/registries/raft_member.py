@@ -158,7 +158,7 @@ class RaftMember(Daemon):
 
         The command waits while no leader is known. If it was forwarded to a leader that dies, it is lost and times out.
         """
-        if self.is_up:
+        if self._at.up:
             number = self._register_callback(then)
             self.cluster.groups.propose(self.host, number, data, self.state_machine.size_bytes(data))
 
@@ -190,22 +190,22 @@ class RaftMember(Daemon):
     # The log
 
     def applied(self, index: int) -> None:
-        if self.taken < self.log.discarded:
-            if index < self.log.checkpoint.index:
+        log, timers = self.log, self.group.timers
+        if self.taken < log.discarded:
+            if index < log.checkpoint.index:
                 return
-            self.taken = self.log.checkpoint.position
-            self.state_machine.restore(self.log.checkpoint.state)
-        for command in self.log.commands_between(self.taken, index):
+            self.taken = log.checkpoint.position
+            self.state_machine.restore(log.checkpoint.state)
+        for command in log.commands_between(self.taken, index):
             self.taken += 1
             result = self.state_machine.apply(command.index, command.data)
-            then = self._waiting.pop(command.number, None)
-            if then is not None:
-                then(RaftResult("ok", result))
-        if self._has_started:
+            if command.number in self._waiting:
+                self._waiting.pop(command.number)(RaftResult("ok", result))
+        may_become_ready = not self.is_ready and self._role != "follower"
+        if (may_become_ready or self._record is not None) and self._has_started:
             self._check_ready()
-        if len(self.log.committed) >= self.group.timers.snapshot_entries + self.group.timers.keep_entries:
-            checkpoint = Checkpoint(self.taken, index, self.state_machine.snapshot())
-            self.log.compact(checkpoint, self.group.timers.keep_entries)
+        if len(log.committed) >= timers.snapshot_entries + timers.keep_entries:
+            log.compact(Checkpoint(self.taken, index, self.state_machine.snapshot()), timers.keep_entries)
 
     def answered(self, number: int, outcome: str) -> None:
         then = self._waiting.pop(number, None)

@@ -97,15 +97,15 @@ class ConsulAgent(Daemon):
 
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         match message:
+            case CatalogWrite() | RenewSession():
+                self.servers.call(message, reply)
+            case KeyQuery() | ServiceQuery():
+                self.servers.call(message, reply, message.wait_s)
             case Register(entry):
                 self._register_instance(entry)
                 self._persist(lambda services: services.update({entry.instance: entry}), lambda: reply(True))
             case Deregister(_, instance):
                 self._withdraw_instance(instance, lambda: reply(True))
-            case ServiceQuery() | KeyQuery():
-                self.servers.call(message, reply, message.wait_s)
-            case CatalogWrite() | RenewSession():
-                self.servers.call(message, reply)
             case _:
                 raise AssertionError(f"{self.address} was asked {message}")
 

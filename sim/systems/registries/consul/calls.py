@@ -60,7 +60,7 @@ class ServerConnections:
         if len(self._open) == 1:
             self._keepalive_timer.reschedule()
         timeout_s = wait_s * (1 + 1 / JITTER_FRACTION) + RPC_TIMEOUT_S
-        self._owner.ask(to, message, lambda answer: self._complete_rpc(number, answer), timeout_s)
+        self._owner.ask(to, message, partial(self._complete_rpc, number), timeout_s)
 
     def _server_incarnation(self, address: str) -> int:
         """Return a server's incarnation; a restarted server resets the connections of its predecessor.

@@ -71,6 +71,9 @@ class LockKey(NamedTuple):
     """The Raft index at which this entry last changed."""
 
 
+_UNUSED_KEY = LockKey(None, 0)
+
+
 class ReleasedLock(NamedTuple):
     """A lock that was released; `ended` is true if that happened because its session ended."""
 
@@ -95,6 +98,8 @@ class Catalog:
         self.keys: dict[str, LockKey] = {}
         self.freed: list[ReleasedLock] = []
         """Locks released by the last command."""
+        self._holders: dict[str, str] = {}
+        """The session of each key that is held."""
         self._delayed_s: dict[str, float] = {}
         self._changed: dict[str, int] = {}
         self._values: dict[str, tuple[str, int]] = {}
@@ -114,23 +119,27 @@ class Catalog:
         if apply_to := getattr(command, "apply_to", None):  # a write of a process
             return apply_to(self)
         match command:
+            case AcquireLock():
+                return self._acquire(command.key, command.session)
+            case ReleaseLock():
+                return self._release_lock(command.key, command.session)
+            case CreateSession():
+                if self.nodes.get(command.node) == "critical":
+                    return False
+                self.sessions[command.session] = command
+                return True
+            case DestroySession():
+                return self._destroy_session(command.session, now_s)
             case Register(entry):
                 return self._put_entry(entry)
             case Deregister(_, instance):
                 return self._remove_instance(instance)
             case NodeHealth(node, status):
                 return self._set_health(node, status, now_s)
-            case CreateSession(session=session, node=node):
-                if self.nodes.get(node) == "critical":
-                    return False
-                self.sessions[session] = command
-                return True
-            case DestroySession(session):
-                return self._destroy_session(session, now_s)
-            case AcquireLock(key, session):
-                return self._acquire(key, session)
-            case ReleaseLock(key, session):
-                return self._release_lock(key, session)
+
+    def _has_changed_at(self, index: int) -> bool:
+        """Return whether the log entry `index`, the last one applied, has changed a key or a service."""
+        return self._keys_index == index or index in self._changed.values()
 
     def healthy_instances(self, service: str) -> tuple[str, ...]:
         """Return the passing instances of a service on nodes that are not critical, sorted by name."""
@@ -183,6 +192,8 @@ class Catalog:
         created = self.sessions.pop(session, None)
         if created is None:
             return False
+        if session not in self._holders.values():
+            return True
         for key in [key for key, held in self.keys.items() if held.holder == session]:
             self._free_key(key, ended=True)
             self._delayed_s[key] = now_s + created.lock_delay_s
@@ -192,11 +203,16 @@ class Catalog:
 
     def _set_key(self, key: str, holder: str | None, lock_index: int) -> LockKey:
         self.keys[key], self._keys_index = LockKey(holder, lock_index, self.index), self.index
+        if holder is None:
+            self._holders.pop(key, None)
+        else:
+            self._holders[key] = holder
         return self.keys[key]
 
     def _delete_key(self, key: str, prefix: str | None = None) -> None:
         """Delete a key. The keys that are deleted by their prefix share one tombstone."""
         self._values.pop(key, None)
+        self._holders.pop(key, None)
         if self.keys.pop(key, None):
             tombstone = key if prefix is None else prefix
             self._tombstones.pop(tombstone, None)
@@ -217,7 +233,7 @@ class Catalog:
         self._set_key(key, None, held.lock_index)
 
     def lock_key(self, key: str) -> LockKey:
-        return self.keys.get(key, LockKey(None, 0))
+        return self.keys.get(key, _UNUSED_KEY)
 
     def is_in_lock_delay(self, key: str, now_s: float) -> bool:
         """Return whether a free lock is still blocked by its lock delay."""

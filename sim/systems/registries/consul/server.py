@@ -132,6 +132,8 @@ class ConsulServer(Daemon, StateMachine):
         self.settings, self.catalog = settings, Catalog()
         self._name, self._nodes, self._applied = group.name, nodes, applied
         self._waiters: list[BlockedQuery] = []
+        self._is_restored = False
+        """Whether the catalog has been replaced since the blocking queries were last checked."""
         self._sessions: dict[str, Timer] = {}
         self.gossip = GossipMember(cluster, host, pool, group.hosts, self._on_member_change, leaves=False)
         self.member = RaftMember(cluster, host, group, self)
@@ -154,13 +156,16 @@ class ConsulServer(Daemon, StateMachine):
     # The state machine
 
     def apply(self, index: int, data: Command) -> Any:
-        before = dict(self.catalog.sessions)
-        result = self.catalog.apply(index, data, self.clock_s)
-        self._applied(index, data, self.catalog)
-        if self.member.is_ready:
+        catalog = self.catalog
+        before = dict(catalog.sessions) if self.member.is_ready else None
+        result = catalog.apply(index, data, self.clock_s)
+        self._applied(index, data, catalog)
+        if before is not None and before.keys() != catalog.sessions.keys():
             self._update_session_timers(before)
-        for waiter in list(filter(self._has_news, self._waiters)):
-            self._answer_waiter(waiter)
+        if self._waiters and (self._is_restored or catalog._has_changed_at(index)):
+            self._is_restored = False
+            for waiter in list(filter(self._has_news, self._waiters)):
+                self._answer_waiter(waiter)
         return result
 
     def snapshot(self) -> Catalog:
@@ -168,13 +173,14 @@ class ConsulServer(Daemon, StateMachine):
 
     def restore(self, snapshot: Catalog | None) -> None:
         self.catalog = Catalog() if snapshot is None else deepcopy(snapshot)
+        self._is_restored = True
 
     # Requests
 
     def asked(self, sender: str, message: Any, reply: Reply) -> None:
         match message:
-            case CatalogWrite(command) if not isinstance(command, AcquireLock):
-                self._write(command, reply)
+            case CatalogWrite() if not isinstance(message.command, AcquireLock):
+                self._write(message.command, reply)
             case ServiceQuery(consistency="stale") | _ValueQuery(consistency="stale"):
                 self._answer_or_block_query(message, reply)
             case ServiceQuery() | KeyQuery() | NodeEntriesRequest() | RenewSession() | CatalogWrite():
@@ -239,11 +245,11 @@ class ConsulServer(Daemon, StateMachine):
 
     def _last_change_index(self, query: ServiceQuery | KeyQuery) -> int:
         """Return the index of the last change to the queried service or key."""
-        if isinstance(query, _ValueQuery):
-            return int(query.read(self.catalog)[0])
         if isinstance(query, ServiceQuery):
             return self.catalog.last_change_index(query.service)
-        return max(1, self.catalog.lock_key(query.key).changed)
+        if isinstance(query, _ValueQuery):
+            return int(query.read(self.catalog)[0])
+        return self.catalog.lock_key(query.key).changed or 1
 
     def _is_missing(self, query: ServiceQuery | KeyQuery) -> bool:
         return isinstance(query, _ValueQuery) and not query.read(self.catalog)[1]

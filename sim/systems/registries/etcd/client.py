@@ -94,45 +94,23 @@ class EtcdClient(_ConnectionOwner):
 
     def write(self, command: Any, then: Then) -> None:
         """Send a write. It is retried only if no member has accepted it."""
-        self._request(WriteRequest(command), then, self.clock_s + self.settings.request_timeout_s, is_repeatable=False)
+        _ClientRequest(self, WriteRequest(command), then, is_repeatable=False).send()
 
     def read(self, prefix: str, then: Then, is_serializable: bool | None = None) -> None:
         """Read all keys with `prefix`, retrying until the request times out. `is_serializable` defaults to the setting
         `reads`."""
         default = self.settings.reads == "serializable"
         question = RangeRequest(prefix, default if is_serializable is None else is_serializable)
-        self._request(question, then, self.clock_s + self.settings.request_timeout_s, is_repeatable=True)
-
-    def _request(self, message: Any, then: Then, until_s: float, is_repeatable: bool) -> None:
-        left_s = until_s - self.clock_s
-        if left_s <= 0.0:
-            then(RequestFailed("timed out"))
-            return
-
-        def go(connection: Connection | None) -> None:
-            if connection is None:
-                self.after(REQUEST_RETRY_S, self._request, message, then, until_s, is_repeatable)
-                return
-            self.ask(connection.address, message, lambda answer: ended(connection, answer), until_s - self.clock_s)
-
-        def ended(connection: Connection, answer: RpcResult) -> None:
-            connection.check_reply_for_breakage(answer)
-            if answer.outcome == "ok" and not (is_repeatable and isinstance(answer.message, RequestFailed)):
-                then(answer.message)
-            elif answer.outcome in ("ok", "refused") or (answer.outcome == "reset" and is_repeatable):
-                self.after(REQUEST_RETRY_S, self._request, message, then, until_s, is_repeatable)
-            else:
-                then(RequestFailed("timed out" if answer.outcome == "timeout" else "connection lost"))
-
-        self.with_connection(go)
+        _ClientRequest(self, question, then, is_repeatable=True).send()
 
     def with_connection(self, go: Callable[[Connection | None], None]) -> None:
         """Call `go` with the next ready connection to an etcd member, in round-robin order. If none is ready, wait for
         one that is being dialled, or else pass None."""
-        for _ in self._connections:
-            self._connection_index = (self._connection_index + 1) % len(self._connections)
-            if self._connections[self._connection_index].state == "ready":
-                go(self._connections[self._connection_index])
+        connections = self._connections
+        for _ in connections:
+            index = self._connection_index = (self._connection_index + 1) % len(connections)
+            if connections[index].state == "ready":
+                go(connections[index])
                 return
         if any(connection.state == "dialling" for connection in self._connections):
             self._waiting.append(go)
@@ -189,6 +167,41 @@ class EtcdClient(_ConnectionOwner):
     def _forget_watches(self) -> None:
         for watched in self._watched:
             watched.number = 0
+
+
+class _ClientRequest:
+    """A read or a write, with its retries. `is_repeatable` says whether it may be retried after a member has got it."""
+
+    __slots__ = ("_client", "_connection", "_is_repeatable", "_message", "_then", "_until_s")
+
+    def __init__(
+        self, client: EtcdClient, message: WriteRequest | RangeRequest, then: Then, is_repeatable: bool
+    ) -> None:
+        self._client, self._message, self._then, self._is_repeatable = client, message, then, is_repeatable
+        self._until_s = client.clock_s + client.settings.request_timeout_s
+
+    def send(self) -> None:
+        if self._until_s <= self._client.clock_s:
+            self._then(RequestFailed("timed out"))
+        else:
+            self._client.with_connection(self._send_on)
+
+    def _send_on(self, connection: Connection | None) -> None:
+        client = self._client
+        if connection is None:
+            client.after(REQUEST_RETRY_S, self.send)
+            return
+        self._connection = connection
+        client.ask(connection.address, self._message, self._on_result, self._until_s - client.clock_s)
+
+    def _on_result(self, answer: RpcResult) -> None:
+        self._connection.check_reply_for_breakage(answer)
+        if answer.outcome == "ok" and not (self._is_repeatable and isinstance(answer.message, RequestFailed)):
+            self._then(answer.message)
+        elif answer.outcome in ("ok", "refused") or (answer.outcome == "reset" and self._is_repeatable):
+            self._client.after(REQUEST_RETRY_S, self.send)
+        else:
+            self._then(RequestFailed("timed out" if answer.outcome == "timeout" else "connection lost"))
 
 
 class Session:

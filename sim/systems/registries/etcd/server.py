@@ -13,7 +13,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property, partial
 from math import floor, inf
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, get_args
 
 from sim.engine._control.timers import PeriodicTimer
 from sim.engine._log_entries import State, Value
@@ -49,6 +49,10 @@ FORWARD_RETRY_S = 0.05
 """Delay before a member retries forwarding a keep-alive to the leader."""
 TCP_GIVES_UP_S = 924.6
 """Time after which Linux drops a connection with unacknowledged data, with tcp_retries2 = 15 (ip-sysctl)."""
+_SHARED_COMMANDS = frozenset(get_args(Command))
+"""The commands whose results are immutable, so that all members can use those of the first one that applies them."""
+_SHARED_ENTRIES = 64
+"""Number of log entries whose results are kept for the other members. One that lags further computes them itself."""
 
 
 class WriteRequest(NamedTuple):
@@ -160,6 +164,12 @@ class EtcdServer(Daemon, StateMachine):
         self._name, self._kept_alive_ago_s, self._on_applied = group.name, kept_alive_ago_s, on_applied
         self.store, self.lessor = KeyValueStore(), Lessor(settings.minimum_ttl_s)
         self._reset_volatile_state()
+        self._recent: dict[int, tuple[int, CommandResult, tuple[KeyEvent, ...]]] = {}
+        """The index, result and events of recent entries, by index modulo `_SHARED_ENTRIES`. All members share it."""
+        if group.members:
+            first = cluster.daemon(f"{next(iter(group.members))}/{group.name}")
+            assert isinstance(first, EtcdServer)
+            self._recent = first._recent
         self.member = RaftMember(cluster, host, group, self)
 
     def _reset_volatile_state(self) -> None:
@@ -203,26 +213,46 @@ class EtcdServer(Daemon, StateMachine):
     # The state machine
 
     def apply(self, index: int, data: Command | Any) -> CommandResult:
-        if isinstance(data, _Compact):
+        known = self._recent.get(index % _SHARED_ENTRIES)
+        if known is not None and known[0] == index:
+            _, result, events = known
+            self.store._repeat(data, result, events)
+            is_repeated = True
+        else:
+            result, events = self._execute(index, data)
+            is_repeated = False
+        if type(data) is GrantLease and not result.error:
+            self.lessor.on_lease_granted(data.lease, data.ttl_s, self.clock_s)
+            if self.lessor.is_primary:
+                self._reschedule_expiry(self.lessor.ends_s[data.lease])
+        elif type(data) is RevokeLease:
+            self._on_lease_revoked(data.lease)
+        if events:
+            if not is_repeated:
+                self._on_applied(index, data, events)
+            if watchers := self._watchers.values():
+                for to in [to for to in watchers for event in events if event.key.startswith(to.watch.prefix)]:
+                    self._send_events(to)
+        return result
+
+    def _execute(self, index: int, data: Command | Any) -> tuple[CommandResult, tuple[KeyEvent, ...]]:
+        """Apply a command to the store, and return its result and its events."""
+        if type(data) is _Compact:
             for watcher in self._watchers.values():
                 self._collect_events(watcher)
         known = len(self.store.history)
         result = self.store.apply(data)
-        if isinstance(data, GrantLease) and not result.error:
-            self.lessor.on_lease_granted(data.lease, data.ttl_s, self.clock_s)
-            self._reschedule_expiry(self.lessor.ends_s[data.lease])
-        elif isinstance(data, RevokeLease):
-            if data.lease in self.lessor.suspended_ends_s:  # revoked by someone other than its owner, who has to notice
-                self.cluster.quiescence.wake_all()
-            self.lessor.on_lease_revoked(data.lease)
-            for again in self._ending.pop(data.lease, ()):
-                again()
-        if events := tuple(self.store.history[known:]):
-            self._on_applied(index, data, events)
-            watchers = self._watchers.values()
-            for to in [to for to in watchers for event in events if event.key.startswith(to.watch.prefix)]:
-                self._send_events(to)
-        return result
+        events = tuple(self.store.history[known:])
+        if type(data) in _SHARED_COMMANDS:
+            self._recent[index % _SHARED_ENTRIES] = index, result, events
+        return result, events
+
+    def _on_lease_revoked(self, lease: str) -> None:
+        if lease in self.lessor.suspended_ends_s:  # revoked by someone other than its owner, who has to notice
+            self.cluster.quiescence.wake_all()
+        self.lessor.on_lease_revoked(lease)
+        for again in self._ending.pop(lease, ()):
+            again()
 
     def snapshot(self) -> KeyValueStore:
         return self.store.copy()
@@ -256,9 +286,10 @@ class EtcdServer(Daemon, StateMachine):
     # Requests
 
     def asked(self, sender: str, message: Any, reply: Reply) -> None:
+        if type(message) is WriteRequest:  # the most frequent one; `match` takes several times as long
+            self._write(message.command, reply)
+            return
         match message:
-            case WriteRequest():
-                self._write(message.command, reply)
             case RangeRequest():
                 self._handle_range_request(message, reply)
             case LeaseKeepAlive(lease, is_forwarded=True):

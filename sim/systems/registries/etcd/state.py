@@ -152,22 +152,48 @@ class KeyValueStore:
             self._is_full,
         )
 
-    def apply(self, command: Command | Any) -> CommandResult:
-        match command:
-            case GrantLease():
-                return self._grant_lease(command)
-            case RevokeLease():
-                return self._revoke_lease(command)
-            case PutKey():
-                return self._put(command)
-            case CreateKey():
-                return self._create(command)
-            case DeleteKey():
-                return self._delete_keys([command.key])
-            case _Compact():
-                return self._compact(command.revision)
+    def apply(self, command: Any) -> CommandResult:
+        kind = type(command)  # `match` takes several times as long
+        if kind is GrantLease:
+            return self._grant_lease(command)
+        if kind is RevokeLease:
+            return self._revoke_lease(command)
+        if kind is CreateKey:
+            return self._create(command)
+        if kind is DeleteKey:
+            return self._delete_keys([command.key])
+        if kind is PutKey:
+            return self._put(command)
+        if kind is _Compact:
+            return self._compact(command.revision)
         result: CommandResult = command.apply_to(self)  # a transaction of a process
         return result
+
+    def _repeat(self, command: Command, result: CommandResult, events: tuple[KeyEvent, ...]) -> None:
+        """Apply a command, given its result and its events at another member. The members then share those objects."""
+        self.revision = result.revision
+        for event in events:
+            self._apply_event(event)
+        if result.error:
+            return
+        if type(command) is GrantLease:
+            self.leases[command.lease], self.attached[command.lease] = command.ttl_s, set()
+        elif type(command) is RevokeLease:
+            del self.leases[command.lease], self.attached[command.lease]
+
+    def _apply_event(self, event: KeyEvent) -> None:
+        _, key, after, before = event
+        self.history.append(event)
+        if before is not None and before.lease in self.attached:
+            self.attached[before.lease].discard(key)
+        if after is None:
+            del self.keys[key]
+            return
+        self.keys[key] = after
+        self._size_bytes += _version_bytes(after)
+        self._is_full |= self._size_bytes >= _QUOTA_BYTES
+        if after.lease != NO_LEASE:
+            self.attached[after.lease].add(key)
 
     def _revision_error(self, revision: int, oldest: int) -> str:
         if revision < oldest:
@@ -199,17 +225,10 @@ class KeyValueStore:
             return CommandResult(self.revision, "lease not found")
         self.revision += 1
         before = self.keys.get(command.key)
-        if before is not None:
-            self._detach_from_lease(before)
         after = _Versioned(*command, self.revision if before is None else before.create_revision)
         after.mod_revision, after.version = self.revision, getattr(before, "version", 0) + 1
-        self.keys[command.key] = after
-        self._size_bytes += _version_bytes(after)
-        self._is_full |= self._size_bytes >= _QUOTA_BYTES
-        if command.lease != NO_LEASE:
-            self.attached[command.lease].add(command.key)
-        self.history.append(KeyEvent(self.revision, command.key, after, before))
-        return CommandResult(self.revision, key_value=after)
+        self._apply_event(KeyEvent(self.revision, command.key, after, before))
+        return CommandResult(self.revision, "", after)
 
     def _create(self, command: CreateKey) -> CommandResult:
         found = self.keys.get(command.key)
@@ -218,21 +237,20 @@ class KeyValueStore:
             if result.error:
                 return result
             found = result.key_value
-        first = next(known for key, known in self.keys.items() if key.startswith(command.prefix))
-        return CommandResult(self.revision, key_value=found, first=first)
+        for key, first in self.keys.items():
+            if key.startswith(command.prefix):
+                return CommandResult(self.revision, "", found, first)
+        raise AssertionError(f"{command.key} is not under {command.prefix}")
 
     def _delete_keys(self, keys: list[str]) -> CommandResult:
-        gone = [self.keys.pop(key) for key in keys if key in self.keys]
-        if gone:
+        deleted = 0
+        for key in keys:
+            if key in self.keys:
+                deleted += 1
+                self._apply_event(KeyEvent(self.revision + 1, key, None, self.keys[key]))
+        if deleted:
             self.revision += 1
-            for before in gone:
-                self._detach_from_lease(before)
-            self.history += [KeyEvent(self.revision, before.key, None, before) for before in gone]
-        return CommandResult(self.revision, deleted=len(gone))
-
-    def _detach_from_lease(self, key_value: KeyValue) -> None:
-        if key_value.lease in self.attached:
-            self.attached[key_value.lease].discard(key_value.key)
+        return CommandResult(self.revision, deleted=deleted)
 
 
 def _version_bytes(version: KeyValue) -> int:
@@ -266,8 +284,9 @@ class Lessor:
         self.ends_s[lease] = now_s + self.ttls_s[lease] if self.is_primary else inf
 
     def on_lease_revoked(self, lease: str) -> None:
-        for known in (self.ttls_s, self.ends_s, self._ask_again_s):
-            known.pop(lease, None)
+        self.ttls_s.pop(lease, None)
+        self.ends_s.pop(lease, None)
+        self._ask_again_s.pop(lease, None)
 
     def renew(self, lease: str, now_s: float) -> RenewalOutcome:
         """Renew a lease. An expired lease cannot be renewed, and reports `expired_leases` until its revocation is
