@@ -40,6 +40,7 @@ nav:
       - guide/correctness.md
       - guide/keys.md
       - guide/sharding.md
+      - guide/regions.md
       - guide/networks.md
       - guide/network-graphs.md
       - guide/own-logic.md

@@ -174,7 +174,7 @@ def rewrite_footnote(figure: style.Picture, results: Results, plan: PicturePlan,
         notes.append("A request is drawn at the time when it ends.")
     if plan.timeline and plan.bars:
         notes.append("The bars cover the whole run.")
-    if any(one.unit == "count" and one.metric != "messages_per_operation" for one in plan.bars):
+    if any(one.unit == "count" and one.metric not in ("messages_per_operation", "monthly_cost") for one in plan.bars):
         notes.append("Counts are means per run.")
     if len(results.variants) < variant_count:
         notes.append(f"{len(results.variants)} of the scenario's {variant_count} variants are shown.")

@@ -11,7 +11,9 @@ from sim.core.units import format_bit_rate, format_share, format_size
 from sim.engine.sampling.eligibility import sampling_obstacle
 from sim.model import CallPolicy, Model, Threads
 from sim.model._default_health import services_with_default_health
+from sim.model._entries import regional_entries
 from sim.model.steps._cached_block import CachedBlock
+from sim.model.steps.call import Call
 from sim.model.steps.step import calls_in, walk_steps
 from sim.scenario import Scenario
 from sim.scenario._calls.cached_blocks import restarting_faults
@@ -21,6 +23,7 @@ from sim.scenario._infrastructure.matrix_notes import matrix_notes
 from sim.scenario._resolution.estimates import ADVICE, estimate_caveats
 from sim.scenario._resolution.load_files import load_file_caveats
 from sim.scenario._resolution.resolver import DEFAULT_BYTES
+from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.machines import NetworkForm
 from sim.scenario.notes import Caveat, Note, _Clarification
 from sim.systems._sharding.steps import Broadcast
@@ -54,6 +57,7 @@ def _file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Cavea
         model = scenario.models[variant]
         network = scenario.forms[variant].network
         notes = *load_file_caveats(model), *matrix_notes(network, model), *_shared_zone_link_notes(network, model)
+        notes += tuple(_calls_to_all_regions(scenario.forms[variant], model))
         for note in dict.fromkeys(notes):
             affected.setdefault(note, []).append(variant)
     for note, names in affected.items():
@@ -66,6 +70,19 @@ def _shared_zone_link_notes(network: NetworkForm, model: Model) -> Iterator[Cave
         text = "network.same_zone.bandwidth is one link that all nodes of a zone share, so more nodes add no bandwidth"
         example = f"bandwidth: {format_bit_rate(network.same_zone.bandwidth)}"
         yield _Clarification(text, "", f"To give each node its own, write {example} in its entry of nodes instead")
+
+
+def _calls_to_all_regions(form: ScenarioForm, model: Model) -> Iterator[Caveat]:
+    """Yield a note on each caller that ignores the regions of a service whose instances are counted by region."""
+    spread = {name for name, service in form.services.items() if service._spans_regions}
+    spread -= regional_entries(model) if spread else set()
+    for caller in (service for service in model.services if spread and service.name in form.services):
+        steps = list(walk_steps(caller.steps))
+        to_all = [step.call for step in steps if isinstance(step, Broadcast)]
+        for call in (step for step in steps if isinstance(step, Call) and step not in to_all):
+            if call.service in spread and "locality" not in call.policy.filters:
+                text = f"{caller.name} balances its calls to {call.service} over all regions"
+                yield _Clarification(text, "", "To prefer its own region, write locality: envoy in these calls")
 
 
 def _ineffective_sampling(model: Model) -> Iterator[str]:

@@ -6,15 +6,18 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from sim.model import Model, Network
+from sim.model._entries import calls_from_the_edge
 
 if TYPE_CHECKING:
     from sim.engine._control.hosts import HostTable
 
 
 def regional_views(model: Model) -> list[tuple[str, str]]:
-    """Return each client group in a region with each service of which a registry gives it all regions' instances."""
+    """Return each client group in a region, and each instance at the edge, with each service of which a registry gives
+    it all regions' instances."""
     services = model._listed_across_regions
-    return [
+    at_edge = [(one.name, callee) for caller, callee in calls_from_the_edge(model) for one in caller.all_instances]
+    return [view for view in at_edge if view[1] in services] + [
         (group.name, service)
         for group, number in model.client_groups
         for service in dict.fromkeys(target.service for target in model.sources[number].targets)

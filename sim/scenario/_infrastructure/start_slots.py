@@ -111,7 +111,7 @@ class StandbySlotPlanner:
                 findings.record_setting_effect(
                     form, ("services", name, "disruption_budget"), self.is_drained(service), text
                 )
-            if name in standby and sum(map(bool, service._counts_by_region.values())) > 1:
+            if name in standby and service._spans_regions:
                 text = "got several regions, but its instances can move between nodes, and would leave their region"
                 findings.add(form, ("services", name, "instances"), f"{text}; write one number for all its nodes")
             if service.stateful:

@@ -61,10 +61,16 @@ def registry_kinds(form: ScenarioForm) -> dict[str, str]:
 
 
 def regional_entry_services(form: ScenarioForm) -> set[str]:
-    """Return the services that clients in regions call."""
+    """Return the services that clients in regions call, and the origins of the edge that may run in several regions."""
     sources = [source for source in form.traffic.values() if source.from_ is not None and source.from_.region]
     called = {reference.partition(".")[0] for source in sources for reference in source.to}
-    called |= {name for name in form.services if group_of(form.given, name) in called}
+    origins = {one.origin.partition(".")[0] for one in form.services.values() if sources and one.edge and one.origin}
+    called |= {
+        name
+        for name, service in form.services.items()
+        if group_of(form.given, name) in called
+        or (group_of(form.given, name) in origins and (service.nodes or service._spans_regions))
+    }
     return called & form.services.keys()
 
 

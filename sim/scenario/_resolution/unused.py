@@ -161,7 +161,7 @@ def _check_message_sizes(
     form: ScenarioForm, network: Network, services: Sequence[Service], sources: Sequence[Source], findings: Findings
 ) -> None:
     """Warn about message sizes that have no effect. Sizes matter only for bandwidth-limited or lossy links, real
-    transports, and caches sized in bytes."""
+    transports, caches sized in bytes, and prices of data."""
     policies = [policy for _, _, policy in iter_calls_with_policies(services, sources)]
     sizes_matter = any(link.bandwidth_bps is not None or link.loss > 0.0 for link in network.links.values())
     limits_ends = any(pool.bandwidth for pool in form.nodes.values())
@@ -179,6 +179,9 @@ def _check_message_sizes(
     kept |= {
         callee for _, (callee, _), policy in iter_calls_with_policies(services, sources) if _has_sized_cache(policy)
     }
+    if prices := form.prices:  # sizes cost money
+        kept |= set(prices.egress or ()) if isinstance(prices.egress, dict | None) else set(form.services)
+        sizes_matter |= prices.across_zones is not None or prices.across_regions is not None
     for name, service in form.services.items():
         paths: list[tuple[str, ...]] = [(key,) for key in ("request", "response") if key in service.given]
         for endpoint, given in service.given.get("endpoints", {}).items():

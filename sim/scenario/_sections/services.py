@@ -353,6 +353,11 @@ class ServiceForm(Form):
         return {self.region: self.initial_instances} if self.region else {}
 
     @property
+    def _spans_regions(self) -> bool:
+        """Whether `instances` puts it into several regions."""
+        return sum(map(bool, self._counts_by_region.values())) > 1
+
+    @property
     def is_elastic(self) -> bool:
         """Whether the number of instances may change."""
         return self.instance_bounds[0] < self.instance_bounds[1]

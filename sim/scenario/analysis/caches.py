@@ -12,7 +12,7 @@ from sim.model import Model
 from sim.model.steps._cached_block import CachedBlock, entries_name
 from sim.model.steps._effects.reach import KeysInUse
 from sim.model.steps.cached import Cached
-from sim.model.steps.step import EndpointName, walk_steps
+from sim.model.steps.step import EndpointName, calls_in, walk_steps
 from sim.scenario.analysis.handlers import AnalysedCallEdge, Hits
 from sim.scenario.analysis.traffic import TrafficFlows
 from sim.systems._sharding.maps import ShardMap
@@ -43,7 +43,11 @@ def cache_hit_ratios(model: Model, traffic: TrafficFlows, rates_per_s: np.ndarra
         name = _cache_name(edge, blocks)
         cache = shared.get(name)
         if (block := blocks.get(name[1])) and block.hits is None:
-            cache = CacheSize(_entry_count(model, edge.service, block.size_bytes), block.ttl_s or 0.0, 1)
+            cache = CacheSize(
+                _entry_count(model, edge.service, block.size_bytes),
+                block.ttl_s or 0.0,
+                _copy_count(model, edge.service),
+            )
         for use in edge.policy.filters.get("cache", ()):
             if use.params.get("entries"):
                 cache = CacheSize(use.params["entries"], use.params["ttl"], instances.get(edge.client, 1))
@@ -116,13 +120,25 @@ def _shared_caches(model: Model) -> dict[tuple[str, EndpointName], CacheSize]:
     sizes = {(s.name, e.name): e.response_bytes for s in model.services for e in s.endpoints}
     return {
         (f"{service.name}.{endpoint.name}", step.call.callee): CacheSize(
-            _entry_count(model, step.ask.service, sizes[step.call.callee]), 0.0 if step.ttl_s is None else step.ttl_s, 1
+            _entry_count(model, step.ask.service, sizes[step.call.callee]),
+            0.0 if step.ttl_s is None else step.ttl_s,
+            _copy_count(model, step.ask.service),
         )
         for service in model.services
         for endpoint in service.endpoints
         for step in walk_steps(endpoint.steps)
         if isinstance(step, Cached)
     }
+
+
+def _copy_count(model: Model, store: str) -> int:
+    """Return how many independent copies of a shared cache are filled. Each is assumed to get an equal share."""
+    servers = next(service for service in model.services if service.name == store)
+    if not servers._is_per_region:
+        return 1
+    region_of = {node.name: node.region for node in model.nodes}
+    callers = (one for one in model.services if any(call.service == store for call in calls_in(one.steps)))
+    return len({region_of[instance.node] for caller in callers for instance in caller.instances}) or 1
 
 
 def _entry_count(model: Model, store: str, size_bytes: float) -> float:

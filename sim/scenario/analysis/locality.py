@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from sim.model import CallPolicy, Endpoint, Model, Node, PluginChoice, Service, clients_site
+from sim.model._entries import regional_entries
 from sim.model.services import _LEADER_ROLE, _NEAREST_ROLE
 from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.connections import max_reachable_servers
@@ -35,8 +36,8 @@ class InstanceRouting:
         }
         """For each endpoint, a mask of the instances that get no calls while all are healthy."""
         looked_up = {service for found in model.directories if found.kind == "dns" for service in found.services}
-        entered = {target.service for source in model.sources if source.regions for target in source.targets}
-        self._entered = entered & (looked_up | model._listed_across_regions)
+        self._edge_sites = {paths.number[node.site] for node in model.nodes if node._is_edge}
+        self._entered = regional_entries(model) & (looked_up | model._listed_across_regions)
         self._looked_up = looked_up
         self._served_nearby = {
             (service.name, endpoint.name)
@@ -83,7 +84,8 @@ class InstanceRouting:
 
     def _enters_nearby(self, site: int, service: str, policy: CallPolicy) -> bool:
         """Return whether the callers at a site know only the instances of their nearest region."""
-        are_users = site >= 0 and not self._places[site][0] and not policy.filters.get("locality")
+        is_outside = site >= 0 and (not self._places[site][0] or site in self._edge_sites)
+        are_users = is_outside and not policy.filters.get("locality")
         return service in self._entered and (service in self._looked_up or bool(are_users))
 
     def _zone_weighted_shares(self, servers: np.ndarray, weights: Sequence[float]) -> np.ndarray:

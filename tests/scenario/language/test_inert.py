@@ -32,13 +32,16 @@ from sim.experiment import run_scenario
 from sim.model import Model, balancing
 from sim.model.filters import FILTERS
 from sim.model.forms import Form
+from sim.model.forms.base import fields_by_key
 from sim.model.limits import LIMITS
 from sim.scenario import Scenario, load, load_text
 from sim.scenario._resolution.validation import RemainderForm
 from sim.scenario._sections.topologies import GeneratedForm
+from sim.scenario._sections.traffic import TrafficDefaultsForm
 from sim.scenario.resolved import model_to_plain_data
 from sim.systems.rollouts import STRATEGIES
 from sim.systems.scaling import SCALERS
+from sim.systems.stores._placement import PlacedStore, RegionalCache
 from tests.scenario.language import inert_cases as cases
 from tests.scenario.language import inert_pods as pods
 from tests.scenario.language.inert_cases import PLAIN, Case, case
@@ -71,6 +74,9 @@ ELSEWHERE = {
     "Static.ignore_empty",
     *NOTED,
     *(f"PricesForm.{key}" for key in ("currency", "nodes", "core", "memory", "across_zones", "requests")),
+    *(f"PricesForm.{key}" for key in ("across_regions", "egress", "storage")),
+    *(f"{form}.stored" for form in ("ServiceForm", "PlacedStore")),
+    *(f"TrafficDefaultsForm.{key}" for key in fields_by_key(TrafficDefaultsForm)),  # they become keys of TrafficForm
     *(f"RecordedForm.{key}" for key in ("rate", "peak")),
     *(f"StagesForm.{key}" for key in ("breaker", "cache", "eject", "hedge", "limit", "locality", "stick", "subset")),
     *(f"LimitedLoop.{key}" for key in ("workers", "queue")),
@@ -99,7 +105,13 @@ def keys_of_forms() -> set[str]:
     ]
     keys = {f"{form.__name__}.{info.alias or name}" for form in forms for name, info in form.model_fields.items()}
     settings = [kind for kind in below(Settings) if kind.__module__.startswith("sim.")]
-    return keys | {f"{kind.__name__}.{key}" for kind in settings for key in kind.parameters}
+    return keys | {f"{declaring_class(kind, key).__name__}.{key}" for kind in settings for key in kind.parameters}
+
+
+def declaring_class(kind: type[Settings], key: str) -> type[Settings]:
+    """The keys that place a store have one implementation, and so one case for all kinds."""
+    bases = (base for base in (PlacedStore, RegionalCache) if issubclass(kind, base) and key in base.parameters)
+    return next(bases, kind)
 
 
 def own(registry: Mapping[str, Any]) -> Mapping[str, Any]:

@@ -19,9 +19,13 @@ CRASH = "failures.x: {crash: p-1, at: 0.3s, for: 0.1s}"
 STOP = "failures.x: {restart: p-1, at: 0.3s, for: 0.1s, graceful: true}"
 THREADS, PROBE = "concurrency: {threads: {workers: 3}}", "{period: 200ms, timeout: 2ms, failures: 1, endpoint: main}"
 WORKERS = "channels: {jobs: {buffer: 2}}, workers: {all: {count: 1, range: jobs, steps: [{cpu: 0.5ms}]}}"
+REGIONS = "network.regions: {far: [x]}"
 CASES = [
     "nodes: app, nodes.app: {count: 1, cores: 2}",
     "zone: far",
+    f"region: far, {REGIONS}",
+    f"edge: true, provider: true, stored: 1GB, {REGIONS}, traffic.users.from: {{region: far}}",
+    "origin: db, hits: 0%",
     "instances: 2",
     "shards: 2",
     "spare: 1, autoscale: {kubernetes: {cpu: 1%, max: 2}}, run.duration: 40s, traffic.users.arrivals: poisson(10/s)",

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from sim.engine._control.regions import in_nearest_region
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
+from sim.model._entries import regional_entries
 from sim.systems.registries.dns.constants import FOR_EVER_S
 from sim.systems.registries.probing import HealthProber
 
@@ -187,7 +188,7 @@ class LatencyRouting:
         self._cluster = cluster
         model = cluster.env.tables.model
         self._network = model.network
-        self._entered = {target.service for source in model.sources if source.regions for target in source.targets}
+        self._entered = regional_entries(model)
 
     def nearest_region_members(self, asker: str, service: str, members: Sequence[str]) -> tuple[str, ...]:
         """Return the healthy members to include in the answer to `asker`: the nearest region's, or all without regions.
