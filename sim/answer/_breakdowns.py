@@ -11,7 +11,7 @@ from dataclasses import replace
 from sim.answer._breakdown_tables import rows_table
 from sim.core.errors import DsimError
 from sim.core.grid import TextTable
-from sim.core.names import _FlowName
+from sim.core.names import _FlowName, _RegionalUsers
 from sim.engine.observed._flow_periods import job_scopes_by_source
 from sim.engine.observed._flow_scopes import combine_flow, flows_of_run
 from sim.engine.observed._subjects import Flow, TrafficClass
@@ -93,7 +93,7 @@ def _compared_parts(source: PathSource, variants: tuple[str, str], cell: Cell) -
     assert cell.key is not None
     before = after = cell.key
     users = source.users
-    if isinstance(before, TrafficClass) and (region := cell.flow.partition(".")[2]):
+    if isinstance(before, TrafficClass) and (region := _RegionalUsers.parse(cell.flow).region):
         users = replace(users, regions={region})
     if isinstance(before, Flow):
         after = replace(before, name=_FlowName.parse(cell.flow_after)) if cell.flow_after != cell.flow else before

@@ -137,6 +137,22 @@ class _FlowName(NamedTuple):
         return origin == self.origin and any(handler in (str(one), one.name) for one in self.handlers)
 
 
+class _RegionalUsers(NamedTuple):
+    """The users of a traffic class in one region, as a claim names them: `feed.eu`."""
+
+    source: str
+    region: str
+
+    def __str__(self) -> str:
+        return f"{self.source}.{self.region}"
+
+    @staticmethod
+    def parse(text: str) -> _RegionalUsers:
+        """Split a subject. The name of a whole traffic class has an empty region."""
+        source, _, region = text.partition(".")
+        return _RegionalUsers(source, region)
+
+
 class _LinkName(NamedTuple):
     """The gauge of a link or a network interface: `a → b`, `node app-1 → network`."""
 

@@ -177,6 +177,8 @@ class Service:
     """False if a worker is held while the request is uploaded and the response is downloaded."""
     when_caller_leaves: CallerReaction | None = None
     """What it does with a request whose caller has left; None: it stops only if it gets a cancel message."""
+    _counts_by_region: dict[str, int] = field(default_factory=dict)
+    """The initial number of instances in each region, if it is placed by region. Moving pods keep the proportion."""
     _is_per_region: bool = False
     """Whether each instance is an independent copy, which only the callers that are nearest to it use."""
     _is_stateful: bool = False

@@ -6,6 +6,7 @@ from abc import ABC, abstractmethod
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
+from sim.core.names import _RegionalUsers
 from sim.model._auxiliaries import AuxiliaryService
 from sim.model._effect_rules import EffectRules
 from sim.model.billing import Billing
@@ -140,9 +141,9 @@ class Model:
         return [service.name for service in self.services if service.consumes]
 
     @property
-    def _regional_users(self) -> list[str]:
+    def _regional_users(self) -> list[_RegionalUsers]:
         """The users of each traffic class in each of its regions, as claims name them: `feed.eu`."""
-        return [f"{source.name}.{region}" for source in self.sources for region, _ in source.regions]
+        return [_RegionalUsers(source.name, region) for source in self.sources for region, _ in source.regions]
 
     @property
     def _auxiliaries(self) -> dict[str, AuxiliaryService]:

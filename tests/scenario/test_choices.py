@@ -19,7 +19,8 @@ services:
 traffic: {users: {to: api, arrivals: poisson(100/s), slo: {latency: 200ms}}}
 """
 CHOICES = {
-    "services": "nodes zone instances spare autoscale cores scheduler concurrency endpoints steps calls consume memory "
+    "services": "region edge origin "
+    "nodes zone instances spare autoscale cores scheduler concurrency endpoints steps calls consume memory "
     "stop disruption_budget readiness_probe liveness_probe startup_probe limit batch drain max_connections keep_alive "
     "max_connection_age max_requests_per_connection backlog registry leader_elected channels workers shards "
     "bandwidth buffering",

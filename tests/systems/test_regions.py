@@ -102,6 +102,15 @@ def test_more_instances_keep_the_proportion_of_the_regions(override: str) -> Non
     assert Counter(zone[:2] for zone in zones_of(model_of(override), "api")) == {"us": 4, "eu": 2}
 
 
+@pytest.mark.parametrize("drained, survivors", [("app-3", {"app-6"}), ("[app-3, app-6]", set())])
+def test_a_pod_that_moves_stays_in_its_region(drained: str, survivors: set[str]) -> None:
+    changes = NODES, "services.api.nodes=app", f"failures={{x: {{at: 1s, drain: {drained}}}}}"
+    nodes = {one.name: one.node for one in model_of(*changes).services[0].all_instances}
+    (run,) = simulate(*changes, "registry=kubernetes").runs
+    used = {node for name, node in nodes.items() if served(run, name)}
+    assert used - {"app-6"} == {"app-1", "app-2", "app-3"} and survivors <= used
+
+
 def test_a_new_version_runs_in_the_same_regions() -> None:
     zones = zones_of(model_of("rollouts={v2: {at: 2s, service: api, change: {fail: 1%}}}"), "api")
     assert Counter(zone[:2] for zone in zones) == {"us": 4, "eu": 2}
@@ -133,7 +142,6 @@ def test_a_store_has_its_region_and_cores(store: str) -> None:
         (("services.api.instances={us: 0}",), "got 0 in all regions together"),
         (("services.api.zone=us-a",), "instances has a number for each region; remove zone"),
         (("nodes={app: {zones: [us-a]}}", "services.api.nodes=app"), "none of its nodes is in eu"),
-        ((NODES, "services.api.nodes=app", "failures={x: {at: 1s, drain: app-1}}"), "would leave their region"),
         (("stores.db.postgres.primary=null",), "the primary has none; write e.g. primary: us"),
         (("stores.db.postgres.replicas=[asia]",), "unknown region asia"),
         (("stores.hot.redis.replicas=1",), "got replicas with per: region"),

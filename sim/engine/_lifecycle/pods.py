@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 
 from sim.engine.observed.journal import PENDING, SCHEDULED, SCHEDULER
 from sim.model import Instance, Service
+from sim.model._regional_counts import region_of_each
 from sim.model.machines import SLACK
 
 if TYPE_CHECKING:
@@ -89,8 +90,9 @@ class PodScheduler:
     def schedule_pending_pods(self) -> None:
         """Start the pending pods for which there is room."""
         waiting, self.pending, stuck = self.pending, [], set()
+        desired = Counter(service.name for service in waiting) + Counter({n: len(p) for n, p in self.running.items()})
         for service in waiting:
-            instance = None if service.name in stuck else self._best_placement(service)
+            instance = None if service.name in stuck else self._best_placement(service, desired[service.name])
             if instance is None:
                 stuck.add(service.name)
                 self.pending.append(service)
@@ -109,12 +111,20 @@ class PodScheduler:
             self._recorded_pending[service] -= 1
             self._cluster.record(SCHEDULER, SCHEDULED, service, instance)
 
-    def _best_placement(self, service: Service) -> Instance | None:
+    def _full_regions(self, service: Service, desired: int) -> set[str]:
+        """Return the regions that have their share of a service's `desired` pods, if it is placed by region."""
+        running = Counter(self._nodes[instance.node].region for instance in self.running[service.name])
+        shares = Counter(region_of_each(service._counts_by_region, desired))
+        return {region for region in service._counts_by_region if running[region] >= shares[region]}
+
+    def _best_placement(self, service: Service, desired: int) -> Instance | None:
         """Choose the node with the fewest pods of this service; then the zone with the fewest; then the emptiest
         node."""
         nodes = Counter(instance.node for instance in self.running[service.name])
         zones = Counter(self._nodes[node].zone for node in nodes.elements())
         free = {i.node: i for i in reversed(service.all_instances) if self._cluster.spares.is_off(i.name)}
+        full = self._full_regions(service, desired)
+        free = {node: instance for node, instance in free.items() if self._nodes[node].region not in full}
         fitting = [
             node for node in self._nodes if node in free and self._fits_on_node(free[node], service.request_cores)
         ]

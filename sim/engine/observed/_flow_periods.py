@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 import numpy as np
 
-from sim.core.names import _FlowName
+from sim.core.names import _FlowName, _RegionalUsers
 from sim.engine.observed._period_table import CLIENT_OUTCOMES, COUNTS, FlowPeriods
 from sim.engine.observed.run import Counts, LatencyStats, Run, Scope
 from sim.kernel.state._period_tables import BLOCK_BINS, MERGED_BINS
@@ -41,7 +41,7 @@ def regional_scope(run: Run, reference: str, span: tuple[float, float] | None = 
 
     A `span` selects the periods whose middle it contains, and so the requests that began in it.
     """
-    table, (source, _, region) = run._flow_periods, reference.partition(".")
+    table, (source, region) = run._flow_periods, _RegionalUsers.parse(reference)
     if table is None or not table.has_all_latencies:
         return None
     wanted = "request", source, region

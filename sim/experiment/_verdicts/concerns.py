@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from statistics import fmean
 from typing import Literal
 
+from sim.core.names import _RegionalUsers
 from sim.core.numbers import Kind, format_quantity
 from sim.engine.measures import CLAIMED, MEASURES, MeasureInput
 from sim.engine.measures._workloads import guarantees
@@ -120,7 +121,7 @@ def objectives(results: Replications, variant: str, expectations: Iterable[Expec
         if claim.op[0] == {"more": ">", "less": "<"}.get(CLAIMED[claim.metric].better)
         if outline.run.span(claim.after_s, claim.before_s) in (None, *outline.run.spans)
         if claim.source in (None, *(part.name for part in outline.services))
-        or str(claim.source).partition(".")[0] in classes  # a traffic class, or its users in one region
+        or _RegionalUsers.parse(str(claim.source)).source in classes  # a traffic class, or its users in one region
     ]
     for source in outline.sources:
         if (target := source.slo_availability) is not None:

@@ -11,6 +11,7 @@ from itertools import combinations
 
 from sim.core.words import listed
 from sim.model import EventLoop, Instance, Node, Threads
+from sim.model._regional_counts import region_of_each
 from sim.model.forms import MistakeError, MistakesError, inside
 from sim.model.forms.base import Location, read_each, unknown
 from sim.model.machines import Cgroup
@@ -19,7 +20,6 @@ from sim.scenario._infrastructure.regions import (
     check_region,
     edge_zone,
     managed_zone,
-    region_of_each,
     user_regions,
     zone_of_each,
 )

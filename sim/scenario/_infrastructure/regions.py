@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from heapq import nsmallest
 
 from sim.model.forms import MistakeError, unknown
 from sim.scenario._sections.document import ScenarioForm
@@ -33,20 +32,6 @@ def with_edge_instances(form: ScenarioForm) -> ScenarioForm:
     count = {"instances": max(len(user_regions(form)), 1)}
     at_edge = {name: service.model_copy(update=count) for name, service in form.services.items() if service.edge}
     return form.model_copy(update={"services": form.services | at_edge}) if at_edge else form
-
-
-def region_of_each(counts: Mapping[str, int], total: int) -> list[str]:
-    """Return the region of each of `total` instances.
-
-    The first ones fill `counts` exactly. The regions take turns in proportion to their counts, so that the proportion
-    also holds when an autoscaler adds or removes the last instances.
-    """
-    turns = (
-        (number / count, order, region)
-        for order, (region, count) in enumerate(counts.items())
-        for number in range(total if count else 0)
-    )
-    return [region for _, _, region in nsmallest(total, turns)]
 
 
 def check_region(region: str, zones_by_region: Mapping[str, Sequence[str]]) -> None:

@@ -8,6 +8,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
 from sim.model import Node
+from sim.model._regional_counts import region_of_each
 from sim.model.machines import SLACK
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.processors import requested_cores
@@ -72,10 +73,14 @@ class StandbySlotPlanner:
         """Return how many instances of a service to pre-allocate on a node: as many as fit, but with node drains at
         most twice an even share across the open nodes."""
         most, request = service.instance_bounds[1], requested_cores(service.cores)
+        nodes = self.nodes_of(service)
+        if service._spans_regions:  # pods move only within their region
+            most = region_of_each(service._counts_by_region, most).count(node.region or "")
+            nodes = [other for other in nodes if other.region == node.region]
         fit = min(most, math.floor(node.cores / request + SLACK)) if request else most
         if request and self.may_grow(service):
             return fit
-        names = {node.name for node in self.nodes_of(service)} - self.later
+        names = {other.name for other in nodes} - self.later
         closed = sum(
             min(len(hosts & names), drain.at_once if drain.for_ else len(names)) for drain, hosts in self._drains
         )
@@ -111,9 +116,6 @@ class StandbySlotPlanner:
                 findings.record_setting_effect(
                     form, ("services", name, "disruption_budget"), self.is_drained(service), text
                 )
-            if name in standby and service._spans_regions:
-                text = "got several regions, but its instances can move between nodes, and would leave their region"
-                findings.add(form, ("services", name, "instances"), f"{text}; write one number for all its nodes")
             if service.stateful:
                 text = "nothing replaces the pods of a lost node; write registry: {kubernetes: {reschedule: true}}"
                 findings.record_setting_effect(

@@ -249,6 +249,7 @@ def _resolve_service(name: str, scope: CallerScope, placement: Placement, sessio
         _is_stateful=form.stateful,
         bandwidth_bps=form.bandwidth,
         buffering=form.buffering,
+        _counts_by_region=form._counts_by_region,
         when_caller_leaves=form.when_caller_leaves,
     )
 

@@ -205,7 +205,7 @@ class DefaultsForm(Form):
     shape = "a mapping such as {calls: {timeout: 250ms}}"
 
     calls: CallPolicyForm = declare_optional("the default policy for all calls", "{timeout: 250ms}", CallPolicyForm())
-    traffic: TrafficDefaultsForm | None = declare_optional(  # type: ignore[valid-type]
+    traffic: TrafficDefaultsForm | None = declare_optional(
         "keys for all traffic classes, except `to` and `arrivals`", "{from: {region: eu}}"
     )
 

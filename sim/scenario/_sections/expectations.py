@@ -15,7 +15,7 @@ from dataclasses import dataclass, replace
 from typing import Annotated, Any, cast
 
 from sim.core.distributions import Parameter
-from sim.core.names import _FlowName
+from sim.core.names import _FlowName, _RegionalUsers
 from sim.core.units import format_duration
 from sim.core.words import listed
 from sim.engine.measures import CLAIMED, MEASURES
@@ -70,7 +70,7 @@ class ClaimContext:
     run: RunPlan | None
     consumers: Collection[str] | None = None
     flows: Collection[_FlowName] | None = None
-    regional: Collection[str] = ()
+    regional: Collection[_RegionalUsers] = ()
     """The users of each traffic class in each of its regions, as `feed.eu`."""
 
 
@@ -80,14 +80,14 @@ def subject_error(
     sources: Collection[str] | None,
     consumers: Collection[str] | None,
     flows: Collection[_FlowName] | None = (),
-    regional: Collection[str] = (),
+    regional: Collection[_RegionalUsers] = (),
 ) -> str:
     """Return the error for `name.metric` if there is no such traffic class, region, consumer or flow, or else ""."""
     if name and _FlowName.is_reference(name):
         if flows is None:
             return ""
         is_flow = any(flow.is_meant_by(name) for flow in flows)
-        if not is_flow and name.partition(".")[0] in (sources or ()) and regional:
+        if not is_flow and _RegionalUsers.parse(name).source in (sources or ()) and regional:
             return _region_error(metric, name, regional)
         return _flow_error(name, flows)
     if CLAIMED[metric]._of_consumers:
@@ -99,18 +99,18 @@ def subject_error(
         )
     if name is None or sources is None or name in sources:
         return ""
-    if in_region := [users for users in regional if users.partition(".")[2] == name]:
+    if in_region := [users for users in regional if users.region == name]:
         return f"got {name}, which is a region; must follow a traffic class; write e.g. {in_region[0]}.{metric}"
     return unknown("source", name, sources) + (
         f"; for a consumer, write e.g. {name}.delivery_p99" if name in (consumers or ()) else ""
     )
 
 
-def _region_error(metric: str, reference: str, regional: Collection[str]) -> str:
+def _region_error(metric: str, reference: str, regional: Collection[_RegionalUsers]) -> str:
     """Return the error for a claim about `CLASS.REGION`, or an empty string."""
-    source, _, region = reference.partition(".")
-    if reference not in regional:
-        known = [users.partition(".")[2] for users in regional if users.partition(".")[0] == source]
+    source, region = _RegionalUsers.parse(reference)
+    if (source, region) not in regional:
+        known = [users.region for users in regional if users.source == source]
         advice = "" if known else f"write e.g. from: {{region: {region}}} in it"
         return unknown(f"region of {source}", region, known, advice)
     return "" if metric in _REGION_METRICS else f"got {metric} for a region; must be {listed(_REGION_METRICS, 'or')}"
@@ -252,7 +252,8 @@ def _parse_expectation(item: Any, variants: Mapping[str, ClaimContext], explored
         claims = [replace(claim, **given) for claim in parse_claims(form.that)]
         for claim in claims:
             _check_names(claim, form.variant, variants)
-            is_regional = any(known.flows is None or claim.source in known.regional for known in variants.values())
+            users = _RegionalUsers.parse(claim.source or "")
+            is_regional = any(known.flows is None or users in known.regional for known in variants.values())
             is_flow = _FlowName.is_reference(claim.source or "") and not is_regional
             if (CLAIMED[claim.metric].whole_run_only or is_flow) and (form.after, form.before) != (None, None):
                 subject = claim.source if is_flow else claim.metric

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections import Counter
 from contextlib import suppress
 
+from sim.model._regional_counts import region_of_each
 from sim.model.forms import MistakeError, MistakesError
-from sim.scenario._infrastructure.regions import region_of_each
 from sim.scenario._sections.instances import read_counts_by_region, read_total
-from sim.scenario._yaml.tree import YamlMapping, copy_tree
+from sim.scenario._yaml.tree import YamlMapping, copy_tree, value_at
 
 PLACEMENT_KEYS = ("nodes", "zone", "region", "edge")
 
@@ -28,9 +28,8 @@ def keep_regions(before: dict[str, YamlMapping], document: YamlMapping) -> None:
 
     A service that has also been moved or replaced as a whole keeps its number.
     """
-    services = document.get("services")
-    for name, old in before.items() if isinstance(services, YamlMapping) else ():
-        new = services.get(name)
+    for name, old in before.items():
+        new = value_at(document, ("services", name))
         if not isinstance(new, YamlMapping) or new.mark != old.mark or isinstance(new.get("instances", {}), dict):
             continue
         if all(new.get(key) == old.get(key) for key in PLACEMENT_KEYS):

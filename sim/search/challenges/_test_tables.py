@@ -11,9 +11,10 @@ from sim.answer._breakdowns import MOST_ROWS, NEGLIGIBLE, outcome_breakdowns
 from sim.answer._tables import Tables
 from sim.core.errors import DsimError
 from sim.core.grid import TextTable
+from sim.core.names import _RegionalUsers
 from sim.experiment._selection.breakdown.cohorts import PERCENTILE
-from sim.experiment.results import Results
 from sim.experiment._selection.selection import Selection
+from sim.experiment.results import Results
 from sim.model.claims import Claim
 
 
@@ -26,7 +27,7 @@ def failure_tables(results: Results, failed: Sequence[Claim]) -> tuple[TextTable
 
 def _selection_of(results: Results, subject: str) -> Selection:
     """Return the traffic class, the flow or the regional users that a claim names."""
-    source, _, region = subject.partition(".")
+    source, region = _RegionalUsers.parse(subject)
     is_regional = region and source in results.sources
     return results.select(flow=source, region=region) if is_regional else results.select(flow=subject)
 

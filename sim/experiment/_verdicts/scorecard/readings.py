@@ -14,7 +14,7 @@ from typing import Literal, NamedTuple
 import numpy as np
 
 from sim.core.compiled.histogram import quantile
-from sim.core.names import BacklogName, _FlowName
+from sim.core.names import BacklogName, _FlowName, _RegionalUsers
 from sim.core.numbers import Kind, format_configured_duration
 from sim.core.statistics import Averages, Latencies, Samples, Shares
 from sim.core.statistics.quantiles import RESOLUTION
@@ -410,7 +410,7 @@ def _asked_readings(results: Replications, variant: str, questions: Sequence[Que
         if _FlowName.is_reference(source):
             flows = flows_of_run(results.of(variant)[0]).items()
             keys = {str(name): Flow(name, scope.kind == "flow") for name, scope in flows if name.is_meant_by(source)}
-            if not keys and (owner := source.partition(".")[0]) in classes:  # the users of one region
+            if not keys and (owner := _RegionalUsers.parse(source).source) in classes:  # the users of one region
                 keys = {source: TrafficClass(owner)}
             subjects = list(keys)
         elif source:
