@@ -123,7 +123,7 @@ class CallSettings:
         if edge.section == "services":
             blocks += [self._own_default(edge), self.tree.get("defaults", {}).get("calls", {})]
         if edge.section == "traffic" or edge.to.service in self.tree.get("services", ()):
-            blocks.append(written_client_keys(self.tree, edge.section, edge.client))
+            blocks.append(written_client_keys(self.tree[edge.section][edge.client].get("profile"), self.tree))
         return next((block[name] for block in (*blocks, self.tree.get("network", {})) if name in block), None)
 
     def change(self, edges: Iterable[Edge], name: str, value: Any) -> dict[str, Any]:

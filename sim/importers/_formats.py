@@ -86,6 +86,8 @@ FORMATS = (
         "read_procfiles",
         file_names=r"(?i)procfile([.-].*)?|.*\.procfile",
     ),
+    InputFormat(DEPLOYMENT, "nginx", "`nginx.conf`", "manifests._proxies.lone"),
+    InputFormat(DEPLOYMENT, "HAProxy", "`haproxy.cfg`", "manifests._proxies.lone"),
     InputFormat(METRICS, "Prometheus", "scrapes, query results, a server", "monitoring.reading"),
     InputFormat(LOG, "HAProxy", "`option httplog`", "monitoring._haproxy", reader="parse_line"),
     InputFormat(LOG, "HAProxy", "`option httplog clf`", "monitoring._haproxy", reader="parse_clf_line"),
@@ -144,7 +146,7 @@ UNSUPPORTED = (
     UnsupportedFormat("a Dockerfile on its own", r"\A.*Dockerfile", "give the Compose file that builds it"),
     UnsupportedFormat(
         "a gateway's configuration on its own",
-        r"\A(Caddyfile|haproxy\.cfg|(krakend|ocelot)\.json|(kong|envoy|traefik)\.ya?ml)",
+        r"\A(Caddyfile|(krakend|ocelot)\.json|(kong|envoy|traefik)\.ya?ml)",
         "give the Compose file that mounts it",
     ),
     UnsupportedFormat(

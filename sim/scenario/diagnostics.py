@@ -20,6 +20,7 @@ from sim.scenario._calls.cached_blocks import restarting_faults
 from sim.scenario._calls.calls import iter_calls_with_policies
 from sim.scenario._infrastructure.billing import only_waits
 from sim.scenario._infrastructure.matrix_notes import matrix_notes
+from sim.scenario._profiles.refusals import refused_values
 from sim.scenario._resolution.estimates import ADVICE, estimate_caveats
 from sim.scenario._resolution.load_files import load_file_caveats
 from sim.scenario._resolution.resolver import DEFAULT_BYTES
@@ -58,6 +59,7 @@ def _file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Cavea
         network = scenario.forms[variant].network
         notes = *load_file_caveats(model), *matrix_notes(network, model), *_shared_zone_link_notes(network, model)
         notes += tuple(_calls_to_all_regions(scenario.forms[variant], model))
+        notes += tuple(refused_values(scenario.forms[variant]))
         for note in dict.fromkeys(notes):
             affected.setdefault(note, []).append(variant)
     for note, names in affected.items():

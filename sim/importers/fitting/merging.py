@@ -13,6 +13,7 @@ from sim.core.words import listed, truncate_names
 from sim.core.words import service_name_stem as plain_name
 from sim.importers.fitting._from_metrics.database_times import BUSY_CORES
 from sim.importers.fitting._inputs.joining import merge_by_strongest_evidence
+from sim.importers.fitting._profiles import reconcile_with_profile
 from sim.importers.fitting._writing.yaml_text import CommentedValue, Path, count_with_noun, without_comments
 from sim.importers.known import Basis, Fact, FittedHandler, Keys, SystemFacts, SystemPart
 from sim.importers.manifests._calls.calls import parse_manifest_duration
@@ -47,6 +48,7 @@ class SettingsMerger:
             if not service.observed and not configured.routes:  # A recorded rate may refute a manifest's range.
                 service.unknowns |= configured.unknowns
             self._merge_call_policies(service, configured)
+            reconcile_with_profile(service, TIME_TOLERANCE)
         self._merge_traffic_policy()
         self._merge_sections()
         self._note_omitted_services()
@@ -126,30 +128,9 @@ class SettingsMerger:
         called = target.called | (target.mesh_policy if is_meshed else {})
         return merge_by_strongest_evidence(called, caller.calling, self.links.get((caller.name, callee), {}))
 
-    def _call_settings(self, service: SystemPart, configured: SystemPart, callee: str) -> Keys:
-        """Return the configured settings for the calls from a service to one callee.
-
-        A proxy's balancer is left out where it has one server and never retries. It has no effect there, except that
-        nginx's would silently forbid any retry that the user adds.
-        """
-        settings, target = (
-            self._call_policy_keys(configured, callee) if "." not in callee else {},
-            self.described.parts.get(callee),
-        )
-        if target and target.observed and not service.observed and "retry" not in settings:
-            counts = (
-                part.keys[key].value for part in (target, self.known.parts[callee]) for key in SIZES if key in part.keys
-            )
-            return (
-                {key: fact for key, fact in settings.items() if key != "balance"}
-                if all(n == 1 for n in counts)
-                else settings
-            )
-        return settings
-
     def _merge_call_policies(self, service: SystemPart, configured: SystemPart) -> None:
         for callee, policy in service.calls.items():
-            for key, fact in self._call_settings(service, configured, callee).items():
+            for key, fact in self._call_policy_keys(configured, callee).items() if "." not in callee else ():
                 seen = policy[key].value if key in policy else "none"
                 if joint := self._reconcile_setting(service, callee, key, seen, fact):
                     self._set_scenario_value(

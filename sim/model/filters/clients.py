@@ -1,4 +1,4 @@
-"""Default retry policies of real clients, in scenario syntax. A scenario selects one with, for example, `retry:
+"""Retry policies of real clients, in scenario syntax. A scenario selects one with, for example, `retry:
 envoy`."""
 
 from __future__ import annotations
@@ -66,3 +66,16 @@ CLIENTS: dict[str, Mapping[str, Any]] = {
   `UNAVAILABLE`. What has not left the client, it repeats in any case ("Transparent Retries").
 - `resilience4j`: version 2.4, `RetryConfig`. It repeats after any exception.
 - `polly`: version 8.7, `RetryStrategyOptions`. It repeats after any exception."""
+
+
+_PRESET_SOURCES = {
+    "envoy": "Envoy does with `retry_on: 5xx`; without a retry policy, it makes none",
+    "istio": "Istio does by default for HTTP",
+    "istio_grpc": "Istio does by default for gRPC",
+    "haproxy": "HAProxy does with `option redispatch`; without it, see `profile: haproxy`",
+    "nginx": "nginx does by default",
+    "grpc": "gRPC does with the example policy of gRFC A6; without a retry policy, it makes none",
+    "resilience4j": "resilience4j's `Retry` does by default",
+    "polly": "Polly's retry strategy does by default",
+}
+"""The configuration that each preset imitates. It completes "retries failed calls as …"."""

@@ -8,6 +8,7 @@ from typing import Any
 
 from sim.core.words import listed
 from sim.model import BalancerChoice, CallPolicy, HealthCheck, Ideal, Mirror, PluginChoice, Service, Source, Transport
+from sim.model._default_health import HEALTH
 from sim.model.balancing import POLICIES
 from sim.model.forms import CallPolicyForm, MistakesError, merge_policies
 from sim.model.forms.base import Location
@@ -190,6 +191,8 @@ class CallPolicyResolver:
             layer = _last_layer_with("health", layers)
             if any(layer is wide_layer for wide_layer in wide):
                 return replace(policy, health=replace(policy.health, endpoint=None))
+            if policy.health.endpoint == HEALTH and service in self.services:  # it answers without being declared
+                return policy
             location = ("health", policy.health.system, "endpoint")
             self.findings.add(layer, location, text, ("services", service, "endpoints"))
         return policy

@@ -49,12 +49,18 @@ def client_layers(name: str | None, own: Mapping[str, ProfileForm]) -> list[Call
     return [profile.client for _, profile in reversed(list(profile_chain(name, own))) if profile.client is not None]
 
 
-def written_client_keys(document: Mapping[str, object], section: str, entry: str) -> dict[str, object]:
-    """Return the call policy that a service or a traffic class has from its profile, in scenario syntax."""
-    keys: dict[str, object] = {}
-    name = value_at(document, (section, entry, "profile"))
-    while name is not None:  # a valid document has no cycle
-        profile = built_in_tree(name) if name in BUILT_IN else value_at(document, ("profiles", name))
-        keys = {**profile.get("client", {}), **keys}
-        name = value_at(profile, ("service", "profile"))
-    return keys
+def written_client_keys(name: str | None, document: Mapping[str, object]) -> dict[str, object]:
+    """Return the call policy of a profile in scenario syntax. The valid `document` may define further profiles."""
+    return _written_keys("client", name, document)
+
+
+def written_service_keys(name: str | None, document: Mapping[str, object]) -> dict[str, object]:
+    """Return the service keys of a profile in scenario syntax. The valid `document` may define further profiles."""
+    return _written_keys("service", name, document)
+
+
+def _written_keys(part: str, name: str | None, document: Mapping[str, object]) -> dict[str, object]:
+    if name is None:
+        return {}
+    profile = built_in_tree(name) if name in BUILT_IN else value_at(document, ("profiles", name))
+    return {**_written_keys(part, value_at(profile, ("service", "profile")), document), **profile.get(part, {})}

@@ -13,7 +13,7 @@ from sim.core.traffic._once import OneJob
 from sim.core.traffic.varying import PiecewiseLinearRate
 from sim.core.units import format_duration
 from sim.core.words import listed
-from sim.model import CONNECT_TIMEOUT, CallPolicy, Fault, Ideal, Network, Service, Source, Tcp
+from sim.model import CONNECT_TIMEOUT, CallPolicy, Fault, Ideal, Network, Service, Source, Tcp, Threads
 from sim.model.filters.clients import CLIENTS
 from sim.model.forms import CallPolicyForm
 from sim.model.limits import LIMITS
@@ -249,6 +249,11 @@ def _check_timeouts(
         for s, service in form.services.items()
         for to, policy in service.calls.items()
     ]
+    for name, service in form.services.items():
+        if service.when_caller_leaves == "skip_queued":
+            has_queue = bool(service.limit) or isinstance(service.concurrency, Threads)
+            text = "no request waits for a worker; write concurrency: {threads: {workers: 64}}, or continue"
+            findings.record_setting_effect(form, ("services", name, "when_caller_leaves"), has_queue, text)
     sends_retry_after = any(LIMITS[use.name].retry_after for service in services for use in service.limits)
     for place, policy in places:
         if isinstance(retry := policy.given.get("retry"), Mapping) and retry.get("retry_after") is True:
@@ -256,10 +261,20 @@ def _check_timeouts(
             findings.record_setting_effect(form, (*place, "retry", "retry_after"), sends_retry_after, text)
         if policy.on_timeout is not None:
             text = "no call ever times out; remove it, or add timeout: 250ms"
-            findings.record_setting_effect(form, (*place, "on_timeout"), ends, text)
+            is_ignored = policy.on_timeout == "cancel" and _only_calls_servers_that_continue(form, place)
+            if is_ignored:
+                text = "the callee continues when its caller leaves; remove it, or give that when_caller_leaves: stop"
+            findings.record_setting_effect(form, (*place, "on_timeout"), ends and not is_ignored, text)
         for below in _retry_condition_paths(policy.given, CONNECT_TIMEOUT):
             text = "this condition never occurs: no call waits for a connection; remove it, or write transport: tcp"
             findings.record_setting_effect(form, (*place, *below), dials, text)
+
+
+def _only_calls_servers_that_continue(form: ScenarioForm, place: tuple[str, ...]) -> bool:
+    """Return whether all callees of the call policy at `place` ignore cancellations."""
+    references = form.traffic[place[1]].to if place[0] == "traffic" else place[-1:]
+    callees = [form.services.get(reference.partition(".")[0]) for reference in references]
+    return place[0] != "defaults" and all(callee and callee.when_caller_leaves == "continue" for callee in callees)
 
 
 def _retry_condition_paths(given: Any, word: str) -> Iterator[tuple[str | int, ...]]:

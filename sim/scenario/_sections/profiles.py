@@ -5,10 +5,23 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Annotated
 
+from sim.core.parameters import Parameter
 from sim.model.forms import CallPolicyForm, Form, MistakeError, MistakesError, show, unknown
 from sim.model.forms.base import InputProblem, fields_by_key, rename_keys
-from sim.model.forms.fields import Text, choice_field, custom_parser_metadata, declare_optional
+from sim.model.forms.fields import Text, choice_field, custom_parser_metadata, declare_optional, require
+from sim.model.forms.parameters import read_value, value_schema
+from sim.model.forms.schemas import any_of
 from sim.scenario._sections.services import ServiceForm
+
+
+def read_amount(value: object) -> float:
+    """Read a count, or a duration in seconds. Raises: MistakeError."""
+    kind = "duration" if isinstance(value, str) else "number"
+    return float(read_value(Parameter(kind, at_least=0.0), value))
+
+
+_AMOUNT_SCHEMA = any_of(*(value_schema(Parameter(kind, at_least=0.0)) for kind in ("number", "duration")))
+Amount = Annotated[float, *custom_parser_metadata(read_amount, _AMOUNT_SCHEMA)]
 
 
 def _read_service_keys(value: object) -> Mapping[str, object]:
@@ -20,6 +33,19 @@ def _read_service_keys(value: object) -> Mapping[str, object]:
     if problems := [InputProblem((key,), unknown("key", key, list(known))) for key in value if key not in known]:
         raise MistakesError(problems)
     return value
+
+
+class AcceptedForm(Form):
+    """The values that a product accepts for one key. Counts are numbers, and times are durations."""
+
+    shape = "a mapping such as {at_most: 5, because: gRPC makes at most 5 attempts}"
+
+    at_least: Amount | None = declare_optional("the smallest value", "6s")
+    at_most: Amount | None = declare_optional("the largest value", 5)
+    multiple_of: Amount | None = declare_optional("the product's unit, of which a value must be a multiple", "1s")
+    because: Text = require(
+        "the product's rule; without a bound, every value but `none` breaks it", "it has no hedging"
+    )
 
 
 class ProfileForm(Form):
@@ -41,4 +67,9 @@ class ProfileForm(Form):
     client: CallPolicyForm | None = declare_optional(
         "the default policy of calls to services, but not to stores; also for traffic with this profile",
         "{timeout: 1s}",
+    )
+    accepts: dict[str, AcceptedForm] = declare_optional(
+        "the product's limits, by the end of a dotted key; a value outside them gets a note",
+        "{retry.attempts: {at_most: 5, because: gRPC makes at most 5 attempts}}",
+        {},
     )

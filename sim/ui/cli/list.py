@@ -17,6 +17,7 @@ import typer
 from sim.core._shell import quote_argument
 from sim.ui._gallery_folders import GALLERY_FOLDERS
 from sim.ui.cli import options
+from sim.ui.cli._profiles import find_profile, show_profile
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_json, print_rich
 
@@ -58,8 +59,9 @@ def list_(
     what: Annotated[
         str | None,
         typer.Argument(
-            help="A folder with your own scenarios; or one of policies, filters, limits, scalers, strategies, steps, "
-            "faults, registries, stores, transports, distributions, arrivals, keys.",
+            help="A folder with your own scenarios; a profile, such as nginx; or one of profiles, policies, filters, "
+            "limits, scalers, strategies, steps, faults, registries, stores, transports, distributions, arrivals, "
+            "keys.",
             show_default=False,
             metavar="[FOLDER|KIND]",
         ),
@@ -81,6 +83,8 @@ def list_(
         elif what in KINDS:
             import_module("sim.scenario")  # registers the syntax of some parameter types
             _show_kind(what, list(KINDS[what]()), as_json)
+        elif not Path(what).exists() and (profile := find_profile(what)):
+            show_profile(profile, as_json)
         elif not Path(what).exists() and (
             in_folder := [listed for listed in _gallery_scenarios() if _gallery_folder(listed) == what]
         ):
@@ -108,7 +112,7 @@ def _hook_plugin_entries(kinds: Mapping[str, type[HookPlugin]], written: str) ->
 
 def _retry_entries() -> Iterator[CatalogEntry]:
     """Yield the entry for explicit retry settings, and one for each preset that imitates a real client."""
-    from sim.model.filters.clients import CLIENTS
+    from sim.model.filters.clients import _PRESET_SOURCES, CLIENTS
     from sim.model.filters.retry import RetryFilter
     from sim.model.forms.parameters import mapping_example
     from sim.model.forms.policy import RETRY
@@ -121,7 +125,8 @@ def _retry_entries() -> Iterator[CatalogEntry]:
     )
     for name, settings in CLIENTS.items():
         keys = {key: str(value).replace("'", "") for key, value in settings.items()}
-        yield CatalogEntry(name, f"retries failed calls as {name} does by default.", keys, f"retry: {name}", "retry")
+        does = f"retries failed calls as {_PRESET_SOURCES[name]}."
+        yield CatalogEntry(name, does, keys, f"retry: {name}", "retry")
 
 
 def _filter_entries() -> Iterator[CatalogEntry]:
@@ -145,6 +150,20 @@ def _kind_description(name: str, kind: type) -> str:
     return by_name.get(
         name, by_name.get(name.partition("@")[0], re.sub(r"^`.*?: ", "", _summary_line(documented)))
     ).strip()
+
+
+def _profile_entries() -> Iterator[CatalogEntry]:
+    from sim.model.forms.scalar import to_inline_yaml
+    from sim.scenario._profiles.catalog import built_in_profile, built_in_tree
+    from sim.scenario._profiles.names import BUILT_IN
+
+    for name in BUILT_IN:
+        profile, tree = built_in_profile(name), built_in_tree(name)
+        evidence = "measured" if profile.evidence == "measured" else "only read from documentation"
+        keys = {part: to_inline_yaml(tree[part]) for part in ("service", "client") if part in tree}
+        yield CatalogEntry(
+            name, profile.description, {"version": f"{profile.version}; {evidence}", **keys}, f"profile: {name}"
+        )
 
 
 def _step_entries() -> Iterator[CatalogEntry]:
@@ -218,6 +237,7 @@ def _distribution_entries(module: str, registry: str) -> Iterator[CatalogEntry]:
 
 
 KINDS: Mapping[str, Callable[[], Iterator[CatalogEntry]]] = {
+    "profiles": _profile_entries,
     "policies": lambda: _hook_plugin_entries(_load_registry("sim.model.balancing", "POLICIES"), "balance: {}"),
     "filters": _filter_entries,
     "limits": lambda: _hook_plugin_entries(_load_registry("sim.model.limits", "LIMITS"), "limit: {}"),
@@ -281,7 +301,10 @@ def _show_kind(kind: str, entries: list[CatalogEntry], as_json: bool) -> None:
                 _print_indented(console, f"{name}: {meaning}")
             _print_indented(console, entry.example, style="green")
         page = "policies" if kind in ("policies", "filters", "limits") else "scenario/index"
-        console.print(f"Full reference: docs/reference/{page}.md", highlight=False, style="dim")
+        more = (
+            "With its sources: dsim list nginx" if kind == "profiles" else f"Full reference: docs/reference/{page}.md"
+        )
+        console.print(more, highlight=False, style="dim")
 
     print_rich(render)
 
@@ -300,6 +323,7 @@ def _folder_to_list(given: str) -> Path:
     from sim.core.errors import DsimError
     from sim.model.filters import FILTERS
     from sim.model.forms import suggestion
+    from sim.scenario._profiles.names import BUILT_IN
 
     if Path(given).is_dir():
         return Path(given)
@@ -308,7 +332,7 @@ def _folder_to_list(given: str) -> Path:
             f"{given}: is a file; give a folder, or look into the file with dsim explain {quote_argument(given)}"
         )
     kinds = ", ".join(KINDS)
-    meant = "; did you mean filters?" if given.removesuffix("s") in FILTERS else suggestion(given, KINDS)
+    meant = "; did you mean filters?" if given.removesuffix("s") in FILTERS else suggestion(given, [*KINDS, *BUILT_IN])
     raise DsimError(f"{given}: there is no such folder; give one, or one of {kinds}{meant}")
 
 

@@ -125,8 +125,8 @@ def variant_value(scenario: Scenario, variant: str, key: str) -> str:
     if found is None and key.startswith("services.") and ".calls." in key:
         found = value_at_dotted_key(tree, f"defaults.calls.{key.rpartition('.')[2]}")
     if found is None and (key.startswith("traffic.") or (key.startswith("services.") and ".calls." in key)):
-        (section, entry), last = key.split(".")[:2], key.rpartition(".")[2]
-        found = written_client_keys(tree, section, entry).get(last)
+        profile = value_at_dotted_key(tree, ".".join([*key.split(".")[:2], "profile"]))
+        found = written_client_keys(profile, tree).get(key.rpartition(".")[2])
     return _default_value(key) or AS_IT_IS if found is None else to_inline_yaml(found)
 
 

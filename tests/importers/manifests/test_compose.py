@@ -104,7 +104,7 @@ services:
     assert set(found["services"]) == {"door", "api", "mailer"} and found["traffic"]["users"]["to"] == "door"
     assert calls(found["services"]["api"]) == ["db.read", "hot.get", "mq.mailer"]
     assert found["services"]["api"]["calls"]["db"]["transport"]["tcp"]["max_connections"] == 30
-    assert found["services"]["door"]["calls"]["api"]["balance"] == "nginx_round_robin"
+    assert found["services"]["door"]["profile"] == "nginx"
 
 
 @pytest.mark.parametrize(

@@ -151,5 +151,5 @@ def test_nginx_includes_apply_where_they_stand(tmp_path) -> None:
         "proxy/etc/slow.inc": "proxy_read_timeout 8s;",
     }
     known = facts(tmp_path, files)
-    assert {link.callee: link.keys["timeout"].value for link in known.links} == {"a": "8s", "b": "60s"}
+    assert {link.callee: [fact.value for fact in link.keys.values()] for link in known.links} == {"a": ["8s"], "b": []}
     assert "include at" in known.notes[0]

@@ -12,6 +12,7 @@ import sim
 from sim.core.errors import DsimError
 from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.fitting.description import FitOptions, describe_metrics
+from sim.model.steps.step import calls_in
 
 MOUNT = 'volumes: ["./nginx.conf:/etc/nginx/nginx.conf:ro"]'
 COMPOSE = """
@@ -44,6 +45,13 @@ def policy(*places: Path) -> dict[str, Any]:
     return {key: fact.value for key, fact in link.keys.items()}
 
 
+def simulated_policy(place: Path) -> Any:
+    """Return the proxy's call policy in the fitted scenario, with the defaults of its profile."""
+    fitted = sim.load_text(sim.fit(place).text, "fitted.yaml")
+    proxy = fitted.models[fitted.baseline].services[0]
+    return next(calls_in(proxy.steps)).policy
+
+
 @pytest.mark.parametrize(
     "upstream, location, replicas, expected",
     [
@@ -59,17 +67,19 @@ def policy(*places: Path) -> dict[str, Any]:
 def test_nginx_tries_each_address_once(
     upstream: str, location: str, replicas: int, expected: Any, tmp_path: Path
 ) -> None:
-    retry = policy(write(tmp_path, upstream, location, replicas)).get("retry")
-    assert (retry and (retry["attempts"], retry["server"], retry["on"])) == expected
+    retry = simulated_policy(write(tmp_path, upstream, location, replicas)).retry
+    attempts = 1 if retry is None else min(retry.attempts, replicas if retry.server == "once" else retry.attempts)
+    assert ((attempts, retry.server, sorted(retry.on)) if attempts > 1 else None) == expected
 
 
 def test_the_innermost_timeout_and_the_balancing_method_reach_a_valid_scenario(tmp_path: Path) -> None:
-    assert policy(write(tmp_path)) == {"balance": "nginx_round_robin", "timeout": "5s"}
+    assert policy(write(tmp_path)) == {"timeout": "5s"}
+    assert simulated_policy(tmp_path).balance.policy == "nginx_round_robin"
     write(tmp_path, "least_conn; server web:80 max_fails=0; keepalive 8;", "proxy_read_timeout 2;", replicas=2)
     found = policy(tmp_path)
     assert (found["balance"], found["timeout"]) == ({"nginx_least_conn": {"max_fails": 0}}, "2s")
     fitted = sim.fit(tmp_path)
-    assert "nginx_least_conn" in fitted.text and "attempts: 2" in fitted.text and "hunter2" not in fitted.text
+    assert "nginx_least_conn" in fitted.text and "profile: nginx" in fitted.text and "hunter2" not in fitted.text
     assert any("keepalive at" in note for note in fitted.notes)
 
 
@@ -95,7 +105,7 @@ def test_a_missing_or_broken_configuration_is_reported(tmp_path: Path) -> None:
     write(tmp_path, location="proxy_read_timeout hunter2")
     (note,) = read_sources([tmp_path]).known[0].notes
     assert "nginx.conf:6: is not a valid nginx configuration (a ; is missing" in note and "hunter2" not in note
-    with pytest.raises(DsimError, match="also give the Compose file"):
+    with pytest.raises(DsimError, match="passes requests to no server.*a ; is missing"):
         read_sources([tmp_path / "nginx.conf"])
     (tmp_path / "nginx.conf").unlink()
     assert "mounts nginx.conf, which is not there" in read_sources([tmp_path]).known[0].notes[0]
@@ -110,7 +120,7 @@ def test_a_config_map_is_read_to_its_end(tmp_path: Path) -> None:
     config = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: routes}\ndata:\n  nginx.conf: |\n"
     documents = workload.format("proxy", pod), workload.format("web", "{containers: [{image: shop/web}]}")
     (file := tmp_path / "app.yaml").write_text("\n---\n".join([*documents, config + textwrap.indent(text, "    ")]))
-    assert policy(file) == {"balance": "nginx_round_robin", "timeout": "5s"}
+    assert policy(file) == {"timeout": "5s", "retry": "none"}  # a Service has one address
 
 
 CACHE = "proxy_cache pages; proxy_cache_valid 404 5s; proxy_cache_valid 200 302 1m; proxy_cache_valid any 1h;"

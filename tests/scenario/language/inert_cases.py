@@ -609,6 +609,12 @@ SERVICES = {
         "another",
         "untried",
         "once",
+        "same",
+    ),
+    "ServiceForm.profile": case(SYSTEM, "services.db.profile", "gunicorn", "grpc-python"),
+    "TrafficForm.profile": case(SYSTEM, "traffic.users.profile", "grpc-go", "caddy"),
+    "ServiceForm.when_caller_leaves": case(
+        SYSTEM, "services.api.when_caller_leaves", "skip_queued", "stop", also="traffic.users.timeout=25ms"
     ),
     "Retry.initial": case(RETRYING, "services.api.steps.0.retry.backoff.initial", "4ms", "80ms"),
     "Retry.factor": case(

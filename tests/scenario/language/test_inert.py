@@ -36,6 +36,7 @@ from sim.model.forms.base import fields_by_key
 from sim.model.limits import LIMITS
 from sim.scenario import Scenario, load, load_text
 from sim.scenario._resolution.validation import RemainderForm
+from sim.scenario._sections.profiles import AcceptedForm, ProfileForm
 from sim.scenario._sections.topologies import GeneratedForm
 from sim.scenario._sections.traffic import TrafficDefaultsForm
 from sim.scenario.resolved import model_to_plain_data
@@ -71,6 +72,8 @@ ELSEWHERE = {
     *(f"ScenarioForm.{key}" for key in ("unknowns", "origins", "recorded", "prices", "design")),
     *(f"DesignForm.{key}" for key in ("choices", "facts", "only")),
     "RunForm.sampling",
+    "ScenarioForm.profiles",
+    *(f"{form.__name__}.{key}" for form in (ProfileForm, AcceptedForm) for key in fields_by_key(form)),
     "Static.ignore_empty",
     *NOTED,
     *(f"PricesForm.{key}" for key in ("currency", "nodes", "core", "memory", "across_zones", "requests")),

@@ -73,6 +73,9 @@ CASES = [
     "instances: 2, leader_elected: {store: locks, lease: 10s}, stores.locks: etcd",
     f"{WORKERS}, steps: [{{send: jobs}}]",
     "message_cpu: 0.213ms",
+    "profile: gunicorn",
+    f"when_caller_leaves: skip_queued, traffic.users.timeout: 6ms, {THREADS}",
+    f"when_caller_leaves: stop, traffic.users.timeout: 6ms, {THREADS}",
 ]
 """Keys of the service and, with a dot, of the scenario."""
 

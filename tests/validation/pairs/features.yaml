@@ -180,6 +180,8 @@ call:
   features:
     deadline: {call: {deadline: 700ms}}
     cancel: {call: {timeout: 700ms, on_timeout: cancel}}
+    stops: {call: {timeout: 700ms}, api: {when_caller_leaves: stop}, front: {when_caller_leaves: stop}}
+    same server: {call: {retry: {server: same}}, needs: [retry=retry]}
     health: {call: {health: {haproxy@2.6: {interval: 1s, endpoint: health}}}}
     mirror: {call: {mirror: {to: back}}}
 

@@ -285,6 +285,9 @@ def outstanding(t: Snapshot) -> Iterator[str]:
             is_movable = channel["pools"] != NONE and t.pool.shared[channel["pools"]]
             went = t.task.instance[row] - t.state["service"]["first_instance"][channel["service"]]
             sent[t.call.channel[call], t.task.picked[row] if is_movable else went] += 1
+    for call in t.call.where(t.is_call):
+        if t.call.waits_at[call]:  # a retry at the same server stays assigned to it during its back-off
+            sent[t.call.channel[call], t.call.waits_at[call] - 1] += 1
     for channel, row in enumerate(t.state["channel"]):
         words, client = int(row["words"]), int(row["client"])
         if words == 0:

@@ -27,6 +27,8 @@ from sim.importers.loadtests.reading import NEEDED as LOAD_TESTS
 from sim.importers.loadtests.reading import detect_load_test_format, distinct_stages, read_load_test
 from sim.importers.loadtests.stage import Stage
 from sim.importers.manifests._compose.reader import read_compose
+from sim.importers.manifests._proxies.haproxy import is_haproxy_file
+from sim.importers.manifests._proxies.lone import read_lone_proxy
 from sim.importers.manifests._roles.guessed_limits import discard_guessed_limits
 from sim.importers.manifests._roles.limit_files import is_limit_file
 from sim.importers.manifests._syntax.compose_files import is_compose, referenced_files
@@ -62,6 +64,7 @@ _SPAN_KEY = re.compile(r'"(trace_?id|resource_?spans|spans)\\?"\s*:', re.IGNOREC
 _NGINX_BLOCK = re.compile(r"^[ \t]*(server|http|upstream \S+)\s*\{", re.MULTILINE)
 _DOCUMENTS_AND_CODE = (".tf", ".rst", ".html", ".py", ".js", ".ts", ".go", ".java", ".rb", ".sh", ".toml", ".lock")
 _TABLE = re.compile(r"\.(csv|tsv|jtl)(\.|$)", re.IGNORECASE)
+_PROXY_FILES = ("nginx.conf", "haproxy.cfg")
 _PLAIN_COMPOSE = re.compile(r"(docker-)?compose\.ya?ml")
 
 
@@ -157,7 +160,9 @@ class _SourceClassifier:
         self.traces: list[Path] = []
         self.compose: list[tuple[Path, ManifestMap]] = []
         self.nginx: list[Path] = []
-        """Configurations of nginx that were named; they belong to a service of the Compose files."""
+        """Configurations of nginx that were named; with Compose files, they belong to one of their services."""
+        self.haproxy: list[Path] = []
+        """Configurations of HAProxy that were named."""
         self.limit_files: list[Path] = []
         """Configurations of other programs that were named."""
         self.objects: list[ManifestMap] = []
@@ -189,6 +194,8 @@ class _SourceClassifier:
             return self._add_file(path, is_named=True)
         inside = [file for file in path.rglob("*") if file.is_file() and not _is_hidden(file.relative_to(path))]
         named = [file for file in inside if TRACE_FILE_NAME.search(file.name) or IN_FOLDERS.search(file.name)]
+        if not named and (proxies := sorted(file for file in inside if file.name in _PROXY_FILES)):
+            return self._add_file(proxies[0], is_named=True)
         if not named:
             has = f"{len(inside)} other files, such as {min(inside).name}" if inside else "no files"
             raise UnrecognizedFileError(
@@ -245,6 +252,8 @@ class _SourceClassifier:
                 return self.deployments.setdefault(row, {}).update({file: is_named})
         if is_named and is_nginx_file(file, head) and (not is_limit_file(file) or _NGINX_BLOCK.search(head)):
             return self.nginx.append(file)
+        if is_named and is_haproxy_file(file, head):
+            return self.haproxy.append(file)
         if is_limit_file(file) and not re.search(r"^(apiVersion|services):", head, re.MULTILINE):
             return self.limit_files.append(file) if is_named else None
         if self.monitoring.read_if_recognized(file, head):
@@ -322,12 +331,23 @@ class _SourceClassifier:
                 self.left_out.insert(0, str(error))
         return found
 
+    def _lone_proxy(self) -> list[SystemFacts]:
+        """Read the configuration of a proxy that no Compose file describes."""
+        if self.compose:
+            self.left_out += [f"{file}: is only read where the Compose file mounts it" for file in self.haproxy]
+            return []
+        if self.nginx and self.haproxy:
+            advice = "give one of them, or the Compose file that connects them"
+            raise DsimError(f"{self.nginx[0]} and {self.haproxy[0]}: configure two proxies; {advice}")
+        given = {"nginx": self.nginx, "haproxy": self.haproxy}
+        return [read_lone_proxy(product, files) for product, files in given.items() if files]
+
     def build_sources(self) -> Sources:
         if not self.compose and (self.objects or self.deployments or self.load_tests or self.monitoring.has_read):
-            self.left_out += [f"{file}: is only read with a Compose file" for file in (*self.nginx, *self.limit_files)]
-            self.nginx, self.limit_files = [], []
-        if self.nginx and not self.compose:
-            raise DsimError(f"{self.nginx[0]}: is an nginx configuration; also give the Compose file with its services")
+            proxies = (*self.nginx, *self.haproxy)
+            self.left_out += [f"{file}: is only read with a Compose file, or on its own" for file in proxies]
+            self.left_out += [f"{file}: is only read with a Compose file" for file in self.limit_files]
+            self.nginx, self.haproxy, self.limit_files = [], [], []
         if self.limit_files and not self.compose:
             raise DsimError(
                 f"{self.limit_files[0]}: is a configuration file; also give the Compose file with its service"
@@ -335,7 +355,7 @@ class _SourceClassifier:
         names = {name for _, document in self.compose for name in document.map("services")}
         check_service_count(len(names), "Compose services", "give the files of one application")
         known = [read_compose(self.compose, self.nginx, self.limit_files)] if self.compose else []
-        known += self._other_deployments()
+        known += [*self._lone_proxy(), *self._other_deployments()]
         stages = distinct_stages(self.load_tests)
         known = [
             *self._kubernetes_facts(is_alone=not (known or self.traces or stages or self.monitoring.has_read)),

@@ -198,7 +198,7 @@ def _annotate_fact(fact: Fact) -> CommentedValue:
 
 
 def _key_order(key: str) -> int:
-    return {"instances": -1, "consume": 1}.get(key, 0)
+    return {"profile": -2, "instances": -1, "consume": 1}.get(key, 0)
 
 
 def _dotted_key(path: Path) -> str:

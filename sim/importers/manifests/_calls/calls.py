@@ -80,6 +80,10 @@ class HostResolver:
         owners = self._port_owners.get(port, [])
         return [*owners] if len(owners) == 1 and not name_suggests(owners[0], "user_interfaces") else []
 
+    def _add_server(self, address: str, pool: str, where: str) -> str | None:
+        """Return a part for a server in a proxy's pool, if no manifest declares the services. Here one does."""
+        return None
+
     def by_host(self, host: str) -> str | None:
         """Return the part for a host such as `cart`, `cart.shop.svc.cluster.local` or `cart-0.cart`, but not
         `cart.example.com`."""

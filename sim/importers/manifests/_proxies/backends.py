@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from sim.importers.known import ServiceLink, SystemPart
+from sim.importers.known import Basis, Fact, ServiceLink, SystemPart
 from sim.importers.manifests._calls.calls import HostResolver
 from sim.importers.manifests._proxies.haproxy import haproxy_links
 from sim.importers.manifests._proxies.nginx import nginx_links
@@ -16,6 +16,8 @@ def backend_links(
     if part.product == "haproxy":
         return haproxy_links(part, container, hosts, notes)
     links = nginx_links(part, container, hosts, notes, resolves_replicas=resolves_replicas)
+    if runs_nginx(part) and not resolves_replicas:
+        part.calling["retry"] = Fact("none", "nginx sees one address for each service", Basis.GUESSED)
     places = [where for _, where in (*container.files, *container.file_settings.values())]
     if part.role == "proxy" and places and not links and not runs_nginx(part):
         notes.append(

@@ -1,6 +1,6 @@
 """Read the calls of HAProxy from its configuration: pools, balancing, timeouts, health checks, retries and limits.
 
-Source: HAProxy's configuration manual. Defaults are those of dsim's presets for version 2.6.
+Whatever the configuration does not set is left to the profile `haproxy`. Source: HAProxy's configuration manual, 2.6.
 """
 
 from __future__ import annotations
@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator, Mapping
 from itertools import pairwise
+from pathlib import Path
 from typing import Any
 
 from sim.core.units import format_duration
@@ -17,8 +18,10 @@ from sim.importers.manifests._calls.calls import HostResolver, parse_manifest_du
 from sim.importers.manifests._proxies.nginx import _fact_values, _with_variables
 from sim.importers.manifests._roles.containers import Container
 from sim.importers.manifests._syntax.nginx_syntax import Directive
+from sim.model._default_health import HEALTH
 
 _SECTION = re.compile("global|defaults|frontend|backend|listen|resolvers|peers|userlist|cache|mailers|program|ring")
+_PROXY_SECTION = re.compile(r"^[ \t]*(frontend|backend|listen)[ \t]+[\w.:-]+[ \t]*(from \S+|#.*)?$", re.MULTILINE)
 _WITHOUT_EFFECT = re.compile(
     r"bind|mode|log.*|stats|daemon|user|group|chroot|pidfile|default_backend|acl|errorfile|ssl-.*|timeout client"
     r"|option (\w+log|dontlognull|forwardfor)"
@@ -32,6 +35,18 @@ _BALANCERS = {
     "random": "haproxy_random@2.6",
 }
 _CHECK_TIMES = {"inter": "interval", "fastinter": "fast_interval", "downinter": "down_interval"}
+_RETRY_CONDITIONS = {
+    "none": (),
+    "conn-failure": ("refused", "connect_timeout"),
+    "empty-response": ("reset",),
+    "response-timeout": ("timeout",),
+    **dict.fromkeys(("500", "502", "504"), ("error",)),
+    "503": ("error", "shed"),
+    "all-retryable-errors": ("refused", "connect_timeout", "reset", "timeout", "error", "shed"),
+}
+"""The outcomes of an attempt for each keyword of `retry-on`."""
+_TURNAROUND_S = 1.0
+"""The wait before a retry at the same server, unless `timeout connect` is shorter."""
 
 
 def haproxy_links(part: SystemPart, container: Container, hosts: HostResolver, notes: list[str]) -> list[ServiceLink]:
@@ -45,12 +60,22 @@ def haproxy_links(part: SystemPart, container: Container, hosts: HostResolver, n
         if section.name == "defaults":
             defaults = section.block
         elif section.name in ("backend", "listen"):
-            for link in _Backend([*defaults, *section.block], unread).links(part.name, section.where, hosts):
+            backend = _Backend([*defaults, *section.block], unread)
+            if aborts := backend.setting("option abortonclose", str):
+                part.keys["when_caller_leaves"] = Fact("stop", aborts.why)
+            for link in backend.links(part.name, section, hosts):
                 if _fact_values((first := links.setdefault(link.callee, link)).keys) != _fact_values(link.keys):
                     notes.append(f"{link.why} has other settings for {link.callee}; those of {first.why} were used.")
     if places := [f"{name} at {where}" for where, name in unread.items()]:
         notes.append(f"These HAProxy settings were not read: {listed(truncate_names(places, 20))}.")
     return list(links.values())
+
+
+def is_haproxy_file(file: Path, head: str) -> bool:
+    """Return whether a file is a configuration of HAProxy, and not a manifest that quotes one."""
+    if file.suffix.lower() in (".yaml", ".yml", ".json"):
+        return False
+    return file.name == "haproxy.cfg" or bool(_PROXY_SECTION.search(head.replace("\r", "\n")))
 
 
 def _sections(container: Container) -> Iterator[Directive]:
@@ -74,7 +99,7 @@ class _Backend:
     def __init__(self, lines: list[Directive], unread: dict[str, str]) -> None:
         self.lines, self.unread = lines, unread
 
-    def links(self, caller: str, pool: str, hosts: HostResolver) -> Iterator[ServiceLink]:
+    def links(self, caller: str, section: Directive, hosts: HostResolver) -> Iterator[ServiceLink]:
         shared = list[str]()
         for line in self.lines:
             if line.name == "default-server":
@@ -82,15 +107,20 @@ class _Backend:
                 self.unread.pop(line.where, None)
             elif line.name in ("server", "server-template"):
                 address, *options = line.arguments[1 if line.name == "server" else 2 :] or [""]
-                callee, options = hosts.by_host(address.rpartition("@")[2].partition(":")[0]), [*shared, *options]
+                options, callee = [*shared, *options], hosts.by_host(address.rpartition("@")[2].partition(":")[0])
+                is_active = {"backup", "disabled"}.isdisjoint(options)
+                if is_active:
+                    callee = hosts._add_server(address, "".join(section.arguments[:1]), line.where) or callee
                 self.unread.pop(line.where, None)
                 if skipped := list(filter(_SERVER_OPTIONS.fullmatch, options)) if callee else ["an unknown host"]:
                     self.unread[line.where] = "/".join(skipped)
-                if callee and {"backup", "disabled"}.isdisjoint(options):
+                if callee and is_active:
                     keys = self._policy() | self._server_policy(dict(pairwise([*options, ""])), line.where)
-                    yield ServiceLink(caller, callee, f"{line.where} server", Basis.CONFIGURED, keys, pool=pool)
+                    yield ServiceLink(
+                        caller, callee, f"{line.where} server", Basis.CONFIGURED, keys, pool=section.where
+                    )
 
-    def _setting(self, name: str, parse: Callable[[str], Any]) -> Fact | None:
+    def setting(self, name: str, parse: Callable[[str], Any]) -> Fact | None:
         """Return the value of the last line with a keyword. A line that `parse` returns None for stays unread."""
         lines = [line for line in self.lines if line.name in (name, f"no {name}")]
         if not lines or (value := parse(" ".join(lines[-1].arguments))) is None:
@@ -100,14 +130,27 @@ class _Backend:
         return Fact(value, f"{lines[-1].where} {name}") if lines[-1].name == name else None
 
     def _policy(self) -> Keys:
-        keys = {"balance": self._setting("balance", _BALANCERS.get), "timeout": self._setting("timeout server", _time)}
-        if connect := self._setting("timeout connect", _time):
+        keys = {"balance": self.setting("balance", _BALANCERS.get), "timeout": self.setting("timeout server", _time)}
+        if connect := self.setting("timeout connect", _time):
             keys["transport"] = Fact({"haproxy@2.8": {"connect_timeout": connect.value}}, connect.why)
-        # Without this option, a retry may go to the same server, which a scenario cannot express.
-        if redispatch := self._setting("option redispatch", str):
-            retries = self._setting("retries", _count)
-            keys["retry"] = Fact({"haproxy": {"attempts": retries.value + 1}} if retries else "haproxy", redispatch.why)
+        keys["retry"] = self._retry(connect)
         return {key: fact for key, fact in keys.items() if fact}
+
+    def _retry(self, connect: Fact | None) -> Fact | None:
+        """Return how the retries differ from the profile's, which go to the same server."""
+        retries, conditions = self.setting("retries", _count), self.setting("retry-on", _retried_outcomes)
+        redispatch = self.setting("option redispatch", str)
+        redispatch = None if redispatch and redispatch.value == "0" else redispatch
+        if disabled := next((fact for fact in (retries, conditions) if fact and not fact.value), None):
+            return Fact("none", disabled.why)
+        keys: dict[str, object] = {"attempts": retries.value + 1} if retries else {}
+        keys |= {"on": conditions.value} if conditions else {}
+        if redispatch:
+            return Fact({"haproxy": keys} if keys else "haproxy", redispatch.why)
+        if connect and (parse_manifest_duration(connect.value) or _TURNAROUND_S) < _TURNAROUND_S:
+            keys["backoff"] = connect.value
+        source = retries or conditions or connect
+        return Fact(keys, source.why) if keys and source else None
 
     def _server_policy(self, options: Mapping[str, str], where: str) -> Keys:
         """Return the health check and the limit. Invalid values are passed on, so that the scenario reports them."""
@@ -115,12 +158,20 @@ class _Backend:
         if "check" in options and "no-check" not in options:
             check: dict[str, Any] = {key: _count(options[key]) or 0 for key in ("fall", "rise") if key in options}
             check |= {key: _time(options[name]) or "0s" for name, key in _CHECK_TIMES.items() if name in options}
-            check |= {"timeout": limit.value} if (limit := self._setting("timeout check", _time)) else {}
+            check |= {"timeout": limit.value} if (limit := self.setting("timeout check", _time)) else {}
+            check |= {"endpoint": HEALTH} if self.setting("option httpchk", str) else {}
             keys["health"] = Fact({"haproxy@2.6": check}, f"{where} check")
         if options.get("maxconn", "0") != "0":
-            wait = {"wait": queue.value} if (queue := self._setting("timeout queue", _time)) else {}
+            wait = {"wait": queue.value} if (queue := self.setting("timeout queue", _time)) else {}
             keys["limit"] = Fact({"haproxy": {"maxconn": _count(options["maxconn"]) or 0} | wait}, f"{where} maxconn")
         return keys
+
+
+def _retried_outcomes(text: str) -> list[str] | None:
+    """Return the outcomes that `retry-on` names, or None if dsim has no outcome for one of its keywords."""
+    if not set(text.split()) <= _RETRY_CONDITIONS.keys():
+        return None
+    return sorted({outcome for word in text.split() for outcome in _RETRY_CONDITIONS[word]})
 
 
 def _count(text: str) -> int | None:

@@ -1,36 +1,26 @@
 """Read the calls of an nginx proxy from its configuration: upstreams, balancing, timeouts, retries and caches.
 
-Source: nginx 1.31.5: `ngx_http_proxy_merge_loc_conf` for the defaults, `ngx_http_upstream_init_request` for the number
-of tries, `ngx_parse_time` for times.
+Whatever the configuration does not set is left to the profile `nginx`.
+
+Source: nginx 1.31.5: `ngx_http_upstream_init_request` for the number of tries, `ngx_parse_time` for times.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from typing import Any
 
 from sim.core.errors import DsimError
-from sim.core.units import format_duration
 from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests._calls.calls import HostResolver, address_stem
 from sim.importers.manifests._proxies.nginx_cache import merged_validity_directives, parse_cache
+from sim.importers.manifests._proxies.nginx_policy import Addresses, Settings, call_policy, unread_directives
 from sim.importers.manifests._roles.containers import Container
-from sim.importers.manifests._syntax.nginx_syntax import Directive, expand_includes, is_nginx, parse, parse_seconds
+from sim.importers.manifests._syntax.nginx_syntax import Directive, expand_includes, is_nginx, parse
 
-Settings = Mapping[str, Directive]
 PASSES = ("proxy_pass", "fastcgi_pass", "uwsgi_pass", "grpc_pass")
-OUTCOMES = {
-    "error": ("refused", "reset"),
-    "timeout": ("timeout",),
-    "http_500": ("error",),
-    "http_502": ("error",),
-    "http_503": ("error", "shed", "unavailable"),
-    "http_504": ("error",),
-    "http_429": ("shed",),
-}
-"""The outcomes of an attempt for each condition of `proxy_next_upstream`."""
-NOT_READ = ("limit_req", "limit_conn", "hash", "ip_hash", "keepalive")
+NOT_READ = ("limit_req", "limit_conn", "hash", "ip_hash")
 """Directives that change how requests are served, and that the scenario does not get."""
 _OPEN_HOST = re.compile(r"(?:\$\{?([A-Z_]+)\}?|host\.docker\.internal):([0-9]+)")
 
@@ -49,18 +39,22 @@ def nginx_links(
     zones = [item for item in root.walk() if item.name.endswith("_cache_path")]
     unread += [item for item in root.walk() if item.name in NOT_READ and item.arguments != ["off"]]
     unread += [item for item in root.walk() if "_by_lua" in item.name]
-    for directive, settings in sorted(_proxy_directives(root, {}), key=lambda found: not _is_root_location(found[1])):
+    passes = sorted(_proxy_directives(root, {}), key=lambda found: not _is_root_location(found[1]))
+    _add_client_abort(part, passes, unread)
+    for directive, settings in passes:
         host = _upstream_host(directive.arguments[0], settings)
-        upstream = upstreams.get(host) or Directive("upstream", [], "", [Directive("server", [host], directive.where)])
+        upstream = upstreams.get(host) or _implicit_upstream(host, directive)
         is_computed = host not in upstreams and f"//{host}$" in directive.arguments[0]  # as in api_$request_method
         candidates = [item for name, item in upstreams.items() if is_computed and name.startswith(host)] or [upstream]
         servers = [server for item in candidates for server in _servers(item, hosts, unread)]
         cache = parse_cache(directive.name.removesuffix("_pass"), settings, zones, unread)
+        unread += unread_directives(directive, settings, upstream)
         pool = "" if is_computed else upstream.where
         counts = {name: hosts.parts[name].instance_count if resolves_replicas else 1 for name in servers}
         for callee, count in counts.items():
             replicas = sum(counts.values()) if pool else count
-            keys = _policy(directive, settings, upstream, servers.count(callee), replicas)
+            addresses = Addresses(servers.count(callee), replicas, resolves_replicas)
+            keys = call_policy(directive, settings, upstream, addresses)
             link = ServiceLink(part.name, callee, f"{directive.where} {directive.name}", Basis.CONFIGURED, keys)
             if any(_OPEN_HOST.fullmatch(argument) for item in upstream.block for argument in item.arguments):
                 link.basis = Basis.GUESSED
@@ -74,6 +68,23 @@ def nginx_links(
         places = dict.fromkeys(f"{item.name} at {item.where}" for item in unread)
         notes.append(f"These nginx directives were not read: {', '.join(list(places)[:6])}.")
     return list(links.values())
+
+
+def _add_client_abort(part: SystemPart, passes: list[tuple[Directive, Settings]], unread: list[Directive]) -> None:
+    """Read `proxy_ignore_client_abort`. A service has one reaction, so that of its first location counts."""
+    written = [settings.get(directive.name.replace("_pass", "_ignore_client_abort")) for directive, settings in passes]
+    ignoring = [item if item and item.arguments == ["on"] else None for item in written]
+    if ignoring and (first := ignoring[0]):
+        part.keys["when_caller_leaves"] = Fact("continue", f"{first.where} {first.name}")
+    else:
+        unread += filter(None, ignoring)
+
+
+def _implicit_upstream(host: str, directive: Directive) -> Directive:
+    """Return the upstream of a directive that names an address, with its port or the path of its socket."""
+    written = directive.arguments[0].split("://", 1)[-1]
+    address = re.match(r"unix:[^:]+|\[[^]]*\](:[0-9]+)?|[^:/$]+:[0-9]+", written)
+    return Directive("upstream", [], "", [Directive("server", [address[0] if address else host], directive.where)])
 
 
 def _upstreams(root: Directive) -> dict[str, Directive]:
@@ -158,10 +169,13 @@ def _servers(upstream: Directive, hosts: HostResolver, unread: list[Directive]) 
     """Return the service of each active `server` line. Lines that name no known service are added to `unread`."""
     found = []
     for server in (item for item in upstream.block if item.name == "server" and item.arguments):
-        host = _upstream_host(server.arguments[0], {})
-        if host in ("localhost", "127.0.0.1", "unix"):
+        address, host = server.arguments[0], _upstream_host(server.arguments[0], {})
+        is_local = host in ("localhost", "127.0.0.1", "unix")
+        is_active = {"backup", "down"}.isdisjoint(server.arguments)
+        callee = hosts._add_server(address, "".join(upstream.arguments), server.where) if is_active else None
+        if is_local and callee is None:
             continue
-        callee = hosts.by_host(host) or _guess_server(server.arguments[0], upstream, hosts)
+        callee = callee or hosts.by_host(host) or _guess_server(address, upstream, hosts)
         if callee is None or "backup" in server.arguments:
             unread.append(Directive("a backup server" if callee else "an unknown host", [], server.where))
         elif "down" not in server.arguments:
@@ -179,49 +193,3 @@ def _guess_server(address: str, upstream: Directive, hosts: HostResolver) -> str
         return next(iter(hosts._by_port(found[2])), None)
     names = address_stem(found[1]), "".join(upstream.arguments).upper()
     return next(filter(None, map(hosts.by_variable, filter(None, names))), None)
-
-
-def _policy(directive: Directive, settings: Settings, upstream: Directive, lines: int, replicas: int) -> Keys:
-    module = directive.name.removesuffix("_pass")
-    keys: Keys = {"balance": _balancing_policy(upstream, directive.where)}
-    timeout = settings.get(f"{module}_read_timeout")
-    if timeout and (timeout_s := parse_seconds("".join(timeout.arguments))):
-        keys["timeout"] = Fact(format_duration(timeout_s), f"{timeout.where} {timeout.name}")
-    else:
-        keys["timeout"] = Fact("60s", "the default of nginx", Basis.ASSUMED)
-    conditions, limit = settings.get(f"{module}_next_upstream"), settings.get(f"{module}_next_upstream_tries")
-    if retry := _retry(conditions, limit, lines, replicas):
-        source = limit or conditions
-        keys["retry"] = Fact(retry, f"{source.where} {source.name}" if source else f"{directive.where} nginx's default")
-    return keys
-
-
-def _balancing_policy(upstream: Directive, where: str) -> Fact:
-    methods = {item.name: item for item in upstream.block}
-    if random := methods.get("random"):
-        return Fact("power_of_two" if "two" in random.arguments else "random", f"{random.where} random")
-    name = "nginx_least_conn" if "least_conn" in methods else "nginx_round_robin"
-    options: dict[str, Any] = {}
-    for key, _, value in (argument.partition("=") for item in upstream.block for argument in item.arguments):
-        if key == "max_fails" and re.fullmatch("[0-9]{1,6}", value):
-            options[key] = int(value)
-        elif key == "fail_timeout" and (pause_s := parse_seconds(value)) is not None:
-            options[key] = format_duration(pause_s)
-    return Fact({name: options} if options else name, f"{upstream.where} upstream" if upstream.where else where)
-
-
-def _retry(conditions: Directive | None, limit: Directive | None, lines: int, replicas: int) -> dict[str, Any] | None:
-    """Return the retry policy, or None where nginx makes one attempt.
-
-    nginx tries each address of an upstream at most once. A Compose service has one address for each replica, and a
-    service that stands on several `server` lines is tried once for each of them.
-    """
-    words = conditions.arguments if conditions else ["error", "timeout"]
-    outcomes = sorted({outcome for word in words for outcome in OUTCOMES.get(word, ())})
-    attempts = lines * replicas
-    if limit and re.fullmatch("[1-9][0-9]{0,5}", text := "".join(limit.arguments)):
-        attempts = min(attempts, int(text))
-    if attempts < 2 or not outcomes or "off" in words:
-        return None
-    server = "once" if lines == 1 else "any"
-    return {"attempts": min(attempts, 1000), "backoff": "none", "on": outcomes, "server": server}

@@ -27,6 +27,7 @@ def add_concurrency(part: SystemPart, line: CommandLine, settings: Mapping[str, 
         part.server = replace(part.server, threads=None)
     elif not (part.consumer and part.consumer.program.value):  # A job worker may share the web server's variables.
         _add_request_limit(part, line)
+        _add_server_profile(part, line)
     if procs := line.integer_variable("GOMAXPROCS"):
         part.keys["scheduler"] = Fact({"go": {"gomaxprocs": procs.value}}, procs.why)
     part.unknown_settings += unknown_counts(line, lambda filled: filled.integer_variable("GOMAXPROCS"))
@@ -51,6 +52,18 @@ def _add_request_limit(part: SystemPart, line: CommandLine) -> None:
         part.caveats.append("the options and configuration file of its server were not read; check its concurrency")
     if has_unread_worker_count(line):
         part.remarks.append("its gunicorn.conf.py computes the number of workers: set concurrency")
+
+
+def _add_server_profile(part: SystemPart, line: CommandLine) -> None:
+    """Select the profile of gunicorn or Uvicorn. gunicorn's other kinds of workers, such as gevent, have none."""
+    threads = part.server.threads
+    if part.server.processes is None:  # the profile's one worker would hide that the number is unknown
+        return
+    if line.runs_program("uvicorn") and not line.runs_program("gunicorn"):
+        part.keys["profile"] = Fact("uvicorn", f"{line.where} runs uvicorn")
+    elif line.runs_program("gunicorn") and threads and not part.server.is_event_loop:
+        has_threads = threads.value > 1 or "gthread" in line.command
+        part.keys["profile"] = Fact("gunicorn-gthread" if has_threads else "gunicorn", f"{line.where} runs gunicorn")
 
 
 def _leave_limit_open(part: SystemPart, line: CommandLine) -> None:

@@ -91,7 +91,7 @@ _STORE_WORD = f"(?:db|database|mongo(?:db)?|mysql|mariadb|{'|'.join(_DATA_STORE_
 OWN_STORE = re.compile(rf"(?:(.+)[-_])?{_STORE_WORD}")
 """Matches the name of a data store, optionally prefixed with the name of the service that owns it."""
 PROXIES: dict[str, dict[str, str]] = PRODUCTS["proxies"]
-"""Known proxies with their default call policies."""
+"""Known proxies with their profiles, or else with their default call policies."""
 
 
 _GATEWAY_NAME = re.compile(r"gateway|(?:^|[-_.]|api)gw(?:$|[-_.])|zuul|ocelot|^edge(?:-serv\w+)?$", re.IGNORECASE)
@@ -144,7 +144,10 @@ def describe_container(part: SystemPart, container: Container, *, needs_others: 
     elif proxy := _proxy_product(product, container):
         part.role, part.product = "proxy", proxy
         for key, value in PROXIES[proxy].items():
-            part.calling.setdefault(key, Fact(value, f"the default of {proxy}", Basis.ASSUMED))
+            if key == "profile":
+                part.keys[key] = Fact(value, f"{container.where} runs {proxy}")
+            else:
+                part.calling.setdefault(key, Fact(value, f"the default of {proxy}", Basis.ASSUMED))
     elif (last_word := "".join(name_words(part.name)[-1:])) in (*PROXIES, "proxy") and not _has_language(container):
         part.role, part.product = "proxy", last_word
     elif OWN_STORE.fullmatch(part.name.lower()) and not needs_others:

@@ -11,7 +11,7 @@ from sim.importers.known import Basis, Fact, ServerRuntime, SystemPart, Uncertai
 from sim.importers.manifests._roles.concurrency import add_concurrency
 from sim.importers.manifests._roles.workers import infer_consumer
 
-KEYS = frozenset({"concurrency", "scheduler"})
+KEYS = frozenset({"profile", "concurrency", "scheduler"})
 OPTIMISTIC_FACTOR = 16
 """An assumption: how many times as many workers the deployed image may have."""
 

@@ -10,3 +10,5 @@ service:
 client:
   balance: random  # lb_policy
   transport: {go-net-http: {max_idle: 32, idle_timeout: 2min, connect_timeout: 3s}}
+accepts:
+  hedge: {because: Caddy sends no hedged requests}

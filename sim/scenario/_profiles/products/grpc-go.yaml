@@ -13,3 +13,6 @@ client:
   balance: pick_first
   transport: grpc-go
   on_timeout: cancel
+accepts:
+  retry.attempts: &attempts {at_most: 5, because: gRPC makes at most 5 attempts}
+  hedge.attempts: *attempts

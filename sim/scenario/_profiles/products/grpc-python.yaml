@@ -14,3 +14,6 @@ client:
   balance: pick_first
   transport: grpc-go  # one HTTP/2 connection for each server; its timers are assumed to be those of Go
   on_timeout: cancel
+accepts:
+  retry.attempts: &attempts {at_most: 5, because: gRPC makes at most 5 attempts}
+  hedge.attempts: *attempts

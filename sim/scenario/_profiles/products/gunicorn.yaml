@@ -12,3 +12,5 @@ service:
   max_requests_per_connection: 1  # a sync worker closes each connection
   backlog: 2048
   stop: {on_sigterm: finish, grace: 30s}  # graceful_timeout
+accepts:
+  keep_alive: {multiple_of: 1s, because: gunicorn's `keepalive` is a whole number of seconds}

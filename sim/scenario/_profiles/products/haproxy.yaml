@@ -13,3 +13,6 @@ client:
   # retries 3, without option redispatch; `retry: haproxy` is that option. dsim also waits after a connect timeout.
   retry: {attempts: 4, backoff: 1s, on: [refused, connect_timeout], server: same}
   transport: haproxy
+accepts:
+  hedge: {because: HAProxy sends no hedged requests}
+  retry.backoff: {at_most: 1s, because: "HAProxy waits 1 s before a retry, or `timeout connect` if that is shorter"}

@@ -14,3 +14,8 @@ client:
   timeout: 60s  # proxy_read_timeout
   retry: nginx  # proxy_next_upstream error timeout. dsim also repeats a POST, which nginx does not.
   transport: nginx  # a new connection for each request, and proxy_connect_timeout 60s
+accepts:
+  hedge: {because: nginx sends no hedged requests}
+  retry.backoff: {because: nginx tries the next server at once}
+  health: {because: only NGINX Plus has active health checks}
+  fail_timeout: {multiple_of: 1s, because: nginx reads fail_timeout in whole seconds}

@@ -9,3 +9,5 @@ service:
   keep_alive: 5s  # timeout_keep_alive
   backlog: 2048
   stop: {on_sigterm: finish}  # Uvicorn waits without a limit, so the grace period is that of the platform
+accepts:
+  keep_alive: {multiple_of: 1s, because: Uvicorn's `--timeout-keep-alive` is a whole number of seconds}
