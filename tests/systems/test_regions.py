@@ -12,6 +12,7 @@ from sim.engine.observed.run import Run
 from sim.experiment._verdicts.judging import judge_all_claims
 from sim.model import Model
 from sim.scenario import Scenario
+from sim.scenario._editing.editing import with_overrides
 from sim.scenario.analysis.operational import analyse_model
 from sim.scenario.diagnostics import scenario_notes
 
@@ -109,6 +110,10 @@ def test_a_pod_that_moves_stays_in_its_region(drained: str, survivors: set[str])
     (run,) = simulate(*changes, "registry=kubernetes").runs
     used = {node for name, node in nodes.items() if served(run, name)}
     assert used - {"app-6"} == {"app-1", "app-2", "app-3"} and survivors <= used
+
+
+def test_a_number_of_instances_is_written_into_the_file_by_region() -> None:
+    assert "instances: {us: 4, eu: 2}" in with_overrides(load(), "baseline", {"services.api.instances": "6"}).text
 
 
 def test_a_new_version_runs_in_the_same_regions() -> None:

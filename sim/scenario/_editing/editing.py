@@ -14,8 +14,10 @@ from sim.core._paths import portable_path
 from sim.core._shell import join_command
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.model import Model
+from sim.model._regional_counts import region_of_each
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario._editing.overrides import as_assignments, set_options
+from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._variants.patch import read_variants, value_at_dotted_key
 from sim.scenario._variants.unknowns import key_path
 from sim.scenario._yaml.layout import (
@@ -136,11 +138,15 @@ def edited_scenario(
     """
     assert scenario.file is not None
     name = scenario.file.name
+    model = scenario.resolve(variant, changes)
     edits = [
-        *((_edit_path(scenario, variant, key), parse_value(text, key)) for key, text in changes.items()),
+        *(
+            (_edit_path(scenario, variant, key), _value_to_write(scenario.forms[variant], key, text))
+            for key, text in changes.items()
+        ),
         *further_edits,
     ]
-    wanted = _comparable_model(scenario.resolve(variant, changes))
+    wanted = _comparable_model(model)
     for keeps_layout in (True, False):
         with suppress(ScenarioErrors, *NOT_YAML):
             text = clean_pasted_text(scenario.text, name) if keeps_layout else rewrite_without_comments(scenario.text)
@@ -151,6 +157,15 @@ def edited_scenario(
                 return result, keeps_layout
     options = join_command(set_options(scenario, changes, after=scenario.overrides))
     raise DsimError(f"{name}: the new values cannot be written into this file; use {options}")
+
+
+def _value_to_write(form: ScenarioForm, key: str, text: str) -> Any:
+    """Return the data of a change. A number of instances is divided among the regions, as an override would be."""
+    value, service = parse_value(text, key), form.services.get(key.removeprefix("services.").removesuffix(".instances"))
+    if service is None or not isinstance(value, int) or not isinstance(service.given.get("instances"), Mapping):
+        return value
+    regions = region_of_each(service._counts_by_region, value)
+    return {region: regions.count(region) for region in service._counts_by_region}
 
 
 def with_overrides(scenario: Scenario, variant: str, changes: Mapping[str, str]) -> Scenario:

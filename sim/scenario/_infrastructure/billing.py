@@ -10,7 +10,7 @@ from sim.model.billing import BilledNodes, Billing
 from sim.model.forms import unknown
 from sim.model.steps.fail import Fail
 from sim.model.steps.io import Io
-from sim.scenario._infrastructure.usage_prices import UsagePrices
+from sim.scenario._infrastructure.usage_prices import Calls, UsagePrices
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.prices import GB, PricesForm
 from sim.scenario.findings import Findings
@@ -38,7 +38,7 @@ def check_prices(form: ScenarioForm, services: Sequence[Service], findings: Find
                 findings.record_setting_effect(form.prices, (key, name), False, text)
 
 
-def with_billing(model: Model, form: ScenarioForm, findings: Findings) -> Model:
+def with_billing(model: Model, form: ScenarioForm, calls: Calls, findings: Findings) -> Model:
     """Return the model with its node groups, its providers and its prices."""
     prices = form.prices
     node_prices = prices.nodes if prices else {}
@@ -60,7 +60,7 @@ def with_billing(model: Model, form: ScenarioForm, findings: Findings) -> Model:
             findings.record_setting_effect(prices, (key,), bool(users), f"every service {why}; remove it")
     instance_prices = {service.name: price for service in rented if (price := _instance_price(service, prices))}
     instance_prices |= {name: cores * prices.core for name, cores in sized_stores.items() if prices.core}
-    usage = UsagePrices(model, form, prices, findings)
+    usage = UsagePrices(model, form, prices, calls, findings)
     billing = replace(
         billing,
         has_prices=True,

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 
-from sim.model import Model
+from sim.model import CallPolicy, Model
 from sim.model.billing import Billing
-from sim.scenario._calls.calls import iter_calls_with_policies
+from sim.model.steps.step import EndpointName
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.machines import DEFAULT_ZONE
 from sim.scenario._sections.prices import PricesForm
@@ -15,13 +15,16 @@ from sim.scenario.findings import Findings
 from sim.systems.stores._placement import PlacedStore
 from sim.systems.stores.store import BrokerStore, CacheStore
 
+Calls = Iterable[tuple[tuple[str, str], EndpointName, CallPolicy]]
+"""All calls of a model: the caller's section and name, the endpoint, and the policy."""
+
 
 class UsagePrices:
     """The prices of one variant that depend on its use. Each method adds what lacks a price to `unpriced`."""
 
-    def __init__(self, model: Model, form: ScenarioForm, prices: PricesForm, findings: Findings) -> None:
+    def __init__(self, model: Model, form: ScenarioForm, prices: PricesForm, calls: Calls, findings: Findings) -> None:
         self._model, self._form, self._prices, self._findings = model, form, prices, findings
-        self._calls = list(iter_calls_with_policies(model.services, model.sources))
+        self._calls = list(calls)
         self.unpriced: list[str] = []
 
     def requests(self, providers: Collection[str]) -> dict[str, float]:

@@ -18,7 +18,7 @@ from sim.model.steps._process import BACKGROUND
 from sim.model.steps.step import Step, max_loop_depth
 from sim.scenario._calls.cached_blocks import check_cached_blocks, resolve_refills
 from sim.scenario._calls.caller_scope import CallerScope, contention_factor, cpu_wait_factor
-from sim.scenario._calls.calls import CallPolicyResolver, shared_caches
+from sim.scenario._calls.calls import CallPolicyResolver, iter_calls_with_policies, shared_caches
 from sim.scenario._calls.channels import channel_programs, report_deadlock
 from sim.scenario._calls.cycles import unconditional_call_cycles
 from sim.scenario._calls.elections import leadership_steps, resolve_elections
@@ -207,7 +207,8 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
         findings._allow_for_custom_code()
     if "drain" not in form.run.model_fields_set and not findings.removed:  # an incomplete model cannot be analysed
         model = with_default_drain(model, used)
-    return with_billing(with_time_for_final_reads(model, workloads), form, findings)
+    calls = iter_calls_with_policies(model.services, model.sources)
+    return with_billing(with_time_for_final_reads(model, workloads), form, calls, findings)
 
 
 def _resolve_service(name: str, scope: CallerScope, placement: Placement, sessions: Sequence[str]) -> Service:
