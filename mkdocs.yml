@@ -34,6 +34,7 @@ nav:
       - guide/python.md
       - guide/from-simpy.md
   - Modelling:
+      - guide/profiles.md
       - guide/job-queues.md
       - guide/streams.md
       - guide/ticketing.md

@@ -16,6 +16,8 @@ export interface SchemaNode {
   isText?: boolean;
   /** The mapping has a single key, which selects a kind. */
   isChoice?: boolean;
+  /** In the root: the keys of each built-in profile. */
+  profiles?: Record<string, unknown>;
 }
 
 /** All forms that a value may take. */
@@ -41,6 +43,7 @@ export function childSchema(schema: Schema, key: string | number): Schema {
   return alternatives(declared.length ? declared : schema.flatMap(({ other = [] }) => other));
 }
 
+export const builtInProfiles = () => nodes[ROOT]?.profiles ?? {};
 export const schemaAt = (path: (string | number)[]) => path.reduce(childSchema, alternatives([ROOT]));
 export const keysOf = (schema: Schema) => [...new Set(schema.flatMap(({ keys = {} }) => Object.keys(keys)))];
 export const valuesOf = (schema: Schema) => [...new Set(schema.flatMap(({ values = [] }) => values))];

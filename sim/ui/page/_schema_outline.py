@@ -9,6 +9,8 @@ import json
 from functools import cache
 from typing import Any, TypeAlias
 
+from sim.scenario._profiles.catalog import written_client_keys, written_service_keys
+from sim.scenario._profiles.names import BUILT_IN
 from sim.scenario.gallery import FIRST, gallery_scenarios
 
 OUTLINE_FILE = "schema-outline.json"
@@ -24,7 +26,11 @@ JsonSchema: TypeAlias = dict[str, Any]
 def outline_json() -> str:
     """Return the outline of the schema that is shipped beside the gallery, which is free of plugins."""
     schema = json.loads(gallery_scenarios()[FIRST].with_name("schema.json").read_bytes())
-    return json.dumps(Outline(schema["$defs"]).nodes, separators=(",", ":"))
+    root, *others = Outline(schema["$defs"]).nodes
+    profiles = {
+        name: {"service": written_service_keys(name, {}), "client": written_client_keys(name, {})} for name in BUILT_IN
+    }
+    return json.dumps([root | {"profiles": profiles}, *others], separators=(",", ":"))
 
 
 class Outline:

@@ -17,6 +17,7 @@ from sim.model.filters.clients import CLIENTS
 from sim.model.forms import STEP_FORMS
 from sim.model.forms.clients import TRANSPORTS
 from sim.model.limits import LIMITS
+from sim.scenario._profiles.names import BUILT_IN
 from sim.scenario.gallery import gallery_scenarios
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.rollouts import STRATEGIES
@@ -25,6 +26,7 @@ from tests.ui.cli.command import Command
 
 ROOT = Path(__file__).resolve().parents[3]
 REGISTRIES = {
+    "profiles": set(BUILT_IN),
     "policies": set(POLICIES),
     "limits": set(LIMITS),
     "filters": {name for kinds in FILTERS.values() for name in kinds} | set(CLIENTS),
@@ -111,3 +113,19 @@ def test_stores_with_their_versions() -> None:
     entries = json.loads(dsim("stores", "--json").stdout)["stores"]
     assert {entry["name"].split()[0] for entry in entries} == set(STORES)
     assert "redis (redis@7.4 or redis@8.8)" in {entry["name"] for entry in entries}
+
+
+def test_a_profile_is_printed_with_its_sources_and_the_guide_has_its_evidence() -> None:
+    assert "version: HAProxy 2.6" in dsim("HAProxy").stdout
+    guide = (ROOT / "docs" / "guide" / "profiles.md").read_text("utf-8").splitlines()
+    for name in BUILT_IN:
+        profile = json.loads(dsim(name, "--json").stdout)
+        [row] = [line for line in guide if line.startswith("| `") and f"`{name}`" in line.split("|")[1]]
+        assert profile["sources"] and row.endswith(f"| {profile['evidence']} |")
+
+
+def test_a_retry_preset_names_the_option_that_it_needs() -> None:
+    [entry] = [
+        one for one in json.loads(dsim("filters", "--json").stdout)["filters"] if one["example"] == "retry: haproxy"
+    ]
+    assert "option redispatch" in entry["does"] and "by default" not in entry["does"]

@@ -11,6 +11,7 @@ import { Form, TextInput, useForm } from "../forms/form";
 import { addCall, connect, obstacle } from "../model/connections";
 import { type Connection, endpointsOf, graphOf, type Part, refersTo } from "../model/graph";
 import { accessOf, addOutbox, directPublishes, holdConnections, setWriteShare } from "../model/patterns";
+import { profileKeys } from "../model/profiles";
 import { REGIONS, regionOfZone } from "../model/regions";
 import { at, isMapping, LAYOUT, names, put, remove, strings } from "../model/tree";
 import { framesOf, setZones, zonesOf } from "../model/zones";
@@ -196,19 +197,27 @@ function otherBrokersKeys(path: Path, product: string) {
 function CallSettings({ draft, call }: { draft: Draft; call: Connection }) {
   const { design } = useForm();
   const { from, to, uses } = call;
+  const client = from.kind === "users" || to.kind === "service" ? profileKeys(design, from.path, "client") : {};
   if (from.kind === "users")
-    return <Policy path={from.path} trailing={["breaker"]} hidden={["arrivals", "key", "slo", "from"]} />;
+    return (
+      <Policy path={from.path} trailing={["breaker"]} hidden={["arrivals", "key", "slo", "from"]} inherited={client} />
+    );
   if (from.kind === "queue")
     return uses.map(({ path }) => (
       <div key={String(path)}>
         <h3>Consumer of {path.at(-1)}</h3>
-        <Fields path={path} hidden={otherBrokersKeys(path, from.product)} product={from.product} />
+        <Fields
+          path={path}
+          hidden={otherBrokersKeys(path, from.product)}
+          product={from.product}
+          inherited={at(profileKeys(design, to.path, "service"), "consume", "default")}
+        />
       </div>
     ));
   const calls = [...from.path, "calls"];
   const narrower = names(at(design, ...calls)).filter((key) => key !== to.name && refersTo(key, to.name));
   const inherited = Object.fromEntries(
-    [at(design.defaults, "calls"), at(design, ...calls, "default")].filter(isMapping).flatMap(Object.entries),
+    [client, at(design.defaults, "calls"), at(design, ...calls, "default")].filter(isMapping).flatMap(Object.entries),
   );
   const access = accessOf(design, call);
   return (

@@ -8,25 +8,33 @@ import { FEATURED } from "../forms/wording";
 import { stepsOf } from "../model/connections";
 import { endpointsOf, graphOf, type Part } from "../model/graph";
 import { chargesOf, toggleCharge } from "../model/patterns";
+import { profileKeys } from "../model/profiles";
 import { at, isMapping } from "../model/tree";
 
 export function PartSettings({ draft, id }: { draft: Draft; id: string }) {
   const { design } = useForm();
   const part = graphOf(design).parts.find((one) => one.id === id)!;
   const { kind, role, path, settings, product } = part;
-  if (kind === "users") return <Policy path={path} leading={["arrivals"]} trailing={["slo"]} />;
+  const client = profileKeys(design, path, "client");
+  if (kind === "users") return <Policy path={path} leading={["arrivals"]} trailing={["slo"]} inherited={client} />;
   if (role) {
     const policy = [...path, "calls", "default"];
     return (
       <>
+        <Field path={[...path, "profile"]} />
         <Field path={[...path, "instances"]} />
         {role === "cdn" ? (
           <Fields path={[...policy, "cache", "local"]} />
         ) : (
-          <Policy path={policy} trailing={["health"]} />
+          <Policy path={policy} trailing={["health"]} inherited={client} />
         )}
         <h3>Its servers</h3>
-        <Fields path={path} featured={[]} hidden={["instances", "steps", "endpoints", "calls"]} />
+        <Fields
+          path={path}
+          featured={[]}
+          hidden={["profile", "instances", "steps", "endpoints", "calls"]}
+          inherited={profileKeys(design, path, "service")}
+        />
       </>
     );
   }
@@ -51,9 +59,12 @@ function ServiceSettings({ draft, part }: { draft: Draft; part: Part }) {
     <>
       <Fields
         path={part.path}
-        featured={["instances", "cores", ...(handler.length ? handler : ["cpu", "io"]), "concurrency"]}
+        featured={["profile", "instances", "cores", ...(handler.length ? handler : ["cpu", "io"]), "concurrency"]}
         hidden={["consume", ...(handler.length ? [] : ["steps"])]}
-        inherited={at(design, ...part.path, "nodes") ? { cores: "the machine's" } : { cores: 1 }}
+        inherited={{
+          cores: at(design, ...part.path, "nodes") ? "the machine's" : 1,
+          ...profileKeys(design, part.path, "service"),
+        }}
       />
       {!handler.length && (
         <button type="button" className="pattern" onClick={() => draft.change((next) => void stepsOf(next, part))}>
