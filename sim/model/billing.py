@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from sim.core.words import listed
@@ -26,7 +26,7 @@ class BilledNodes:
         return node.rpartition("-")[0] == self.name
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Billing:
     """The node groups and outside providers of a model, and the prices that its scenario gives."""
 
@@ -49,6 +49,11 @@ class Billing:
     """The monthly price of the stored data, by service or store."""
     unpriced_usage: tuple[str, ...] = ()
     """The requests, traffic and storage that no price covers, such as `egress of api`."""
+
+    def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
+        """Restore a pickle. Up to 0.6.0 this class had slots, so its pickles list the values of the first fields."""
+        values = state if isinstance(state, Mapping) else dict(zip(self.__dataclass_fields__, state, strict=False))
+        vars(self).update({**vars(Billing()), **values})
 
     @property
     def omissions(self) -> tuple[str, ...]:

@@ -26,9 +26,9 @@ LENGTHS_S = (0.1, 5), (5, 18), (18, 32), (32, 100), (100, 400)
 ALONE = {
     "consul": {"get_stale"},
     "etcd": {"get_stale"},
-    "postgres async": {"read", "write", "read_stale"},
-    "postgres sharded": {"read", "write", "read_stale"},
-    "postgres sync": {"read", "write", "read_stale"},
+    "postgres async": {"read", "write", "read_stale", "read_nearest"},
+    "postgres sharded": {"read", "write", "read_stale", "read_nearest"},
+    "postgres sync": {"read", "write", "read_stale", "read_nearest"},
     "redis sentinel": {"get", "set", "delete", "lock"},
 }
 """The operations that the first server can do without the others. All others need a quorum. Patroni's lock and the

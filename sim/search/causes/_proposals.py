@@ -19,7 +19,7 @@ from sim.core.units import parse_duration
 from sim.scenario._variants.shards import group_of
 from sim.search.causes._free_changes import FREE_CHANGES
 
-READS = ("get", "read", "read_stale", "get_stale", "get_consistent")
+READS = ("get", "read", "read_stale", "read_nearest", "get_stale", "get_consistent")
 BROKEN = (*UNREACHABLE, "fails")
 
 
