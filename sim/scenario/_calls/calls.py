@@ -17,6 +17,7 @@ from sim.model.forms.policy_merging import IgnoredPolicyKey
 from sim.model.steps.step import EndpointName, Step, calls_in
 from sim.scenario._calls.endpoints import EndpointDirectory
 from sim.scenario._profiles.catalog import client_layers
+from sim.scenario._sections.call_layers import LayeredCall, PolicyLayer
 from sim.scenario._sections.profiles import ProfileForm
 from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
 from sim.scenario._sections.traffic import TrafficForm
@@ -62,6 +63,7 @@ class CallPolicyResolver:
         self._held: set[tuple[int, str]] = set()
         """The keys of call policy blocks that take effect for at least one call."""
         self._layers: dict[tuple[Location, EndpointName], list[CallPolicyForm]] = {}
+        self.resolved: list[LayeredCall] = []
 
     def for_call(
         self, name: str, caller: ServiceForm, service: str, endpoint: str, inline: CallPolicyForm
@@ -74,6 +76,9 @@ class CallPolicyResolver:
         layers = [layer for layer in all_layers if layer is not None]
         self._layers.setdefault((("services", name), (service, endpoint)), []).extend(reversed(layers))
         policy = self.merge_layers(layers, [service], wide)
+        labels = (*["profile"] * len(of_profile), "defaults.calls", *(f"calls.{key}" for key in names), "the call")
+        labelled = [PolicyLayer(label, one) for label, one in zip(labels, all_layers, strict=True) if one is not None]
+        self.resolved.append(LayeredCall(("services", name), (service, endpoint), policy, labelled))
         if any("health" in layer.model_fields_set for layer in layers):
             source_layer = _last_layer_with("health", layers)
             rank = max(rank for rank, layer in enumerate(all_layers) if layer is source_layer)
@@ -94,11 +99,14 @@ class CallPolicyResolver:
             self.findings.record_setting_effect(layer, ("health",), check in holding, text)
         return holding
 
-    def for_source(self, name: str, form: CallPolicyForm, callees: Iterable[EndpointName]) -> CallPolicy:
+    def for_source(self, name: str, form: CallPolicyForm, callees: Sequence[EndpointName]) -> CallPolicy:
         """Return the call policy of a traffic source, which does not inherit from `defaults.calls` or any service."""
         of_profile = client_layers(form.profile, self.profiles) if isinstance(form, TrafficForm) else []
         self._layers |= {(("traffic", name), callee): [form, *reversed(of_profile)] for callee in callees}
-        return self.merge_layers([*of_profile, form], dict.fromkeys(service for service, _ in callees), of_profile)
+        policy = self.merge_layers([*of_profile, form], dict.fromkeys(service for service, _ in callees), of_profile)
+        labelled = [*(PolicyLayer("profile", layer) for layer in of_profile), PolicyLayer("traffic", form)]
+        self.resolved += [LayeredCall(("traffic", name), callee, policy, labelled) for callee in callees]
+        return policy
 
     def merge_layers(
         self, layers: Sequence[CallPolicyForm], services: Iterable[str], wide: Sequence[CallPolicyForm] = ()

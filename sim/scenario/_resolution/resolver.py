@@ -149,6 +149,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     check_closed_users(form, sources, findings)
     sites.check(placement.nodes.values(), services, sources)
     policies.report_unused_keys()
+    form._layered_calls = tuple(policies.resolved)
     check_unused_settings(form, placement, services, faults, system, findings)
     registered = {service for directory in added.directories for service in directory.services}
     check_localities(form, placement, policies, everything, sources, registered, findings)

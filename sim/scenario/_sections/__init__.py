@@ -1,6 +1,7 @@
 """The keys of each section of a scenario file.
 
 - `document`: The schema of a scenario file: its sections, keys, defaults and shorthands.
+- `call_layers`: The blocks of a scenario from which the policy of a call was merged.
 - `services`: The scenario section `services`.
 - `instances`: The key `instances` of a service: a number, or a number for each region.
 - `service_parts`: The forms and field types of the values inside a service: endpoints, concurrency, consumers,

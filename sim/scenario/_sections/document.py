@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Annotated, Any, Literal
 
-from pydantic import BeforeValidator, ValidationInfo, WithJsonSchema
+from pydantic import BeforeValidator, PrivateAttr, ValidationInfo, WithJsonSchema
 
 import sim.systems.stores  # noqa: F401 — registers the kinds of stores
 from sim.core.distributions import Parameter
@@ -34,6 +34,7 @@ from sim.model.forms.fields import (
     require,
 )
 from sim.model.forms.schemas import any_of, choices_schema, list_schema, one_or_list_schema
+from sim.scenario._sections.call_layers import LayeredCall
 from sim.scenario._sections.design import DesignForm
 from sim.scenario._sections.effects import EffectsForm
 from sim.scenario._sections.expectations import ExpectForm
@@ -283,6 +284,9 @@ class ScenarioForm(Form):
             ]
         },
     )
+
+    _layered_calls: tuple[LayeredCall, ...] = PrivateAttr(default=())
+    """The layers of each call's policy, once the form is resolved. A model does not say where a value was written."""
 
     scenario: Identifier = declare_optional("its name", "checkout", "scenario", left_out="the name of the file")
     title: Text = declare_optional("free text, or a list of lines", "Does a second zone pay?", "")

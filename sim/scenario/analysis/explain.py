@@ -9,6 +9,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+import numpy as np
+
 from sim.scenario.analysis import words
 from sim.scenario.analysis.explanation import (
     Explanation,
@@ -27,10 +29,15 @@ the saturation load."""
 def explain_scenario(scenario: ScenarioLike, variant: str | None = None) -> Explanation:
     """Explain one variant of a scenario, by default its baseline. Raises: DsimError for an unknown variant."""
     from sim.scenario import scenario_of
+    from sim.scenario.analysis._system.describe import describe_system
 
     scenario = scenario_of(scenario)
     variant = variant or scenario.baseline
-    found, limit = explain(scenario.resolve(variant)), outlook(scenario, variant)
+    model = scenario.resolve(variant)
+    with np.errstate(invalid="ignore", over="ignore"):  # means may be infinite
+        analysis = analyse_model(model)
+        found = replace(analysis.explanation(), system=describe_system(model, scenario.forms[variant], analysis))
+    limit = outlook(scenario, variant)
     sentences = limit.sentences(sum(source.rate_per_s for source in found.sources))
     rates = {"value": limit.saturation.value, "low": limit.saturation.low, "high": limit.saturation.high}
     if limit.is_contended and rates["value"] < (1.0 - NOTICEABLE) * sum(s.saturation_per_s for s in found.sources):

@@ -6,6 +6,7 @@ from dataclasses import asdict, dataclass
 from typing import Any, Literal
 
 from sim.core.equality import equal_nan
+from sim.scenario.analysis._system_summary import SystemSummary
 
 StationKind = Literal[
     "node",
@@ -232,6 +233,9 @@ class Explanation:
     """A phrase that names the processes and handlers in Python. With any, `factor` is only an upper bound."""
     convergence_s: float = 0.0
     """The time after a link has failed or recovered until the routes change."""
+    system: SystemSummary | None = None
+    """The parts, locks, caches, timeouts and retries as dsim has understood them. None if a model was explained without
+    its scenario."""
 
     def __repr__(self) -> str:
         return str(self)

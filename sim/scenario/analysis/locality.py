@@ -24,6 +24,8 @@ class InstanceRouting:
 
     def __init__(self, model: Model, paths: NetworkPaths) -> None:
         self._paths = paths
+        self._shares: dict[tuple[bytes, EndpointName, bytes, int], tuple[CallPolicy, np.ndarray]] = {}
+        """The results of `instance_shares`. Each keeps its policy alive, whose `id` is part of the key."""
         places = {site: (node.zone, node.region or "") for node in model.nodes for site in (node.zone, node.site)}
         places |= {clients_site(region): ("", region) for source in model.sources for region, _ in source.regions}
         self._places = np.array([places.get(site, (site, "")) for site in paths.all])
@@ -58,7 +60,17 @@ class InstanceRouting:
         self, caller: InstanceLocations, callee: EndpointName, locations: InstanceLocations, policy: CallPolicy
     ) -> np.ndarray:
         """Return each instance's share of the attempts, with shape (instances,), or (callers, instances) if callers
-        differ."""
+        differ. The result is shared, and read-only."""
+        key = caller.site.tobytes(), callee, locations.site.tobytes(), id(policy)
+        if key not in self._shares:
+            shares = self._calculate_shares(caller, callee, locations, policy).view()
+            shares.flags.writeable = False
+            self._shares[key] = policy, shares
+        return self._shares[key][1]
+
+    def _calculate_shares(
+        self, caller: InstanceLocations, callee: EndpointName, locations: InstanceLocations, policy: CallPolicy
+    ) -> np.ndarray:
         even, idle = low_load_instance_shares(policy.balance, len(locations.site)), self._idle[callee]
         if self.is_evenly_distributed(callee, policy):
             return even

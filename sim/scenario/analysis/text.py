@@ -18,6 +18,7 @@ from sim.core.station_kinds import resource_kind
 from sim.core.units import format_bit_rate, format_size
 from sim.model.links import _default_buffer_bytes, _latency_text
 from sim.scenario.analysis import words
+from sim.scenario.analysis._system_text import print_system
 
 if TYPE_CHECKING:
     from sim.scenario.analysis.explanation import Explanation, InstancePlacement, LinkSummary, StationLoad
@@ -40,6 +41,9 @@ def print_explanation(found: Explanation, console: Console) -> None:
     title = f": {found.title}" if found.title else ""
     name = f"[bold]{escape(found.scenario)}[/bold], variant {escape(found.variant)}{escape(title)}"
     console.print(name, highlight=False)
+    if found.system is not None:
+        print_system(found.system, console)
+        console.print("\nLoad, calculated without faults", highlight=False, style="italic")
     _print_lines(console, (*found.outlook, *found.verdict))
     if found._unseen_code:
         _print_lines(console, (f"The tables omit the time and the calls of {found._unseen_code}.",))

@@ -7,8 +7,6 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.engine._tables.devices import store_in_arena
-from sim.engine.daemons import Daemon
 from sim.model import Component
 from sim.model.steps._refill import refill_hook_address
 
@@ -24,18 +22,11 @@ class CacheRefills(Component):
     name: str = "refills of caches"
 
     def start(self, cluster: Cluster) -> None:
+        from sim.engine._restart_times import RestartRecorder
+        from sim.engine._tables.devices import store_in_arena  # reading a scenario must not import the engine
+
         tables = cluster.env.tables
         offset = store_in_arena(tables.state, np.zeros(len(tables.instance_row), np.int64))
         tables.steps["b"][tables.steps["hook"] == refill_hook_address()] = offset
         for server in self.servers:
-            _RestartRecorder(cluster, server, offset + tables.instance_row[server])
-
-
-class _RestartRecorder(Daemon):
-    def __init__(self, cluster: Cluster, host: str, offset: int) -> None:
-        super().__init__(cluster, host, "refill")
-        self._offset = offset
-
-    def started(self) -> None:
-        if not self.is_old:
-            self.cluster.env.tables.state["arena"][self._offset] = max(int(self.cluster.env.now * 1e9), 1)
+            RestartRecorder(cluster, server, offset + tables.instance_row[server])

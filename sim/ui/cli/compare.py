@@ -25,6 +25,7 @@ from sim.ui.cli.simulate import (
     print_hints,
     print_output_paths,
     simulate,
+    warn_of_overload,
 )
 
 if TYPE_CHECKING:
@@ -107,6 +108,7 @@ def compare(
             scenario, variants = _scenario_and_variants(selection, given)
             if during is not None:
                 _during.check_period(during, scenario, variants)
+            warn_of_overload(scenario, variants, given)
             if until_known:
                 given, confidence = _plan_until_known(scenario, variants, stage, given, share, budget, during)
             results, save = stack.enter_context(_simulated(scenario, variants, stage, given, out))

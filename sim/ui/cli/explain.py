@@ -43,8 +43,10 @@ def explain(
 ) -> None:
     """Find the bottleneck of a scenario without simulating it.
 
-    It also prints the utilization of each resource, the saturation load, the
-    latency without queueing, and where each instance runs.
+    It first shows the system as dsim has understood it: where each part runs,
+    the calls that cross regions, the scope of locks and caches, and the timeouts
+    and retries of calls. Then come the utilization of each resource, the
+    saturation load, and the latency without queueing.
     """
     with exit_status():
         pictures = {kind: path for kind, path in (("topology", picture), ("network", network)) if path is not None}

@@ -18,6 +18,7 @@ from sim.core.startup import enable_garbage_collector
 from sim.ui.cli.errors import CommandStage, ExitStatus
 from sim.ui.cli.interrupt import InterruptGuard
 from sim.ui.cli.options import RunOptions
+from sim.ui.cli.output import escape_control_characters
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -49,6 +50,16 @@ def progress_and_executor(
         ProgressBar(enabled=not given.quiet) as bar,
     ):
         yield progress, executor
+
+
+def warn_of_overload(scenario: Scenario, variants: Sequence[str] | None, given: RunOptions) -> None:
+    """Say on stderr which resources are overloaded without faults, by calculation, so that nobody waits for that."""
+    if given.quiet:
+        return
+    from sim.scenario.analysis._overload import overload_sentences
+
+    for sentence in overload_sentences(scenario, variants or scenario.variants):
+        print(escape_control_characters(sentence), file=sys.stderr, flush=True)
 
 
 def simulate(

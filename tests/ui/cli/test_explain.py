@@ -41,6 +41,26 @@ def test_the_baseline_is_explained_in_full_and_other_variants_briefly() -> None:
     assert "\x1b" not in result.stdout
 
 
+def test_the_system_as_built_comes_first_and_is_in_the_json() -> None:
+    text = dsim("shop.yaml").stdout
+    assert text.index("The system as built") < text.index("No timeout and no retries") < text.index("Bottleneck")
+    system = json.loads(dsim("shop.yaml", "--json").stdout)["variants"]["now"]["system"]
+    assert [(part["name"], part["workers"]) for part in system["parts"]] == [("web", None), ("stock", 4)]
+
+
+@pytest.mark.parametrize("name", ["run", "compare"])
+def test_an_overload_is_announced_on_stderr_only(name: str) -> None:
+    arguments = "shop.yaml", "--set", "run={duration: 1s, warmup: 0s, replications: 2}", "--workers", "1"
+    result = Command(name)(*arguments)
+    assert result.exit_code == 0, result.output
+    assert result.stderr.splitlines()[0] == (
+        "Overloaded even without faults in busier (calculated, not simulated): "
+        "the declared load demands 180 % of the 4 workers of stock-1."
+    )
+    assert "even without faults" not in result.stdout
+    assert Command(name)(*arguments, "--quiet").stderr == ""
+
+
 def test_one_variant_and_changes() -> None:
     result = dsim("shop.yaml", "--variant", "busier", "--set", "services.stock.concurrency.threads.workers=40")
     assert "shop, variant busier" in result.stdout

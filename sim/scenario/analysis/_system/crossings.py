@@ -1,0 +1,98 @@
+"""The calls that cross regions, at low load and without faults."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+from typing import NamedTuple
+
+import numpy as np
+
+from sim.model import CallPolicy, clients_site
+from sim.scenario.analysis._system.context import Variant
+from sim.scenario.analysis._system_summary import RegionCrossing
+from sim.scenario.analysis.load_spread import _reached_execution_shares
+from sim.scenario.analysis.locality import _supported_localities
+from sim.scenario.analysis.spread import has_known_distribution
+
+NEGLIGIBLE_SHARE = 1e-9
+
+
+class _Flow(NamedTuple):
+    """The attempts along one edge. `attempts_per_s` has the shape (callers, servers)."""
+
+    edge: int
+    caller_sites: np.ndarray
+    server_sites: np.ndarray
+    attempts_per_s: np.ndarray
+
+
+def _region_by_site(variant: Variant) -> dict[str, str]:
+    model = variant.model
+    of_users = {clients_site(region): region for source in model.sources for region, _ in source.regions}
+    of_zones = variant.form.network.region_by_zone
+    return dict(of_zones) | {node.site: node.region for node in model.nodes if node.region} | of_users
+
+
+def describe_crossings(variant: Variant) -> list[RegionCrossing]:
+    by_site, paths = _region_by_site(variant), variant.analysis.times.paths
+    if len(set(by_site.values())) < 2:
+        return []
+    regions = np.array([by_site.get(site, "") for site in paths.all])
+    totals = defaultdict[tuple[str, str], float](float)
+    crossing = defaultdict[tuple[str, str, str, str], np.ndarray](lambda: np.zeros(2))
+    estimated = set[tuple[str, str]]()
+    for flow in _flows(variant):
+        edge = variant.analysis.traffic.edges[flow.edge]
+        caller = variant.written_name(edge.client) if edge.client in variant.services else edge.caller
+        call = caller, variant.written_endpoint(edge.callee)
+        totals[call] += flow.attempts_per_s.sum()
+        if not _is_routing_known(edge.policy):
+            estimated.add(call)
+        senders, receivers = regions[flow.caller_sites], regions[flow.server_sites]
+        there, back = flow.caller_sites, flow.server_sites
+        trips_s = paths.delays_between(there, back).mean_s + paths.delays_between(back, there).mean_s.T
+        for sender in dict.fromkeys(senders.tolist()):
+            for receiver in dict.fromkeys(receivers.tolist()):
+                if sender and receiver and sender != receiver:
+                    block = np.ix_(senders == sender, receivers == receiver)
+                    rates = flow.attempts_per_s[block]
+                    crossing[*call, sender, receiver] += rates.sum(), (rates * np.where(rates, trips_s[block], 0)).sum()
+    found = [
+        RegionCrossing(*key, float(rate / totals[key[:2]]), rate, waited_s / rate, key[:2] in estimated)
+        for key, sums in crossing.items()
+        for rate, waited_s in [sums.tolist()]
+        if rate > NEGLIGIBLE_SHARE * totals[key[:2]]
+    ]
+    return sorted(found, key=lambda one: -round(one.attempts_per_s, 9))
+
+
+def _is_routing_known(policy: CallPolicy) -> bool:
+    has_other_locality = bool(policy.filters.get("locality")) and not _supported_localities(policy)
+    return has_known_distribution(policy.balance) and not has_other_locality
+
+
+def _flows(variant: Variant) -> Iterator[_Flow]:
+    """Yield the attempts along each edge whose callers have a location."""
+    analysis = variant.analysis
+    model, traffic, times = analysis.model, analysis.traffic, analysis.times
+    callers_per_s: dict[int, np.ndarray] = {}
+    for number, source in enumerate(model.sources):
+        if source.name in traffic.endless or not np.isfinite(analysis.rates[number]):
+            continue
+        work = _reached_execution_shares(model, traffic, times, number)
+        for row, attempts in traffic._attempts_of_source(number).items():
+            client = traffic.edges[row].client
+            shares = work[client] if client in work else np.array(list(source.sites.values()))
+            callers_per_s[row] = callers_per_s.get(row, 0.0) + shares * attempts * analysis.rates[number]
+    for number, rates in callers_per_s.items():
+        if not rates.any():
+            continue
+        edge, index = traffic.edges[number], traffic.source_index_of_edge(number)
+        if index is None or edge.client in times.locations:
+            callers = times.locations[edge.client]
+        else:
+            callers = times.client_locations(model.sources[index])
+        servers = times.locations[edge.service]
+        shares = times.routing.instance_shares(callers, edge.callee, servers, edge.policy)
+        yield _Flow(number, callers.site, servers.site, rates[:, None] * shares)
