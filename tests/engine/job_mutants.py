@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 
+from tests.engine import test_acknowledgements as stops
 from tests.engine import test_jobs as examples
 from tests.engine.mutation import plant_all, reduced, run_reduced_examples
 from tests.validation.reference.kernel_mutants import Mutant
@@ -34,6 +35,25 @@ MUTANTS = {
     "unfinished offsets are committed": (
         Mutant("sim.systems.stores.kafka.groups", "_commit_partition", "most_running > 1", "most_running < 0"),
         examples.test_a_concurrent_consumer_commits_nothing_behind_an_unfinished_message,
+    ),
+    "an early acknowledgement is not sent": (
+        Mutant("sim.kernel.messaging._jobs", "acknowledge_early", "consumer.acks_early", "False"),
+        reduced(
+            stops.test_a_crash_loses_the_running_jobs_that_were_acknowledged,
+            kind="rabbitmq",
+            target="worker-1",
+            ack="before",
+            lost=2,
+        ),
+    ),
+    "prefetched jobs return before the exit": (
+        Mutant("sim.kernel.messaging._stopping", "begin_stop", "consumer.on_stop == REQUEUE_AT_EXIT", "False"),
+        reduced(
+            stops.test_a_stopping_consumer_gives_back_the_jobs_that_it_has_not_begun,
+            kind="rabbitmq",
+            on_stop="requeue_at_exit",
+            returned_s=13.0,
+        ),
     ),
     "a redelivery is not counted": (
         Mutant(DELIVERIES, "new_delivery", "delivery.is_repeat = 1", "pass"),

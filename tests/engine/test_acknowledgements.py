@@ -53,6 +53,13 @@ def test_an_acknowledged_job_is_never_delivered_again(kind: str, fault: dict) ->
     assert (found.ok, found.redelivered, found.expired, found.lost_jobs) == (2, 0, 0, 0)
 
 
+def test_a_job_that_has_finished_behind_a_partition_is_not_lost_with_its_host() -> None:
+    cut = {"at": "5s", "partition": [{"node": "work-1"}, {"node": "other-1"}], "for": "20s"}
+    failures = {"cut": cut, "host": {"at": "20s", "crash": "work-1", "for": "1s"}}
+    found = jobs(worker("rabbitmq", {"ack": "before"}, count=2, failures=failures))
+    assert (found.ok, found.lost_jobs) == (2, 0)
+
+
 def test_the_consumer_timeout_spares_an_acknowledged_job() -> None:
     expired = {}
     for ack in ("after", "before"):

@@ -236,4 +236,4 @@ def test_flows_survive_saving(tmp_path) -> None:
 def test_every_mutant_is_caught() -> None:
     command = [sys.executable, "-m", "tests.engine.job_mutants"]
     done = subprocess.run(command, capture_output=True, text=True, env=os.environ | {"NUMBA_DISABLE_JIT": "1"})
-    assert done.returncode == 0 and done.stdout.count(": test_") == 8, done.stdout + done.stderr
+    assert done.returncode == 0 and done.stdout.count(": test_") == 10, done.stdout + done.stderr

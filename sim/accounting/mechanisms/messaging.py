@@ -27,6 +27,7 @@ from sim.accounting.settings import change_parameters
 from sim.core.names import Endpoint
 from sim.core.units import ascii_duration, format_size
 from sim.engine.measures._messages import dropped_by_queue
+from sim.engine.observed._flow_scopes import flows_of_run
 from sim.model import Threads
 from sim.model.steps._crash import Crash
 from sim.model.steps.fail import Fail
@@ -147,10 +148,22 @@ def _attempt_limit(account: Account, one: _Subscription) -> Iterator[Resource]:
         yield MeasuredResource((one.service,), options, priority, f"attempts for {one.backlog}", rejections=dropped)
 
 
+def _early_acknowledgement(account: Account, one: _Subscription) -> Iterator[Resource]:
+    """Yield a consumer's `ack: before`, if it has lost jobs."""
+    if getattr(one.settings, "ack", "") != "before":
+        return
+    flows = [[scope for name, scope in flows_of_run(run).items() if name.origin == one.backlog] for run in account.runs]
+    if lost := fmean(sum(scope.work.get("lost_jobs", 0) for scope in scopes) for scopes in flows):
+        late = Relaxation(f"jobs of {one.queue} acknowledged after they have run", one.change(ack="after"))
+        priority = (SOURCE_OF_LOAD + POSSIBLE) * account.significance(lost)
+        yield MeasuredResource((one.service,), [late], priority, f"ack for {one.backlog}", rejections=lost)
+
+
 @mechanism("redelivery", keys="store.queues store.consumer_timeout")
 def redeliveries(account: Account) -> Iterator[Resource]:
     for one in _subscriptions(account):
         yield from _attempt_limit(account, one)
+        yield from _early_acknowledgement(account, one)
         if not (again := max(one.mean_count(account, "redeliveries"), one.mean_count(account, "doubled"))):
             continue
         options = []

@@ -7,5 +7,6 @@
 - `_deliveries`, `_work_items`: Count each message, and each item of a channel, for its flow.
 - `_repeats`: The messages that wait for another delivery, by age.
 - `_jobs`: The instructions with which the handlers of background work begin.
+- `_stopping`: What a consumer does with its jobs after SIGTERM.
 - `_batches`: Collect items, run a handler once for all, and end them together.
 """

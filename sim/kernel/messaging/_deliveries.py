@@ -19,6 +19,8 @@ from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.traces import DELIVERED
 
 RETRY_SALT = np.uint64(0x5245545259)
+KILLED_AFTER_ACK = 2
+"""The value of `is_acknowledged` once the process of such a job has died."""
 JOB_BEGINS = 65
 """The broker operation by which a consumer acknowledges a message before its job."""
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from sim.core.compiled.jit import CompilationUnit, b1, f8, i8, kernel, void
 from sim.kernel.messaging import _batches
-from sim.kernel.messaging._deliveries import JOB_BEGINS
+from sim.kernel.messaging._deliveries import JOB_BEGINS, KILLED_AFTER_ACK
 from sim.kernel.messaging._work_items import count_work_item
 from sim.kernel.metrics import _periods
 from sim.kernel.metrics._flows import count_wait
@@ -146,6 +146,9 @@ def kill_jobs(S, host):
                 count_work_item(S, row, 0)
             elif task.state != codes.QUEUED and task.state != codes.HELD_BACK:
                 annex(S).flow[flow].killed += task.measured
+                m = message_of_task(S, row)
+                if m != NONE and S.message[m].call == task.call and annex(S).delivery[m].is_acknowledged:
+                    annex(S).delivery[m].is_acknowledged = KILLED_AFTER_ACK
         row = task.resident_next
 
 

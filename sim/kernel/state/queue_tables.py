@@ -115,7 +115,7 @@ _DELIVERY = row(
     ("retries", "i4"),  # delayed ones so far
     ("is_repeat", "i4"),  # 1: its next delivery is a redelivery
     ("has_started", "i4"),  # 1: a handler has begun to work on it
-    ("is_acknowledged", "i4"),  # 1: its present delivery was acknowledged when the job began
+    ("is_acknowledged", "i4"),  # not 0: its present delivery was acknowledged when the job began
     ("item", "i4"),  # of its request (`sim.kernel._effects.items`)
     ("payload", "i4"),  # the message of the process that published it (`sim.kernel.state._payloads`); 0: none
 )

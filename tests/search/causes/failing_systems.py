@@ -110,6 +110,9 @@ CASES = {
         "services.app={process: forwards}",
         "services.back.limit={token_bucket: {rate: 1/s, burst: 1}}",
     ),
+    "injected": case(
+        "got an error from back during the fault errors", steps("{call: back}"), "failures.x={at: 0s, errors: back}"
+    ),
     "pool_timeout": case(
         "timed out in app waiting for a connection to db",
         *(DB, steps("{lock: {store: db, key: k, steps: [{io: 150ms}]}}"), POOL, KEYS),

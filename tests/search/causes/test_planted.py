@@ -23,7 +23,7 @@ CANNOT_DELAY = {
 }
 ONLY_THROUGH_ANOTHER = {
     "step": "behaviour coroutine",  # their calls, cores and workers
-    "service": "process",  # likewise
+    "service": "process stateful",  # likewise; the loss of a node
     "node": "clock first_zone",  # timeouts; faults
     "store": "nodes controller_nodes coordinator_nodes dcs_nodes sentinel_nodes brokers coordinators servers wal "
     # It raises an exception in a process, whose failure is reported:
@@ -32,7 +32,7 @@ ONLY_THROUGH_ANOTHER = {
     "sentinels failover_timeout full_coverage maximum_lag min_replicas_max_lag pre_vote raft_multiplier subscribe "
     # Those of a registry that serves as a lock store, for which the lock is reported:
     "check consistency deregister_critical_after drift failures_before_critical interval keep_alive keep_alive_timeout "
-    "lease reads reap_interval request_timeout retry success_before_passing sync_interval timeout",
+    "ignore_empty lease reads reap_interval request_timeout retry success_before_passing sync_interval timeout",
 }
 
 

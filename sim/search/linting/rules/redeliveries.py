@@ -60,6 +60,8 @@ def visibility_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
         prefetch, batch = queue.consumption.how.at_once, queue.consumption.how.batch
         handlers = prefetch / queue.consumption.how._batch_size
         rounds = math.ceil(handlers / service.concurrency.workers) if isinstance(service.concurrency, Threads) else 1
+        if getattr(queue.consumption.how, "ack", "") == "before":  # a message is deleted when its own round begins
+            rounds -= 1
         held_s = rounds * mean_s + DEVIATIONS * math.sqrt(rounds) * min(spread_s, 3.0 * mean_s)
         held_s += batch.wait_s if batch else 0.0
         if not timeout_s < held_s < math.inf:

@@ -15,7 +15,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
-from sim.kernel.messaging._deliveries import flow_of, has_retries_left
+from sim.kernel.messaging._deliveries import KILLED_AFTER_ACK, flow_of, has_retries_left
 from sim.kernel.messaging._stopping import is_stopping
 from sim.kernel.messaging.queues import count_handled_message
 from sim.kernel.resources.pauses import is_paused
@@ -100,13 +100,15 @@ def _end_acknowledged_job(S, m, outcome):
 
 @kernel(void, STATE, i8)
 def _end_unless_running(S, m):
-    """Stop waiting for the response of an acknowledged job that has ended, since its connection is gone."""
+    """Stop waiting for the response of an acknowledged job that has ended, if that response cannot arrive."""
     message = S.message[m]
     row = message.call
     attempt = S.task[S.call[row].first_attempt]
-    if attempt.state != codes.REPLYING and attempt.state != codes.SILENT:
+    consumer = S.consumer[message.consumer]
+    is_cut_off = consumer.silent or S.node[S.instance[consumer.instance].node].down
+    if attempt.state != codes.SILENT and not (attempt.state == codes.REPLYING and is_cut_off):
         return
-    outcome = attempt.result if attempt.state == codes.REPLYING else codes.RESET
+    outcome = codes.RESET if annex(S).delivery[m].is_acknowledged == KILLED_AFTER_ACK else attempt.result
     message.call = NONE
     message.calls -= 1
     cancel_call(S, row, 0)
@@ -286,6 +288,9 @@ def settle_delivery(S, m, outcome):
     if outcome == codes.REFUSED and is_stopping(S, c):  # it was in flight at SIGTERM
         outcome = codes.CANCELLED
     is_broken = outcome == codes.RESET or outcome == codes.REFUSED
+    if is_acknowledged and S.message[m].epoch != consumer.epoch:  # its connection has been closed already
+        _end_acknowledged_job(S, m, outcome)
+        return
     if is_broken or (outcome == codes.CANCELLED and is_stopping(S, c)):
         consumer.subscribed = 0
     if is_acknowledged:
