@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 import numpy as np
 
+from sim.core.names import Endpoint
 from sim.engine.observed.outline import FaultOutline, Outline
 from sim.engine.observed.run import Run
 
@@ -52,9 +53,11 @@ def _loses_instances(outline: Outline, runs: Sequence[Run]) -> bool:
         if kind == "node"
     }
     has_other_nodes = any(node.name not in lost for node in outline.nodes)
-    return has_other_nodes and any(
-        instance.node in lost for service in outline.services for instance in service.instances
-    )
+    staying = outline.services
+    if any(run.logged("tainted") for run in runs):  # Kubernetes moves some services, and its agents serve no requests
+        serving = {Endpoint.parse(scope.name).service for scope in runs[0].scopes if scope.kind == "endpoint"}
+        staying = tuple(service for service in staying if service.standby is None and service.name in serving)
+    return has_other_nodes and any(instance.node in lost for service in staying for instance in service.instances)
 
 
 def _is_busy(runs: Sequence[Run], kind: str, names: Collection[str] | None = None) -> bool:

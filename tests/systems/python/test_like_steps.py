@@ -59,7 +59,8 @@ CASES = [
     f"drain: 100ms, {STOP}",
     "instances: 2, nodes: app, nodes.app: {count: 3, cores: 1}, disruption_budget: {max_unavailable: 1}, "
     "failures.x: {drain: app, for: 0.1s, at: 0.2s}",
-    "stateful: true, .registry: {kubernetes: {reschedule: true}}",
+    "stateful: true, instances: 2, nodes: app, nodes.app: {count: 2}, .registry: {kubernetes: {reschedule: true}}, "
+    "failures.x: {crash: app-1, at: 0.3s}",
     f"readiness_probe: {PROBE}, .registry: kubernetes",
     f"liveness_probe: {PROBE}",
     f"startup_probe: {PROBE}, {CRASH}",

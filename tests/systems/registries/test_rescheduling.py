@@ -121,6 +121,12 @@ def test_mutants_are_caught(monkeypatch: pytest.MonkeyPatch, name: str, value: f
         example()
 
 
+@pytest.mark.parametrize("is_stateful", [False, True])
+def test_the_answer_says_only_of_pods_that_stay_that_they_are_not_rescheduled(is_stateful: bool) -> None:
+    results = sim.run(sim.load_text(TEXT, "s.yaml", {"services.api.stateful": is_stateful}), workers=1)
+    assert ("not rescheduled" in str(results)) == is_stateful
+
+
 def test_an_autoscaler_keeps_its_number_of_pods() -> None:
     scaled = {"services.api.instances": None, "services.api.autoscale": {"kubernetes": {"min": 3, "max": 5}}}
     assert len(times_s(run(scaled), "starting")) == 1

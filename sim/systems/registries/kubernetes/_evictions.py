@@ -16,9 +16,9 @@ from collections import defaultdict
 from collections.abc import Collection
 from functools import partial
 from math import inf
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Protocol
 
-from sim.systems.registries.kubernetes.store import MarkNodeLost
+from sim.systems.registries.kubernetes.store import Command, KubernetesStore, MarkNodeLost
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
     from sim.engine.daemons import Daemon
     from sim.systems.registries.kubernetes import Kubernetes
-    from sim.systems.registries.kubernetes.api import ApiServer
+    from sim.systems.registries.raft_group import Then
 
 TAINT_INTERVAL_S, SLOW_TAINT_INTERVAL_S = 10.0, 100.0
 """The inverses of `--node-eviction-rate` and `--secondary-node-eviction-rate`."""
@@ -42,6 +42,14 @@ def taint_interval_s(lost: int, nodes: int) -> float:
     if lost == nodes or lost < LEAST_LOST_NODES or lost / nodes < UNHEALTHY_ZONE_SHARE:
         return TAINT_INTERVAL_S
     return SLOW_TAINT_INTERVAL_S if nodes > LARGE_ZONE else inf
+
+
+class Api(Protocol):
+    """What the controller needs of its API server."""
+
+    store: KubernetesStore
+
+    def write(self, command: Command, then: Then) -> None: ...
 
 
 class LostNodes:
@@ -92,7 +100,7 @@ class LostNodes:
 class TaintController:
     """The part of one controller manager that taints lost nodes and evicts their pods. Each step needs a write."""
 
-    def __init__(self, manager: Daemon, api: ApiServer, nodes: LostNodes, toleration_s: float) -> None:
+    def __init__(self, manager: Daemon, api: Api, nodes: LostNodes, toleration_s: float) -> None:
         self._manager, self._api, self._nodes, self._toleration_s = manager, api, nodes, toleration_s
         self._zone_of = {node.name: node.zone for node in manager.cluster.env.tables.model.nodes}
         self._tainted_s: dict[str, float] = {}
