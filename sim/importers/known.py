@@ -69,6 +69,10 @@ class QueueConsumer:
     """The product that holds its queue, or `database`, if the program or its autoscaler tells."""
     broker: str = ""
     """The part that holds its queue, if the user named it."""
+    profile: str = field(default="", kw_only=True)
+    """The built-in profile of its program, if there is one."""
+    settings: Keys = field(default_factory=dict, kw_only=True, hash=False)
+    """The keys of `consume` in which it differs from that profile."""
 
 
 @dataclass(frozen=True)
@@ -309,6 +313,8 @@ class SystemPart:
     """Whether nothing but a published port makes it an entry point. Behind a gateway, that port is for debugging."""
     unknown_settings: list[str] = field(default_factory=list, kw_only=True)
     """The settings whose value is hidden, a placeholder or invalid, such as `--workers at Procfile:1`."""
+    is_registered: bool = field(default=False, kw_only=True)
+    """Whether it is a client of the system's `registry`."""
     as_declared: SystemPart | None = field(default=None, kw_only=True)
     """Its limits according to the manifest alone, if a guessed Dockerfile has added to them."""
 
@@ -383,6 +389,8 @@ class SystemFacts:
     """All measurements of CPU usage, from which `busy_cores` is chosen."""
     runtimes: dict[str, Fact] = field(default_factory=dict, kw_only=True)
     """The language of each workload according to its metrics."""
+    registry: Fact | None = field(default=None, kw_only=True)
+    """The service registry that its applications use, other than Kubernetes, as a value of the key `registry`."""
     cpu_conflicts: dict[str, list[float]] = field(default_factory=dict)
     """The factors on a workload's CPU time per request that other evidence implies."""
     logged_at_s: np.ndarray | None = None

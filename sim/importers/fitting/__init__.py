@@ -10,5 +10,6 @@
 - `_cpu`: Estimate CPU demand.
 - `_from_traces`: Describe a system from its traces.
 - `_from_metrics`: Describe a system from manifests and metrics.
+- `_products`: Add the profiles of worker programs, and the service registry.
 - `_corrected_values`: Write the scenario keys that the user corrected into a fitted scenario.
 """

@@ -13,6 +13,7 @@ from sim.core.words import listed, truncate_names
 from sim.core.words import service_name_stem as plain_name
 from sim.importers.fitting._from_metrics.database_times import BUSY_CORES
 from sim.importers.fitting._inputs.joining import merge_by_strongest_evidence
+from sim.importers.fitting._products import add_registry, add_worker_profiles
 from sim.importers.fitting._profiles import reconcile_with_profile
 from sim.importers.fitting._writing.yaml_text import CommentedValue, Path, count_with_noun, without_comments
 from sim.importers.known import Basis, Fact, FittedHandler, Keys, SystemFacts, SystemPart
@@ -51,6 +52,8 @@ class SettingsMerger:
             reconcile_with_profile(service, TIME_TOLERANCE)
         self._merge_traffic_policy()
         self._merge_sections()
+        add_worker_profiles(described, known)
+        add_registry(described, known)
         self._note_omitted_services()
 
     def _set_scenario_value(self, keys: Keys, path: Path, fact: Fact, is_confirmed: bool = False) -> None:

@@ -74,7 +74,8 @@ def _consumer_settings(
     for key in (key for key in values if key not in keys or key not in _CONDITIONAL_KEYS):
         text = f"{broker.kind} has no {key}; remove it, or write {listed(keys, 'or')}"
         findings.record_setting_effect(form, ("consume", reference, key), key in keys, text)
-    own = {key: value for key, value in values.items() if key in keys}
+    _note_unused_profile_keys(form, reference, [key for key in values if key not in keys], broker, findings)
+    own = {key: _in_words_of(keys[key], value) for key, value in values.items() if key in keys}
     how = consuming.made("", _defaults_for_batches(form, own.get("batch"), keys) | own)
     if isinstance(how, _Prefetching):
         how = _sized_for_workers(form, how, "prefetch" in own)
@@ -85,6 +86,21 @@ def _consumer_settings(
         text = "got manual, but only a `process` can commit; must be auto, after or before"
         findings.add(form, ("consume", reference, "commit"), text)
     return how
+
+
+def _in_words_of(rule: Parameter, value: Any) -> Any:
+    """Return what a word means to one kind of broker. It was read before the kind was known."""
+    return rule.words.get(value, value) if isinstance(value, str) else value
+
+
+def _note_unused_profile_keys(
+    form: ServiceForm, reference: str, unused: Sequence[str], broker: System, findings: Findings
+) -> None:
+    """Tell the user which keys of a profile a broker lacks. Notes at those keys themselves are not shown."""
+    marks = form.given["consume"][reference].marks if form.profile else {}
+    if keys := [key for key in unused if key in marks and marks[key].profile]:
+        text = f"{broker.kind} has no {listed(keys, 'or')}, which this profile sets; use another broker, or remove it"
+        findings.record_setting_effect(form, ("profile",), False, text)
 
 
 def _is_function(form: ServiceForm) -> bool:

@@ -89,7 +89,7 @@ def test_jobs_in_a_cache_wait_in_a_stand_in_broker(tmp_path) -> None:
     found = fitted(tmp_path, f"services: {{{WEB}, {STORES}, {', '.join(workers)}, {beat}}}", **{".env": ""})
     services = yaml.safe_load(found.text)["services"]
     assert list(services) == ["web", "a", "b"] and calls(services["web"]) == ["kv.get", "db.read", "kv-queue.a"]
-    assert services["a"]["consume"] == services["b"]["consume"] == {"kv-queue.a": {"prefetch": 8}}
+    assert services["a"]["consume"] == services["b"]["consume"] == {"kv-queue.a": {}}
     (source,) = (question.write for question in found.assumptions if "clock" in question.question)
     assert len(found.changed({"traffic": yaml.safe_load(source)}).resolve("baseline").sources) >= 1
 

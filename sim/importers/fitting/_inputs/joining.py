@@ -66,6 +66,7 @@ def join_sources(
                 cache=high.cache or low.cache,
             )
         found.sections = source.sections | found.sections
+        found.registry = found.registry or source.registry
         found.busy_cores |= {names.get(name, same.get(name, name)): fact for name, fact in source.busy_cores.items()}
         found.runtimes |= {names.get(name, same.get(name, name)): fact for name, fact in source.runtimes.items()}
         found.cpu_series |= {

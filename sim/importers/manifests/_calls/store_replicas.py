@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, MutableMapping
 from dataclasses import fields
 from difflib import SequenceMatcher
 
-from sim.importers.known import Basis, Fact, SystemFacts, SystemPart
+from sim.importers.known import Basis, Fact, SystemPart
 from sim.importers.manifests._calls.calls import address_stem
 from sim.importers.manifests._roles.containers import Container
 from sim.importers.manifests._roles.store_settings import is_quorum_product
@@ -84,17 +84,6 @@ def _host_lists(container: Container, own_name: str) -> Iterator[tuple[list[str]
             yield [own_name, *words], where
         elif "," in (value or "") and address_stem(name) is not None and "WAIT" not in name.upper():
             yield words, where
-
-
-def _use_as_registry(known: SystemFacts) -> None:
-    """Take an etcd off the request path if only variables such as `MICRO_REGISTRY_ADDRESS` refer to it."""
-    for part in [part for part in known.parts.values() if part.product == "etcd"]:
-        uses = [link.why for link in known.links if link.callee == part.name and not link.is_doubtful]
-        if uses and all(re.search(r"(?i) \S*(REGISTRY|DISCOVERY)", why) for why in uses):
-            known.sections["registry",] = Fact({"etcd": {"members": part.instance_count}}, uses[0])
-            known.links[:] = [link for link in known.links if part.name not in (link.caller, link.callee)]
-            known.notes.append(f"{part.name} is the registry ({uses[0]}), so requests do not call it.")
-            del known.parts[part.name]
 
 
 def _has_equal_servers(part: SystemPart) -> bool:

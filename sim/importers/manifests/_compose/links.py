@@ -22,8 +22,9 @@ from sim.importers.manifests._calls.code_links import (
     code_links,
 )
 from sim.importers.manifests._calls.discovery import discovery_links, registered_names, replica_links
+from sim.importers.manifests._calls.registries import Program, add_service_registry
 from sim.importers.manifests._calls.store_addresses import StoreFinder
-from sim.importers.manifests._calls.store_replicas import _use_as_registry, merge_store_servers
+from sim.importers.manifests._calls.store_replicas import merge_store_servers
 from sim.importers.manifests._calls.unused_addresses import unused_address_notes
 from sim.importers.manifests._proxies.backends import backend_links
 from sim.importers.manifests._roles.containers import (
@@ -77,7 +78,7 @@ class ComposeLinker:
         self.known.links += links_to_own_stores(parts, self.known.links)
         self.known.notes += stores._notes()
         self.known.notes += unused_address_notes(self.known, [(*program, hosts) for program in programs])
-        _use_as_registry(self.known)
+        add_service_registry(self.known, [Program(*program, hosts) for program in programs])
 
     def _links_through_host(self, part: SystemPart) -> Iterator[ServiceLink]:
         """Yield the links to services that are addressed by their published port on Docker's host."""

@@ -67,6 +67,8 @@ class SourceCode:
     """Whether there is code and all of it was searched, so that the absence of a word means something."""
     takes_jobs: str = ""
     """Where the code waits for a list or a stream of Redis."""
+    acks_late: str = ""
+    """Where it tells Celery to acknowledge tasks after they have run."""
 
 
 def search_source_code(folder: Path, others: Container[Path] = ()) -> SourceCode:
@@ -100,6 +102,7 @@ def search_source_code(folder: Path, others: Container[Path] = ()) -> SourceCode
     code.consumes, code.publishes, code.serves, code.takes_jobs = (
         _first_use(texts, key, uses) for key in ("consumes", "publishes", "serves", "takes_jobs")
     )
+    code.acks_late = _first_use(texts, "acks_late", uses)
     code.is_complete = bool(texts) and not has_gaps and not is_front_end
     code.serves = code.serves or _first_use(texts, "serves_rpc", uses)
     return code

@@ -13,6 +13,7 @@ from typing import Any
 
 from sim.importers.command_lines import CommandLine
 from sim.importers.known import Background, Basis, Fact, QueueConsumer
+from sim.importers.manifests._roles.worker_settings import consume_settings, profile_default
 from sim.importers.products import PRODUCTS, name_suggests, product_pattern
 
 MAX_COMMAND_LENGTH = 4000
@@ -119,13 +120,13 @@ def _known_worker(program: Mapping[str, Any], step: CommandLine) -> QueueConsume
     counts = [_worker_setting(program, key, step) for key in ("processes", "threads") if key in program]
     if "serial" in program and re.search(program["serial"], step.command):
         counts = [Fact(1, f"{step.where} this pool runs one job at a time")]
-    prefetch = _worker_setting(program, "prefetch", step) if "prefetch" in program else None
     return QueueConsumer(
         Fact(program["name"], f"{step.where} runs {program['name']}"),
         _multiply_counts([count for count in counts if count]),
-        prefetch.value if prefetch else 1,
-        frozenset(queue for text in _QUEUE_OPTION.findall(step.command) for queue in text.split(",")),
-        program.get("keeps_jobs_in", ""),
+        queues=frozenset(queue for text in _QUEUE_OPTION.findall(step.command) for queue in text.split(",")),
+        keeps_jobs_in=program.get("keeps_jobs_in", ""),
+        profile=program.get("profile", ""),
+        settings=consume_settings(program, step),
     )
 
 
@@ -141,7 +142,8 @@ def _worker_setting(program: Mapping[str, Any], key: str, step: CommandLine) -> 
     if setting["default"] == "cpus":
         cpus = PRODUCTS["assumed"]["cpus"]
         return Fact(cpus, f"{program['name']} starts a process for each CPU; {cpus} were assumed", Basis.ASSUMED)
-    return Fact(setting["default"], f"the default of {program['name']}", Basis.GUESSED) if setting["default"] else None
+    count = profile_default(program, setting["default"]) if isinstance(setting["default"], str) else setting["default"]
+    return Fact(count, f"the default of {program['name']}", Basis.GUESSED) if count else None
 
 
 def _older_default(program: Mapping[str, Any], step: CommandLine) -> Fact | None:

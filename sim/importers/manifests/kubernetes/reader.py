@@ -20,6 +20,7 @@ from sim.importers.manifests._calls.calls import (
 )
 from sim.importers.manifests._calls.code_links import code_links, drop_unread_variables, mark_unique_variables
 from sim.importers.manifests._calls.discovery import discovery_links, registered_names
+from sim.importers.manifests._calls.registries import Program, add_service_registry
 from sim.importers.manifests._calls.store_addresses import StoreFinder, guess_store_product, store_addresses
 from sim.importers.manifests._calls.store_replicas import merge_store_servers
 from sim.importers.manifests._calls.unused_addresses import unused_address_notes
@@ -60,7 +61,7 @@ def read_kubernetes(documents: Sequence[ManifestMap], files: Sequence[Path] = ()
         workload.part = known.parts[merged.get(workload.part.name, workload.part.name)]
     _mark_queue_consumers(objects, found)
     services = ServiceResolver(found, objects, known)
-    lost = _add_links(found, services, known)
+    lost, programs = _add_links(found, services, known)
     found = [workload for workload in found if workload.manifest not in further_servers]
     for namespace in dict.fromkeys(workload.manifest.namespace for workload in found):
         known.links += links_to_own_stores(
@@ -71,6 +72,7 @@ def read_kubernetes(documents: Sequence[ManifestMap], files: Sequence[Path] = ()
     note_unused_mesh_policies(known)
     place_workloads(found, known)
     _add_registry(found, known)
+    add_service_registry(known, programs)
     for workload in found:
         workload.record_origin()
     jobs = [job.name for job in objects.of_kind(*JOBS) if not job.body.map("metadata").list("ownerReferences")]
@@ -104,8 +106,10 @@ def _no_workload_message(documents: Sequence[ManifestMap], objects: ObjectIndex)
     return f"{files}: {f'has {has}, but ' if has else 'has '}no workload that serves requests; {needed}"
 
 
-def _add_links(found: Sequence[KubernetesWorkload], services: ServiceResolver, known: SystemFacts) -> list[str]:
-    """Add the links between workloads, and return the variables with unresolved addresses.
+def _add_links(
+    found: Sequence[KubernetesWorkload], services: ServiceResolver, known: SystemFacts
+) -> tuple[list[str], list[Program]]:
+    """Add the links between workloads, and return the variables with unresolved addresses, and all programs.
 
     A name without a namespace is resolved in the caller's.
     """
@@ -144,7 +148,7 @@ def _add_links(found: Sequence[KubernetesWorkload], services: ServiceResolver, k
     clients = [(one.part, one.containers[0], hosts[one.manifest.namespace]) for one in found if one.serves]
     known.notes += stores._notes()
     known.notes += unused_address_notes(known, clients, set(lost))
-    return lost
+    return lost, [Program(one.part, one.containers[0], hosts[one.manifest.namespace]) for one in found]
 
 
 def _mark_queue_consumers(objects: ObjectIndex, found: Sequence[KubernetesWorkload]) -> None:

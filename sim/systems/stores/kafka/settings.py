@@ -270,8 +270,11 @@ class Poll(Consuming):
         words=words("latest", "earliest"),
         also=("auto.offset.reset",),
     )
-    failed: Literal["requeue", "discard"] = choice_setting(
-        "what happens to a message whose handler fails", "requeue", "discard"
+    failed: Literal["requeue", "discard"] = setting(
+        "word",
+        "what happens to a message whose handler fails",
+        "requeue",
+        words=words("requeue", "discard") | {"acknowledge": "discard"},
     )
     retries: int = setting("integer", "retries of a failed message before it is skipped", 9, at_least=0, at_most=10**6)
     window: Window | None = setting(
