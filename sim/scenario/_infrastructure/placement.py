@@ -30,6 +30,7 @@ from sim.scenario._sections.machines import DEFAULT_ZONE, PoolForm
 from sim.scenario._sections.processors import cgroup_for_cores, core_limit
 from sim.scenario._sections.services import ServiceForm
 from sim.scenario.findings import Findings
+from sim.systems.base import System
 from sim.systems.stores._placement import PlacedStore, ServerRegion
 from sim.systems.stores.store import Store
 
@@ -215,35 +216,51 @@ class Placement:
         Raises: MistakesError, located at the key that names the groups or the regions.
         """
         wanted = self._regions_of_servers(store, count, key, has_nodes=pools is not None)
-        settings, leader_zone = self._stores.get(store), getattr(self._stores.get(name), "leader_zone", None)
-        cores = (settings.cores if key == "nodes" and isinstance(settings, PlacedStore) else None) or 1.0
-        if pools is None and wanted:
-            is_managed = isinstance(settings, PlacedStore) and settings._is_managed
-            hosts = nodes = self._create_regional_hosts(name, wanted, cores, leader_zone, is_managed=is_managed)
-        elif pools is None:
-            hosts = nodes = self._create_dedicated_hosts(name, [DEFAULT_ZONE] * count, cores)
+        if pools is None:
+            hosts = self._create_server_hosts(name, count, wanted, self._stores.get(store) if key == "nodes" else None)
         else:
             with inside(key):
                 read_each(pools, self._check_pool)
             self.lent.update(pools)
             self.flushed.update(pools if flushing else ())
             nodes = [node for pool in pools for node in self.pools.get(pool, ())] or [NOWHERE]
-        regions = {one.region for one in wanted}
-        if pools is not None and len(regions) == 1 and any(node.region in regions for node in nodes):
-            nodes, wanted = [node for node in nodes if node.region in regions], []
-        allowed = self._nodes_for_primaries(name, nodes)
-        if pools is not None and wanted:
-            hosts = self._choose_regional_nodes(wanted, nodes, [leader_zone])
-        elif pools is not None:
-            primaries = [self._choose_primary(allowed) for _ in range(shards)] if allowed else []
-            self.load.update(node.name for node in primaries)
-            hosts = self.choose_spread_nodes(count, nodes, chosen=primaries)
-            _separate_replicas(hosts, shards)
-            if name in self._sharded and not allowed:
-                hosts.sort(key=self._count_primaries)
-                self._choose_primary(hosts[:1])
+            hosts = self._choose_server_nodes(name, count, wanted, nodes, shards)
         self.instances[name] = tuple(Instance(f"{name}-{i}", host.name, host.cores) for i, host in enumerate(hosts, 1))
         return self.instances[name]
+
+    def _create_server_hosts(
+        self, name: str, count: int, wanted: Sequence[ServerRegion], store: System | None
+    ) -> list[Node]:
+        """Create a host for each server, with the cores of its `store`. Auxiliary servers have none."""
+        cores, is_managed = (store.cores or 1.0, store._is_managed) if isinstance(store, PlacedStore) else (1.0, False)
+        if wanted:
+            hosts = self._create_regional_hosts(name, wanted, cores, self._leader_zone(name), is_managed=is_managed)
+        else:
+            hosts = self._create_dedicated_hosts(name, [DEFAULT_ZONE] * count, cores)
+        self._nodes_for_primaries(name, hosts)  # refuses a leader's zone or region that no host is in
+        return hosts
+
+    def _choose_server_nodes(
+        self, name: str, count: int, wanted: Sequence[ServerRegion], nodes: Sequence[Node], shards: int
+    ) -> list[Node]:
+        """Choose the node of each server. Those of the primaries come first."""
+        regions = {one.region for one in wanted}
+        if len(regions) == 1 and any(node.region in regions for node in nodes):
+            nodes, wanted = [node for node in nodes if node.region in regions], []
+        allowed = self._nodes_for_primaries(name, nodes)
+        if wanted:
+            return self._choose_regional_nodes(wanted, nodes, [self._leader_zone(name)])
+        primaries = [self._choose_primary(allowed) for _ in range(shards)] if allowed else []
+        self.load.update(node.name for node in primaries)
+        hosts = self.choose_spread_nodes(count, nodes, chosen=primaries)
+        _separate_replicas(hosts, shards)
+        if name in self._sharded and not allowed:
+            hosts.sort(key=self._count_primaries)
+            self._choose_primary(hosts[:1])
+        return hosts
+
+    def _leader_zone(self, store: str) -> str | None:
+        return getattr(self._stores.get(store), "leader_zone", None)
 
     def _nodes_for_primaries(self, store: str, nodes: Sequence[Node]) -> list[Node]:
         """Return the nodes in a store's `leader_zone` and `leader_region`; none if it has neither key."""
