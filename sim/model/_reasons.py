@@ -11,7 +11,7 @@ from typing import NamedTuple
 PHRASES = {
     # Declared in the scenario, or raised by the user's code
     "declared": "got an error from {service}",
-    "injected": "got an error from {service} during the fault errors",
+    "injected": "were failed on arrival by a fault in {service}",
     "handler": "ended in {service} with {subject}",
     "exception": "ended in {service} with {subject}{quote}",
     "custom_step": "were failed by the step {subject} of {service}",

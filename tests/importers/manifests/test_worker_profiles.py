@@ -8,6 +8,8 @@ import pytest
 import yaml
 
 import sim
+from sim.importers.fitting._products import add_worker_profiles
+from sim.importers.known import Basis, Fact, ObservedConcurrency, QueueConsumer, SystemFacts, SystemPart
 from tests.importers.manifests.test_compose import fitted
 
 
@@ -70,3 +72,15 @@ def test_settings_in_the_code_and_in_files(tmp_path) -> None:
 
 def test_a_worker_behind_kafka_gets_no_profile(tmp_path) -> None:
     assert "profile:" not in fitted(tmp_path, compose("celery -A app worker", "apache/kafka")).text
+
+
+def test_a_traced_worker_keeps_its_observed_prefetch_and_repeats_no_job() -> None:
+    """Each retry is already a job of its own in the traces."""
+    queues = {"bus.mail": {"prefetch": 5, "failed": "discard"}}
+    keys = {"concurrency": Fact({"threads": {"workers": 5}}, ""), "consume": Fact(queues, "", Basis.OBSERVED)}
+    worker = SystemPart("worker", "", keys=keys, observed=ObservedConcurrency(5, {}, {}, True, "", True, {}))
+    described = SystemFacts(parts={"worker": worker}, sections={("stores", "bus"): Fact({"rabbitmq": {}}, "")})
+    configured = SystemPart("worker", "", consumer=QueueConsumer(Fact("Sidekiq", ""), profile="sidekiq"))
+    add_worker_profiles(described, SystemFacts(parts={"worker": configured}))
+    assert worker.keys["profile"].value == "sidekiq"
+    assert worker.keys["consume"].value == {"bus.mail": {"prefetch": 5, "retry": "none"}}

@@ -111,7 +111,7 @@ CASES = {
         "services.back.limit={token_bucket: {rate: 1/s, burst: 1}}",
     ),
     "injected": case(
-        "got an error from back during the fault errors", steps("{call: back}"), "failures.x={at: 0s, errors: back}"
+        "failed on arrival by a fault in back", steps("{call: back}"), "failures.x={at: 0s, errors: back}"
     ),
     "pool_timeout": case(
         "timed out in app waiting for a connection to db",

@@ -86,7 +86,7 @@ def test_a_readiness_probe_takes_the_instance_out_of_its_service() -> None:
 
 
 def test_the_failures_name_the_fault_as_their_reason() -> None:
-    assert "got an error from web during the fault errors" in " ".join(
+    assert "were failed on arrival by a fault in web" in " ".join(
         str(sim.run(load({"errors": "web-3"}), workers=1)).split()
     )
 
