@@ -9,6 +9,7 @@ from typing import TypeVar
 from rich.console import Console
 
 from sim.core.grid import TextTable, to_rich
+from sim.core.names import Endpoint
 from sim.core.numbers import format_configured_duration as duration
 from sim.core.numbers import format_number, format_percentage, format_rate
 from sim.core.words import listed, truncate_names
@@ -316,7 +317,7 @@ def _call_retry_text(call: CallLimits) -> str:
 
 
 def _service(name: str) -> str:
-    return name.partition(".")[0]
+    return Endpoint.parse(name).service
 
 
 def _limit_table(calls: Sequence[CallLimits]) -> TextTable:

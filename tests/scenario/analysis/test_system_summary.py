@@ -170,7 +170,9 @@ def test_a_timeout_stands_beside_that_of_its_callee() -> None:
 
 
 def test_shards_are_one_part() -> None:
-    system = system_of(shop({"stores.db.postgres.shards": "4"}))
+    system = system_of(shop({"stores.db.postgres.shards": "4", "services.mailer.shards": "2"}))
+    assert [(queue.queue, queue.consumer, queue.attempts) for queue in system.queues] == [("jobs.mail", "mailer", 5)]
+    assert not any(part.unused_endpoints for part in system.parts)
     [db] = [part for part in system.parts if part.name.startswith("db") and not part.owner]
     assert (db.name, db.shards, db.instances, len(db.primaries)) == ("db", 4, 8, 4)
     assert call_to("db.write", system).caller == "pay.main"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from sim.model import CallPolicy, Service
 from sim.model.messaging import Consumption
@@ -131,25 +132,34 @@ def _callers_first(entries: Sequence[int], variant: Variant) -> list[int]:
 
 
 def describe_queues(variant: Variant) -> Iterator[QueueSummary]:
+    """Yield each queue with each of its consumers. The first shard of a consumer stands for all."""
     consumers = defaultdict[EndpointName, list[tuple[Service, Consumption]]](list)
-    for first, *_ in variant.shards.values():
-        for consumed in first.consumes:
-            consumers[consumed.broker, consumed.queue].append((first, consumed))
+    for service in variant.model.services:
+        for consumed in service.consumes:
+            consumers[consumed.broker, consumed.queue].append((service, consumed))
     for broker in variant.model.services:
         for queue, rules in broker.broker.queues.items() if broker.broker else ():
-            name, settings = f"{broker.name}.{queue}", written_settings(rules, QUEUE_KEYS)
+            settings = written_settings(rules, QUEUE_KEYS)
             if not consumers[broker.name, queue]:
-                yield QueueSummary(name, "", settings, None, None, {})
+                yield QueueSummary(f"{broker.name}.{queue}", "", settings, None, None, {})
             for service, consumed in consumers[broker.name, queue]:
-                retry = getattr(consumed.how, "retry", None)
-                yield QueueSummary(
-                    name,
-                    variant.written_name(service.name),
-                    settings | written_settings(consumed.how, CONSUMER_KEYS),
-                    retry.attempts if retry else None,
-                    (retry.backoff.initial_s, retry.backoff.max_s) if retry else None,
-                    _job_retry_origins(variant.form.services[service.name].given, consumed) if retry else {},
-                )
+                if service is variant.shards[variant.written_name(service.name)][0]:
+                    yield _describe_consumer(variant, service, consumed, settings)
+
+
+def _describe_consumer(
+    variant: Variant, service: Service, consumed: Consumption, queue_settings: dict[str, str]
+) -> QueueSummary:
+    consumed = replace(consumed, queue=consumed.queue.removesuffix(f"/{service.name}"))  # a shard has its own queue
+    retry = getattr(consumed.how, "retry", None)
+    return QueueSummary(
+        f"{consumed.broker}.{consumed.queue}",
+        variant.written_name(service.name),
+        queue_settings | written_settings(consumed.how, CONSUMER_KEYS),
+        retry.attempts if retry else None,
+        (retry.backoff.initial_s, retry.backoff.max_s) if retry else None,
+        _job_retry_origins(variant.form.services[service.name].given, consumed) if retry else {},
+    )
 
 
 def _job_retry_origins(service: Mapping[str, object], consumed: Consumption) -> dict[str, str]:

@@ -45,7 +45,7 @@ def describe_parts(variant: Variant) -> Iterator[PartSummary]:
         instances = [instance for shard in shards for instance in shard.instances]
         nodes = [variant.nodes[instance.node] for instance in instances]
         may_be_used = has_unseen_calls or first.name in uncounted_services or not first.endpoints
-        endpoints = first.endpoints if form and not has_unseen_calls else ()
+        endpoints = (form.endpoints or ()) if form and not has_unseen_calls else ()
         yield PartSummary(
             name=name,
             kind=directory.kind if directory else helpers[first.name].role if first.name in helpers else "service",
@@ -70,9 +70,7 @@ def describe_parts(variant: Variant) -> Iterator[PartSummary]:
             settings=written_settings(directory and directory.settings, STORE_KEYS),
             commit_s=variant.analysis.times.commit_s(first.name),
             calls_per_s=None if may_be_used and not rates_per_s[name] else rates_per_s[name],
-            unused_endpoints=tuple(
-                one.name for one in endpoints if not any((shard.name, one.name) in used for shard in shards)
-            ),
+            unused_endpoints=tuple(one for one in endpoints if not any((shard.name, one) in used for shard in shards)),
         )
 
 
