@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
 
+from sim.core.names import BacklogName
 from sim.model import CallPolicy, Service
 from sim.model.messaging import Consumption
 from sim.model.steps.step import EndpointName
@@ -138,7 +138,10 @@ def describe_queues(variant: Variant) -> Iterator[QueueSummary]:
         for consumed in service.consumes:
             consumers[consumed.broker, consumed.queue].append((service, consumed))
     for broker in variant.model.services:
-        for queue, rules in broker.broker.queues.items() if broker.broker else ():
+        queues = broker.broker.queues if broker.broker else {}
+        # A broker without consumer groups has a queue for each shard of a consumer, named like a group's backlog.
+        written = {BacklogName.parse(f"{broker.name}.{name}").queue.name: rules for name, rules in queues.items()}
+        for queue, rules in written.items():
             settings = written_settings(rules, QUEUE_KEYS)
             if not consumers[broker.name, queue]:
                 yield QueueSummary(f"{broker.name}.{queue}", "", settings, None, None, {})
@@ -150,7 +153,6 @@ def describe_queues(variant: Variant) -> Iterator[QueueSummary]:
 def _describe_consumer(
     variant: Variant, service: Service, consumed: Consumption, queue_settings: dict[str, str]
 ) -> QueueSummary:
-    consumed = replace(consumed, queue=consumed.queue.removesuffix(f"/{service.name}"))  # a shard has its own queue
     retry = getattr(consumed.how, "retry", None)
     return QueueSummary(
         f"{consumed.broker}.{consumed.queue}",
