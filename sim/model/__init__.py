@@ -17,6 +17,7 @@ The other modules:
 - `claims`: Claims about a system's metrics, such as `shoppers.p99 < 400ms` or `p99 < 50% of no_cache`.
 - `clients`: Connection settings: client transports, client-side health checks, and the connection limits of servers.
 - `_default_health`: The endpoint that answers probes for a service that declares no endpoint `health`.
+- `_departures`: What a server does with a request whose caller has left.
 - `_effect_rules`: The rules that the business effects of each request must follow.
 - `_entries`: The services through which the users of regions enter a system.
 - `_regional_counts`: Divide the instances of a service among its regions.

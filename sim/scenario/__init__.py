@@ -6,6 +6,7 @@ saturation load. `diagnostics` lists settings that have no effect.
 - `_yaml`: Read and write YAML, with the line of every key.
 - `_sections`: The keys of each section of a scenario file.
 - `_variants`: Derive documents from a file: includes, variants, overrides and ranges.
+- `_profiles`: The defaults of products, and how they are merged under a service's own keys.
 - `_infrastructure`: Resolve nodes and networks, and place the instances.
 - `_calls`: Resolve what services do: steps, calls and queues.
 - `_resolution`: Validate a variant and assemble its `Model`.

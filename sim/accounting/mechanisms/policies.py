@@ -130,7 +130,7 @@ def copies(account: Account) -> Iterator[Resource]:
             yield MeasuredResource(tuple(sorted(below)), [single], priority, f"mirror of {name}")
 
 
-@mechanism("abandoned work", "protection", keys="call.on_timeout")
+@mechanism("abandoned work", "protection", keys="call.on_timeout service.when_caller_leaves")
 def abandoned_work(account: Account) -> Iterator[Resource]:
     decided = {name for name, service in account.services.items() if service.when_caller_leaves}
     unaware = [edge for edge in account.edges if not edge.policy.recalls and edge.to.service not in decided]

@@ -8,7 +8,7 @@ from functools import cache
 
 from sim.model.forms import CallPolicyForm
 from sim.model.forms.base import validate_form
-from sim.scenario._profiles.names import BUILT_IN, FOLDER
+from sim.scenario._sections.profile_names import BUILT_IN, FOLDER
 from sim.scenario._sections.profiles import ProfileForm
 from sim.scenario._yaml.reader import parse_yaml_value
 from sim.scenario._yaml.tree import YamlMapping, value_at, with_marks

@@ -11,7 +11,7 @@ from dataclasses import replace
 from sim.model.forms import unknown
 from sim.model.forms.base import resolve_name
 from sim.scenario._profiles.catalog import built_in_tree
-from sim.scenario._profiles.names import BUILT_IN
+from sim.scenario._sections.profile_names import BUILT_IN
 from sim.scenario._variants.kinds import service_node
 from sim.scenario._variants.patch import PatchProblems, apply_merge_patch
 from sim.scenario._yaml.tree import SourceMark, YamlMapping, copy_tree, value_at, with_marks, without_keys

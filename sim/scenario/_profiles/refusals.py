@@ -16,7 +16,7 @@ from sim.scenario._profiles.catalog import profile_chain
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.profiles import AcceptedForm, read_amount
 from sim.scenario._yaml.reader import parse_yaml_value
-from sim.scenario._yaml.tree import YamlList, YamlMapping
+from sim.scenario._yaml.tree import YamlList, YamlMapping, value_at
 from sim.scenario.notes import Caveat, _Clarification
 
 Rules = Mapping[str, AcceptedForm]
@@ -65,8 +65,8 @@ def _rules_at(form: ScenarioForm, path: KeyPath) -> Iterator[tuple[str, Accepted
         products += [store.kind] if store else []
     for product in dict.fromkeys(products):
         yield from _rules_by_product().get(product, {}).items()
-    entry = {"services": form.services, "traffic": form.traffic}.get(path[0], {}).get(path[1])
-    for _, profile in profile_chain(entry.profile if entry and path[2:] else None, form.profiles):
+    name = value_at(form.given, (*path[:2], "profile")) if path[0] in ("services", "traffic") else None
+    for _, profile in profile_chain(name, form.profiles):
         yield from profile.accepts.items()
 
 

@@ -3,6 +3,8 @@
 - `document`: The schema of a scenario file: its sections, keys, defaults and shorthands.
 - `call_layers`: The blocks of a scenario from which the policy of a call was merged.
 - `services`: The scenario section `services`.
+- `profiles`: The scenario section `profiles`, whose entries have the form of the built-in profiles.
+- `profile_names`: The names of the built-in profiles, and the key `profile` that selects one.
 - `instances`: The key `instances` of a service: a number, or a number for each region.
 - `service_parts`: The forms and field types of the values inside a service: endpoints, concurrency, consumers,
   channels and probes.

@@ -8,19 +8,20 @@ from typing import Annotated
 from sim.core.parameters import Parameter
 from sim.model.forms import CallPolicyForm, Form, MistakeError, MistakesError, show, unknown
 from sim.model.forms.base import InputProblem, fields_by_key, rename_keys
-from sim.model.forms.fields import Text, choice_field, custom_parser_metadata, declare_optional, require
+from sim.model.forms.fields import DURATION_OR_ZERO, Text, choice_field, custom_parser_metadata, declare_optional, require
 from sim.model.forms.parameters import read_value, value_schema
 from sim.model.forms.schemas import any_of
 from sim.scenario._sections.services import ServiceForm
 
+_COUNT = Parameter("number", at_least=0.0)
+
 
 def read_amount(value: object) -> float:
     """Read a count, or a duration in seconds. Raises: MistakeError."""
-    kind = "duration" if isinstance(value, str) else "number"
-    return float(read_value(Parameter(kind, at_least=0.0), value))
+    return float(read_value(DURATION_OR_ZERO if isinstance(value, str) else _COUNT, value))
 
 
-_AMOUNT_SCHEMA = any_of(*(value_schema(Parameter(kind, at_least=0.0)) for kind in ("number", "duration")))
+_AMOUNT_SCHEMA = any_of(value_schema(_COUNT), value_schema(DURATION_OR_ZERO))
 Amount = Annotated[float, *custom_parser_metadata(read_amount, _AMOUNT_SCHEMA)]
 
 

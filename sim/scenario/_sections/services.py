@@ -62,11 +62,11 @@ from sim.model.machines import (
 )
 from sim.model.steps._process import BACKGROUND, OWN_ENDPOINT, PROCESSES, coroutines_in
 from sim.model.steps.batch import Batching
-from sim.scenario._profiles.names import BUILT_IN, ProfileName
 from sim.scenario._sections import fan_out  # noqa: F401 (registers its steps)
 from sim.scenario._sections.instances import InstanceCount, read_counts_by_region
 from sim.scenario._sections.machines import MAX_NODES
 from sim.scenario._sections.processors import CoresField, SchedulerField
+from sim.scenario._sections.profile_names import BUILT_IN, ProfileName
 from sim.scenario._sections.service_parts import (
     SLOWDOWN,
     ChannelForm,

@@ -39,8 +39,8 @@ from sim.model.forms.schemas import (
     schema_reference,
 )
 from sim.model.forms.weights import Priorities, Weight, read_weight, shares_schema
-from sim.scenario._profiles.names import ProfileName
 from sim.scenario._sections.long_lived import LongLivedForm
+from sim.scenario._sections.profile_names import ProfileName
 from sim.systems._workloads.base import WORKLOADS
 
 

@@ -10,7 +10,7 @@ from sim.ui.cli.output import print_json
 def find_profile(written: str) -> str | None:
     """Return the name of the built-in profile that a word means, if any."""
     from sim.model.forms.base import resolve_name
-    from sim.scenario._profiles.names import BUILT_IN
+    from sim.scenario._sections.profile_names import BUILT_IN
 
     name = resolve_name(written, dict.fromkeys(BUILT_IN))
     return name if name in BUILT_IN else None

@@ -155,7 +155,7 @@ def _kind_description(name: str, kind: type) -> str:
 def _profile_entries() -> Iterator[CatalogEntry]:
     from sim.model.forms.scalar import to_inline_yaml
     from sim.scenario._profiles.catalog import built_in_profile, built_in_tree
-    from sim.scenario._profiles.names import BUILT_IN
+    from sim.scenario._sections.profile_names import BUILT_IN
 
     for name in BUILT_IN:
         profile, tree = built_in_profile(name), built_in_tree(name)
@@ -323,7 +323,7 @@ def _folder_to_list(given: str) -> Path:
     from sim.core.errors import DsimError
     from sim.model.filters import FILTERS
     from sim.model.forms import suggestion
-    from sim.scenario._profiles.names import BUILT_IN
+    from sim.scenario._sections.profile_names import BUILT_IN
 
     if Path(given).is_dir():
         return Path(given)

@@ -10,7 +10,7 @@ from functools import cache
 from typing import Any, TypeAlias
 
 from sim.scenario._profiles.catalog import written_client_keys, written_service_keys
-from sim.scenario._profiles.names import BUILT_IN
+from sim.scenario._sections.profile_names import BUILT_IN
 from sim.scenario.gallery import FIRST, gallery_scenarios
 
 OUTLINE_FILE = "schema-outline.json"

@@ -13,7 +13,7 @@ from sim.core.errors import ScenarioErrors
 from sim.model import Threads
 from sim.model.steps.step import calls_in
 from sim.scenario._profiles.catalog import built_in_profile, written_client_keys, written_service_keys
-from sim.scenario._profiles.names import BUILT_IN
+from sim.scenario._sections.profile_names import BUILT_IN
 from sim.scenario.diagnostics import scenario_notes
 from sim.scenario.resolved import model_to_plain_data
 

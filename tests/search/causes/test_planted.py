@@ -16,8 +16,8 @@ from tests.search.causes.planted import MECHANISMS, score, tally
 
 CANNOT_DELAY = {
     "scenario": " ".join([*TEXTS, *FILE_ONLY, "scenario run judge_by prices invariants recorded include design"])
-    + " nodes defaults services stores",  # their own keys are checked
-    "service": "calls endpoints steps",  # likewise
+    + " nodes defaults profiles services stores",  # their own keys are checked
+    "service": "calls endpoints profile steps",  # likewise
     "step": "read_model",  # it only counts stale reads
     "store": "flush hint_window retention_check tables data",  # they concern data, not requests
 }

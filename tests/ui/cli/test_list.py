@@ -17,7 +17,7 @@ from sim.model.filters.clients import CLIENTS
 from sim.model.forms import STEP_FORMS
 from sim.model.forms.clients import TRANSPORTS
 from sim.model.limits import LIMITS
-from sim.scenario._profiles.names import BUILT_IN
+from sim.scenario._sections.profile_names import BUILT_IN
 from sim.scenario.gallery import gallery_scenarios
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.rollouts import STRATEGIES

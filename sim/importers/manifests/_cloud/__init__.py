@@ -1,1 +1,1 @@
-"""Read the deployments of hosted platforms: Procfiles, ECS and Terraform."""
+"""Read the deployments that have no host names of their own: Procfiles, ECS, Terraform, and a proxy's file alone."""

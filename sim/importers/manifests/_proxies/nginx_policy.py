@@ -30,7 +30,7 @@ class Addresses(NamedTuple):
 
     lines: int
     """The number of `server` lines that name the service."""
-    count: int
+    total: int
     """The number of different addresses in the upstream."""
     are_replicas: bool
     """Whether each replica has an address, as in Compose. A Kubernetes Service has one for all."""
@@ -112,7 +112,7 @@ def _retry(module: str, settings: Settings, addresses: Addresses, where: str) ->
     retry: dict[str, object] = {}
     attempts = _count(limit)
     if addresses.lines > 1 or not addresses.are_replicas:
-        attempts = min(addresses.lines * addresses.count, attempts or MAX_ATTEMPTS)
+        attempts = min(addresses.lines * addresses.total, attempts or MAX_ATTEMPTS)
     if attempts is not None:
         retry["attempts"] = min(attempts, MAX_ATTEMPTS)
     if conditions:

@@ -9,7 +9,7 @@ from sim.model.forms.fields import custom_parser_metadata, read_identifier
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA
 from sim.model.forms.schemas import any_of, choices_schema
 
-FOLDER = Path(__file__).with_name("products")
+FOLDER = Path(__file__).parents[1] / "_profiles" / "products"
 BUILT_IN = tuple(sorted(file.stem for file in FOLDER.glob("*.yaml")))
 
 ProfileName = Annotated[
