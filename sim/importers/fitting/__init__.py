@@ -11,5 +11,6 @@
 - `_from_traces`: Describe a system from its traces.
 - `_from_metrics`: Describe a system from manifests and metrics.
 - `_products`: Add the profiles of worker programs, and the service registry.
+- `_profiles`: Reconcile a fitted service with the defaults of its profile.
 - `_corrected_values`: Write the scenario keys that the user corrected into a fitted scenario.
 """

@@ -17,15 +17,18 @@ from tests.search.causes.planted import MECHANISMS, score, tally
 CANNOT_DELAY = {
     "scenario": " ".join([*TEXTS, *FILE_ONLY, "scenario run judge_by prices invariants recorded include design"])
     + " nodes defaults profiles services stores",  # their own keys are checked
-    "service": "calls endpoints profile steps",  # likewise
+    "service": "calls endpoints profile steps stored",  # likewise; `stored` has only a price
     "step": "read_model",  # it only counts stale reads
-    "store": "flush hint_window retention_check tables data",  # they concern data, not requests
+    "store": "flush hint_window retention_check tables data stored",  # they concern data, not requests
 }
 ONLY_THROUGH_ANOTHER = {
     "step": "behaviour coroutine",  # their calls, cores and workers
-    "service": "process stateful",  # likewise; the loss of a node
+    "service": "process stateful origin hits "  # likewise; the loss of a node; the calls to the origin
+    "region edge provider",  # the links to their places, and the faults there
     "node": "clock first_zone",  # timeouts; faults
     "store": "nodes controller_nodes coordinator_nodes dcs_nodes sentinel_nodes brokers coordinators servers wal "
+    # The places and sizes of its servers, for which links and the CPU are reported:
+    "region primary per cores "
     # It raises an exception in a process, whose failure is reported:
     "max_message_size "
     # Details of a failover, for which the fault and the main timers are reported:

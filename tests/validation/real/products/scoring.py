@@ -31,6 +31,23 @@ def read_measurements(name):
 def simulate(scenario):
     """Return the verdict on the second design, and each design's mean figures as the real runs compute them."""
     results = sim.run(sim.load({"run": RUN} | scenario), workers=1)
+    [verdict] = results.compare().overall.values()
+    return verdict.word, (job_figures if "stores" in scenario else request_figures)(results)
+
+
+def job_figures(results):
+    jobs = results.flows().query("kind == 'job'").groupby("variant", sort=False, observed=True)
+    return {
+        name: {
+            "failed_pct": 100 * (1 - flow.ok.sum() / flow.offered.sum()),
+            "p50_ms": 1000 * flow.latency_p50_ok_s.mean(),
+            "p99_ms": 1000 * flow.latency_p99_ok_s.mean(),
+        }
+        for name, flow in jobs
+    }
+
+
+def request_figures(results):
     designs = {}
     measured = results.requests().query("2 <= intended_s < 40")
     for name, requests in measured.groupby("variant", sort=False, observed=True):
@@ -40,8 +57,7 @@ def simulate(scenario):
             "p50_ms": 1000 * latencies_s.quantile(0.5, "lower").mean(),
             "p99_ms": 1000 * latencies_s.quantile(0.99, "lower").mean(),
         }
-    [verdict] = results.compare().overall.values()
-    return verdict.word, designs
+    return designs
 
 
 def real_verdict(designs):
