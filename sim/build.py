@@ -112,6 +112,7 @@ def cached(
     *,
     steps: Sequence[Step],
     hits: Number | str | None = None,
+    refills_in: Duration | None = None,
     ttl: Literal['none'] | Duration | None = None,
     size: Number | str | None = None,
     by: str | None = None,
@@ -125,12 +126,13 @@ def cached(
         in_: the name of the cache in `stores`; in YAML e.g. `hot`
         steps: the steps that run on a miss; in YAML e.g. `[{call: db.read}]`
         hits: a known hit ratio; in YAML e.g. `85%`
+        refills_in: with `hits`: after a server restarts, its hit ratio rises from 0 to `hits` in this time; in YAML e.g. `1min`
         ttl: time to live of an entry; in YAML e.g. `5min`
         size: the size of an entry; in YAML e.g. `20kB`
         by: which of the request's named `keys` it uses; in YAML e.g. `product`
         table: the name of its entries, by which blocks share them and `delete` selects them; in YAML e.g. `pages`
     """
-    return cast("BuiltStep", step_value("cached", locals(), ('in', 'steps', 'hits', 'ttl', 'size', 'by', 'table')))
+    return cast("BuiltStep", step_value("cached", locals(), ('in', 'steps', 'hits', 'refills_in', 'ttl', 'size', 'by', 'table')))
 
 
 def call(

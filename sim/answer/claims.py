@@ -39,7 +39,9 @@ def checked_claim_lines(checked: CheckResult) -> list[ClaimLine]:
     lines = []
     for judged in checked.judged:
         name = f"{judged.variant}: {judged.claim.text}" if several else judged.claim.text
-        omissions = checked.scenario.models[judged.variant].billing.omissions_text if judged.claim.metric == "cost" else ""
+        omissions = (
+            checked.scenario.models[judged.variant].billing.omissions_text if judged.claim.metric == "cost" else ""
+        )
         text = "; ".join(filter(None, (claim_text(judged, several=several), omissions)))
         lines.append(ClaimLine(judged.status, name, text))
     return lines

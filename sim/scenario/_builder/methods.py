@@ -11,7 +11,7 @@ from abc import ABC, abstractmethod
 from sim.scenario._builder.arguments import UNCHANGED, given_keys
 
 if TYPE_CHECKING:
-    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, DesignForm, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureOutageDict, FaultPatch, Filters, FromForm, Group, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MessageSize, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RolloutReshardDict, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, Sharding, SloForm, Step, Stick, StorePatch, Strategy, Subset, SwitchForm, SystemOriginsEntryDict, SystemUnknownsEntryDict, Targets, TrafficFormPatch, Transport, UserCode, WorkersForm, Workload
+    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, DesignForm, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureErrorsDict, FailureOutageDict, FaultPatch, Filters, FromForm, Group, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MessageSize, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, ProfileForm, ProfileFormPatch, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RolloutReshardDict, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, Sharding, SloForm, Step, Stick, StorePatch, Strategy, Subset, SwitchForm, SystemOriginsEntryDict, SystemUnknownsEntryDict, Targets, TrafficFormPatch, Transport, UserCode, WorkersForm, Workload
 
 
 class SystemMethods(ABC):
@@ -39,6 +39,7 @@ class SystemMethods(ABC):
         run: RunForm | None = None,
         network: NetworkForm | None = None,
         defaults: DefaultsForm | None = None,
+        profiles: Mapping[Any, ProfileForm] | None = None,
         registry: Registry | None = None,
         chaos: ChaosForm | None = None,
         prices: PricesForm | None = None,
@@ -63,7 +64,8 @@ class SystemMethods(ABC):
             judge_by: the metric that the question is about, as in claims: `p50`, or in your words `{p50: time of a job}`; in YAML e.g. `p50`
             run: how long and how often to simulate, what to record; in YAML e.g. `{duration: 1min, warmup: 10s}`
             network: latency, loss and bandwidth between nodes, zones and regions; in YAML e.g. `{across_zones: {latency: 1ms}}`
-            defaults: `calls:`, the default policy for all calls; in YAML e.g. `{calls: {timeout: 250ms}}`
+            defaults: `calls:`, the default policy for all calls, and `traffic:`, keys for all traffic classes; in YAML e.g. `{calls: {timeout: 250ms}}`
+            profiles: your own profiles, beside those of `dsim list profiles`; in YAML e.g. `{backend: {service: {keep_alive: 60s}}}`
             registry: how clients learn where services are; in YAML e.g. `{etcd: {members: 3}}`
             chaos: a random mix of faults; in YAML e.g. `{every: exponential(30s), lasting: exponential(5s), seed: 7}`
             prices: what nodes, cores, traffic and providers cost; in YAML e.g. `{nodes: {app: 280/month}}`
@@ -121,15 +123,17 @@ class SystemMethods(ABC):
         name: str,
         handler: UserCode | None = None,
         *,
+        profile: Literal['caddy', 'cdn', 'celery', 'envoy', 'go-net-http', 'grpc-go', 'grpc-python', 'gunicorn', 'gunicorn-gthread', 'haproxy', 'nginx', 'object-store', 'sidekiq', 'uvicorn'] | str | None = None,
         nodes: str | Sequence[str] | None = None,
         zone: str | None = None,
-        instances: Integer | str | None = None,
+        instances: Integer | str | Mapping[Any, Integer | str] | None = None,
         shards: Integer | str | Sharding | None = None,
         spare: Integer | str | None = None,
         autoscale: Scaler | None = None,
         cores: Number | str | Cgroup | None = None,
         scheduler: Literal['cpython', 'cpython@3.13', 'go', 'go@1.24', 'go@1.25', 'linux', 'linux@6.6', 'none'] | ServiceSchedulerDict | Scheduler | None = None,
         concurrency: Literal['event_loop', 'goroutines'] | ServiceConcurrencyDict | None = None,
+        when_caller_leaves: Literal['continue', 'skip_queued', 'stop'] | None = None,
         endpoints: Mapping[Any, Endpoint] | None = None,
         steps: Sequence[Step] | None = None,
         process: Process | None = None,
@@ -153,6 +157,7 @@ class SystemMethods(ABC):
         start: ServiceStartDict | None = None,
         stop: ServiceStopDict | None = None,
         disruption_budget: ServiceDisruptionBudgetDict | None = None,
+        stateful: bool | str | None = None,
         readiness_probe: Literal['none'] | ServiceReadinessProbeDict | None = None,
         liveness_probe: Literal['none'] | ServiceLivenessProbeDict | None = None,
         startup_probe: Literal['none'] | ServiceLivenessProbeDict | None = None,
@@ -171,20 +176,28 @@ class SystemMethods(ABC):
         leader_elected: ElectedForm | None = None,
         channels: Mapping[Any, ChannelForm] | None = None,
         workers: Mapping[Any, WorkersForm] | None = None,
+        region: str | None = None,
+        edge: bool | str | None = None,
+        origin: str | None = None,
+        hits: Number | str | None = None,
+        provider: bool | str | None = None,
+        stored: Number | str | None = None,
     ) -> str:
         """Add an entry to `services` (the services of the system), and return its name.
 
         Args:
             handler: a generator function that handles every request
+            profile: the product whose defaults apply, unless other keys override them: see `dsim list profiles`; in YAML e.g. `uvicorn`
             nodes: the service's placement: the node group that it runs on, or a list of groups; in YAML e.g. `app`
             zone: the zone of the service's dedicated hosts; cannot be combined with `nodes`; in YAML e.g. `a`
-            instances: the number of instances, named `api-1`, `api-2` …; in YAML e.g. `3`
+            instances: the number of instances, named `api-1`, `api-2` …; or one for each region: `{us: 3, eu: 2}`; in YAML e.g. `3`
             shards: divides the keys among this many copies, NAME-s1, NAME-s2 …; or `{count: 16, by: ring}`; in YAML e.g. `4`
             spare: additional instances that are off until an autoscaler without `max` starts them; in YAML e.g. `4`
             autoscale: the autoscaler that starts and stops instances; in YAML e.g. `{kubernetes: {min: 2, max: 8, cpu: 60%}}`
             cores: the CPU that one instance may use: whole cores, or a container's `{request: 100m, limit: 500m}`; in YAML e.g. `2`
             scheduler: time slicing of CPU bursts, as in `go`, `linux` or `cpython`; `none`: bursts share the cores evenly; in YAML e.g. `go`
             concurrency: how an instance serves several requests; in YAML e.g. `event_loop`
+            when_caller_leaves: what it does with a request whose caller has timed out or died: `continue`, `skip_queued` or `stop`; in YAML e.g. `stop`
             endpoints: mapping of names to lists of steps; in YAML e.g. `{read: [{cpu: 2ms}, {io: 5ms}]}`
             steps: in YAML e.g. `[{cpu: 2ms}, {io: 5ms}]`
             process: a subclass of `sim.Process`, whose coroutines are the endpoints; steps precede or enclose them; in YAML e.g. `none`
@@ -208,6 +221,7 @@ class SystemMethods(ABC):
             start: how an instance starts after a crash, or as a spare; in YAML e.g. `{boot: 5s}`
             stop: how an instance shuts down when it is told to stop; in YAML e.g. `{pre_stop: 5s, grace: 30s}`
             disruption_budget: how many instances must stay ready during a node `drain`; in YAML e.g. `{max_unavailable: 1}`
+            stateful: it is a StatefulSet, whose pods Kubernetes does not replace while their node is lost; in YAML e.g. `True`
             readiness_probe: with `registry: kubernetes`: an instance that fails this probe gets no requests; in YAML e.g. `{period: 5s, failures: 2}`
             liveness_probe: restarts an instance that does not respond; in YAML e.g. `{period: 10s, failures: 3}`
             startup_probe: delays the other probes until a new instance responds; in YAML e.g. `{failures: 30}`
@@ -226,6 +240,12 @@ class SystemMethods(ABC):
             leader_elected: the instances elect a leader, which does the work; in YAML e.g. `{store: locks, lease: 10s}`
             channels: Go's channels in each instance; in YAML e.g. `{jobs: {buffer: 100}}`
             workers: the workers that receive from channels; in YAML e.g. `{resizers: {count: 4, range: jobs, steps: [{cpu: 5ms}]}}`
+            region: the region of all its instances, which are spread over its zones; in YAML e.g. `eu`
+            edge: one instance next to the users of each region, which survives an `outage` of that region; in YAML e.g. `True`
+            origin: the endpoint that it calls for the requests that miss; in YAML e.g. `media.get`
+            hits: the share of requests that it answers without its `origin`; in YAML e.g. `95%`
+            provider: whether someone else operates it, so that its instances cost nothing; in YAML e.g. `True`
+            stored: the data that it holds, for `prices.storage`; in YAML e.g. `200TB`
         """
         return self._add("services", given_keys(locals()))
 
@@ -254,6 +274,7 @@ class SystemMethods(ABC):
         bandwidth: str | None = None,
         health: Health | None = None,
         filters: Filters | None = None,
+        profile: Literal['caddy', 'cdn', 'celery', 'envoy', 'go-net-http', 'grpc-go', 'grpc-python', 'gunicorn', 'gunicorn-gthread', 'haproxy', 'nginx', 'object-store', 'sidekiq', 'uvicorn'] | str | None = None,
         key: Keys | Literal['connection'] | None = None,
         keys: Mapping[Any, Keys] | None = None,
         fields: Mapping[Any, Distribution | Number | str | Mapping[Any, Any]] | None = None,
@@ -290,6 +311,7 @@ class SystemMethods(ABC):
             bandwidth: the highest rate of each call; in `traffic`, the bandwidth of each client; in YAML e.g. `5Mbps`
             health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
             filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
+            profile: the client library whose call policy applies, unless other keys override it; in YAML e.g. `grpc-go`
             key: the distribution of request keys, for caches and hashing; with `over`, `connection` is the sending client; in YAML e.g. `zipf(100000)`
             keys: named keys of each request, which steps select with `by`; without `key`, the first is also that; in YAML e.g. `{user: uniform(100000), product: zipf(2000)}`
             fields: values that are drawn for each request, which a process gets as arguments; in YAML e.g. `{tokens: exponential(200)}`
@@ -319,6 +341,10 @@ class SystemMethods(ABC):
         common_cause: Number | str | None = None,
         clock_drift: Instances | None = None,
         by: Duration | None = None,
+        slow: Targets | None = None,
+        factor: Number | str | None = None,
+        errors: str | FailureErrorsDict | Sequence[str | FailureErrorsDict] | None = None,
+        share: Number | str | None = None,
         intercept: str | Sequence[str] | None = None,
         from_: Group | None = None,
         to: Group | None = None,
@@ -349,8 +375,6 @@ class SystemMethods(ABC):
         graceful: bool | str | None = None,
         rolling_restart: str | None = None,
         every: Duration | None = None,
-        slow: Targets | None = None,
-        factor: Number | str | None = None,
         slow_disk: Nodes | None = None,
         stress: Nodes | None = None,
         cores: Number | str | None = None,
@@ -369,6 +393,10 @@ class SystemMethods(ABC):
             common_cause: the share of each target's failures that affect all targets at once; in YAML e.g. `10%`
             clock_drift: the clocks and timers of a process run fast or slow; in YAML e.g. `api-1`
             by: how far ahead; in YAML e.g. `-500ms`
+            slow: its cores are slow: a gray failure; in YAML e.g. `app-2`
+            factor: the target runs at this fraction of its speed; in YAML e.g. `0.2`
+            errors: its requests fail at once; in YAML e.g. `api-1`
+            share: the share of its requests that fail; in YAML e.g. `30%`
             intercept: the endpoint, or a store's command; in YAML e.g. `vote`
             from_: the senders; in YAML e.g. `{zone: a}`
             to: the receivers; in YAML e.g. `{zone: b}`
@@ -399,8 +427,6 @@ class SystemMethods(ABC):
             graceful: each instance is told to stop first; in YAML e.g. `true`
             rolling_restart: the service whose instances restart one after the other; in YAML e.g. `api`
             every: time from one to the next; in YAML e.g. `30s`
-            slow: its cores are slow: a gray failure; in YAML e.g. `app-2`
-            factor: the target runs at this fraction of its speed; in YAML e.g. `0.2`
             slow_disk: its disk is slow; in YAML e.g. `db-1`
             stress: a neighbour takes CPU time; in YAML e.g. `app-2`
             cores: how many cores it wants; in YAML e.g. `2`
@@ -440,6 +466,7 @@ class SystemMethods(ABC):
         nodes: Mapping[Any, PoolFormPatch | None] | None = UNCHANGED,
         network: NetworkFormPatch | None = UNCHANGED,
         defaults: DefaultsFormPatch | None = UNCHANGED,
+        profiles: Mapping[Any, ProfileFormPatch | None] | None = UNCHANGED,
         services: Mapping[Any, ServiceFormPatch | None] | None = UNCHANGED,
         registry: RegistryPatch | None = UNCHANGED,
         stores: Mapping[Any, StorePatch | None] | None = UNCHANGED,
@@ -450,7 +477,7 @@ class SystemMethods(ABC):
         prices: PricesFormPatch | None = UNCHANGED,
         effects: EffectsFormPatch | None = UNCHANGED,
         invariants: Sequence[Literal['fencing', 'linearizable', 'raft', 'swim', 'views']] | None = UNCHANGED,
-        replace: Literal['chaos', 'checks', 'defaults', 'effects', 'failures', 'invariants', 'network', 'nodes', 'prices', 'registry', 'rollouts', 'run', 'services', 'stores', 'title', 'traffic'] | Sequence[Literal['chaos', 'checks', 'defaults', 'effects', 'failures', 'invariants', 'network', 'nodes', 'prices', 'registry', 'rollouts', 'run', 'services', 'stores', 'title', 'traffic']] = UNCHANGED,
+        replace: Literal['chaos', 'checks', 'defaults', 'effects', 'failures', 'invariants', 'network', 'nodes', 'prices', 'profiles', 'registry', 'rollouts', 'run', 'services', 'stores', 'title', 'traffic'] | Sequence[Literal['chaos', 'checks', 'defaults', 'effects', 'failures', 'invariants', 'network', 'nodes', 'prices', 'profiles', 'registry', 'rollouts', 'run', 'services', 'stores', 'title', 'traffic']] = UNCHANGED,
     ) -> str:
         """Add an entry to `variants` (alternatives to compare), and return its name.
 
@@ -461,7 +488,8 @@ class SystemMethods(ABC):
             title: free text, or a list of lines
             nodes: machines, in groups
             network: latency, loss and bandwidth between nodes, zones and regions
-            defaults: `calls:`, the default policy for all calls
+            defaults: `calls:`, the default policy for all calls, and `traffic:`, keys for all traffic classes
+            profiles: your own profiles, beside those of `dsim list profiles`
             services: the services of the system
             registry: how clients learn where services are
             stores: built-in servers: locks, caches, queues, databases

@@ -20,6 +20,20 @@ Number: TypeAlias = "float | np.floating[Any] | Integer"
 Duration: TypeAlias = "str | timedelta | np.timedelta64"
 Array: TypeAlias = "np.ndarray[Any, Any]"
 UserCode: TypeAlias = "Extension | Callable[..., Any]"
+AcceptedForm: TypeAlias = "AcceptedFormDict"
+AcceptedFormDict = TypedDict("AcceptedFormDict", {
+    "at_least": "Number | str | Duration",
+    "at_most": "Number | str | Duration",
+    "because": "str | Sequence[str]",
+    "multiple_of": "Number | str | Duration",
+}, total=False)
+AcceptedFormPatch: TypeAlias = "AcceptedFormPatchDict"
+AcceptedFormPatchDict = TypedDict("AcceptedFormPatchDict", {
+    "at_least": "Number | str | Duration | None",
+    "at_most": "Number | str | Duration | None",
+    "because": "str | Sequence[str] | None",
+    "multiple_of": "Number | str | Duration | None",
+}, total=False)
 Arrivals: TypeAlias = "BuiltArrivals | Duration | ArrivalsDict"
 ArrivalsClosedDict = TypedDict("ArrivalsClosedDict", {
     "convoy": "bool | str",
@@ -743,6 +757,7 @@ CachedSettingsFormDict = TypedDict("CachedSettingsFormDict", {
     "by": "str",
     "hits": "Number | str",
     "in": "str",
+    "refills_in": "Duration",
     "size": "Number | str",
     "steps": "Sequence[Step]",
     "table": "str",
@@ -826,6 +841,7 @@ CassandraDict = TypedDict("CassandraDict", {
     "concurrency": "Integer | str",
     "coordinator_nodes": "str | Sequence[str]",
     "coordinators": "Integer | str",
+    "cores": "Number | str",
     "data": "Mapping[Any, Any]",
     "down_after": "Duration",
     "hint_window": "Literal['none'] | Duration",
@@ -853,8 +869,10 @@ CassandraDict = TypedDict("CassandraDict", {
     "read_io": "Distribution",
     "read_repair": "Literal['blocking', 'none']",
     "read_timeout": "Duration",
+    "region": "str",
     "replication_factor": "Integer | str",
     "speculative_retry": "Literal['all', 'always', 'none'] | Duration | str",
+    "stored": "Number | str",
     "write_consistency": """Literal[
         'ALL',
         'LOCAL_ONE',
@@ -885,6 +903,7 @@ CassandraPatchDict = TypedDict("CassandraPatchDict", {
     "concurrency": "Integer | str | None",
     "coordinator_nodes": "str | Sequence[str] | None",
     "coordinators": "Integer | str | None",
+    "cores": "Number | str | None",
     "data": "Mapping[Any, Any] | None",
     "down_after": "Duration | None",
     "hint_window": "Literal['none'] | Duration | None",
@@ -912,8 +931,10 @@ CassandraPatchDict = TypedDict("CassandraPatchDict", {
     "read_io": "DistributionPatch | None",
     "read_repair": "Literal['blocking', 'none'] | None",
     "read_timeout": "Duration | None",
+    "region": "str | None",
     "replication_factor": "Integer | str | None",
     "speculative_retry": "Literal['all', 'always', 'none'] | Duration | str | None",
+    "stored": "Number | str | None",
     "write_consistency": """Literal[
         'ALL',
         'LOCAL_ONE',
@@ -989,6 +1010,7 @@ ConsulDict = TypedDict("ConsulDict", {
     "data": "Mapping[Any, Any]",
     "deregister_critical_after": "Literal['none'] | Duration",
     "failures_before_critical": "Integer | str",
+    "ignore_empty": "bool | str",
     "interval": "Duration",
     "leader_region": "str",
     "leader_zone": "str",
@@ -1011,6 +1033,7 @@ ConsulPatchDict = TypedDict("ConsulPatchDict", {
     "data": "Mapping[Any, Any] | None",
     "deregister_critical_after": "Literal['none'] | Duration | None",
     "failures_before_critical": "Integer | str | None",
+    "ignore_empty": "bool | str | None",
     "interval": "Duration | None",
     "leader_region": "str | None",
     "leader_zone": "str | None",
@@ -1043,10 +1066,12 @@ CrashStepFormDict = TypedDict("CrashStepFormDict", {
 DefaultsForm: TypeAlias = "DefaultsFormDict"
 DefaultsFormDict = TypedDict("DefaultsFormDict", {
     "calls": "CallPolicyForm",
+    "traffic": "TrafficDefaultsForm",
 }, total=False)
 DefaultsFormPatch: TypeAlias = "DefaultsFormPatchDict"
 DefaultsFormPatchDict = TypedDict("DefaultsFormPatchDict", {
     "calls": "CallPolicyFormPatch | None",
+    "traffic": "TrafficDefaultsFormPatch | None",
 }, total=False)
 DesignForm: TypeAlias = "DesignFormDict"
 DesignFormDict = TypedDict("DesignFormDict", {
@@ -1302,6 +1327,7 @@ DnsDict = TypedDict("DnsDict", {
     "attempts": "Integer | str",
     "cache": "Literal['node', 'shared']",
     "health": "Health",
+    "ignore_empty": "bool | str",
     "keep": "Literal['forever', 'ttl'] | Duration",
     "members": "Integer | str",
     "minimum_ttl": "Duration",
@@ -1319,6 +1345,7 @@ DnsPatchDict = TypedDict("DnsPatchDict", {
     "attempts": "Integer | str | None",
     "cache": "Literal['node', 'shared'] | None",
     "health": "HealthPatch | None",
+    "ignore_empty": "bool | str | None",
     "keep": "Literal['forever', 'ttl'] | Duration | None",
     "members": "Integer | str | None",
     "minimum_ttl": "Duration | None",
@@ -1494,6 +1521,7 @@ EtcdDict = TypedDict("EtcdDict", {
     "data": "Mapping[Any, Any]",
     "election": "Duration",
     "heartbeat": "Duration",
+    "ignore_empty": "bool | str",
     "keep_alive": "Literal['none'] | Duration",
     "keep_alive_timeout": "Duration",
     "leader_region": "str",
@@ -1514,6 +1542,7 @@ EtcdPatchDict = TypedDict("EtcdPatchDict", {
     "data": "Mapping[Any, Any] | None",
     "election": "Duration | None",
     "heartbeat": "Duration | None",
+    "ignore_empty": "bool | str | None",
     "keep_alive": "Literal['none'] | Duration | None",
     "keep_alive_timeout": "Duration | None",
     "leader_region": "str | None",
@@ -1535,6 +1564,7 @@ EurekaDict = TypedDict("EurekaDict", {
     "evict": "Duration",
     "expected_renewal": "Duration",
     "fetch": "Duration",
+    "ignore_empty": "bool | str",
     "lease": "Duration",
     "nodes": "str | Sequence[str]",
     "register_after": "Duration",
@@ -1552,6 +1582,7 @@ EurekaPatchDict = TypedDict("EurekaPatchDict", {
     "evict": "Duration | None",
     "expected_renewal": "Duration | None",
     "fetch": "Duration | None",
+    "ignore_empty": "bool | str | None",
     "lease": "Duration | None",
     "nodes": "str | Sequence[str] | None",
     "register_after": "Duration | None",
@@ -1567,6 +1598,14 @@ FailForm: TypeAlias = "FailFormDict"
 FailFormDict = TypedDict("FailFormDict", {
     "draw": "Literal['attempt', 'request']",
     "fail": "Number | str",
+}, total=False)
+FailureErrorsDict = TypedDict("FailureErrorsDict", {
+    "instance": "str",
+    "leader": "str",
+    "node": "str",
+    "rack": "str",
+    "region": "str",
+    "zone": "str",
 }, total=False)
 FailureOutageDict = TypedDict("FailureOutageDict", {
     "rack": "str",
@@ -1645,6 +1684,7 @@ FaultPatchDict = TypedDict("FaultPatchDict", {
     "dns_outage": "str | Sequence[str] | None",
     "drain": "str | Sequence[str] | None",
     "duplicate": "Number | str | None",
+    "errors": "str | FaultPatchErrorsDict | Sequence[str | FailureErrorsDict] | None",
     "every": "Duration | None",
     "factor": "Number | str | None",
     "fate": "Literal['drop', 'hold', 'repeat'] | None",
@@ -1670,12 +1710,21 @@ FaultPatchDict = TypedDict("FaultPatchDict", {
     "reply": "bool | str | None",
     "restart": "InstancesPatch | None",
     "rolling_restart": "str | None",
+    "share": "Number | str | None",
     "skip": "Integer | str | None",
     "slow": "TargetsPatch | None",
     "slow_disk": "NodesPatch | None",
     "stress": "NodesPatch | None",
     "to": "GroupPatch | None",
     "within": "Duration | None",
+}, total=False)
+FaultPatchErrorsDict = TypedDict("FaultPatchErrorsDict", {
+    "instance": "str | None",
+    "leader": "str | None",
+    "node": "str | None",
+    "rack": "str | None",
+    "region": "str | None",
+    "zone": "str | None",
 }, total=False)
 FaultPatchOutageDict = TypedDict("FaultPatchOutageDict", {
     "rack": "str | None",
@@ -1700,6 +1749,7 @@ GoMicro: TypeAlias = "GoMicroDict"
 GoMicroDict = TypedDict("GoMicroDict", {
     "cache": "Duration",
     "expiry_events": "bool | str",
+    "ignore_empty": "bool | str",
     "interval": "Duration",
     "nodes": "str | Sequence[str]",
     "retry": "Duration",
@@ -1710,6 +1760,7 @@ GoMicroPatch: TypeAlias = "GoMicroPatchDict"
 GoMicroPatchDict = TypedDict("GoMicroPatchDict", {
     "cache": "Duration | None",
     "expiry_events": "bool | str | None",
+    "ignore_empty": "bool | str | None",
     "interval": "Duration | None",
     "nodes": "str | Sequence[str] | None",
     "retry": "Duration | None",
@@ -1951,12 +2002,15 @@ KafkaDict = TypedDict("KafkaDict", {
     "batch_cpu": "Duration",
     "brokers": "Integer | str",
     "controller_nodes": "str | Sequence[str]",
+    "cores": "Number | str",
     "cpu": "Duration",
     "flush": "Duration",
     "nodes": "str | Sequence[str]",
+    "region": "str",
     "replica_lag": "Duration",
     "retention_check": "Duration",
     "session_timeout": "Duration",
+    "stored": "Number | str",
     "topics": "Mapping[Any, KafkaTopicsEntryDict]",
 }, total=False)
 KafkaPatch: TypeAlias = "KafkaPatchDict"
@@ -1964,12 +2018,15 @@ KafkaPatchDict = TypedDict("KafkaPatchDict", {
     "batch_cpu": "Duration | None",
     "brokers": "Integer | str | None",
     "controller_nodes": "str | Sequence[str] | None",
+    "cores": "Number | str | None",
     "cpu": "Duration | None",
     "flush": "Duration | None",
     "nodes": "str | Sequence[str] | None",
+    "region": "str | None",
     "replica_lag": "Duration | None",
     "retention_check": "Duration | None",
     "session_timeout": "Duration | None",
+    "stored": "Number | str | None",
     "topics": "Mapping[Any, KafkaPatchTopicsEntryDict | None] | None",
 }, total=False)
 KafkaPatchTopicsEntryDict = TypedDict("KafkaPatchTopicsEntryDict", {
@@ -2061,32 +2118,38 @@ KubernetesDict = TypedDict("KubernetesDict", {
     "endpoint_batch": "Duration",
     "failures": "Integer | str",
     "grace": "Duration",
+    "ignore_empty": "bool | str",
     "lease": "Duration",
     "monitor": "Duration",
     "nodes": "str | Sequence[str]",
     "period": "Duration",
     "proxy_sync": "Duration",
     "relist": "Literal['none'] | Duration",
+    "reschedule": "bool | str",
     "servers": "Integer | str",
     "status_sync": "Duration",
     "successes": "Integer | str",
     "timeout": "Duration",
+    "toleration": "Duration",
 }, total=False)
 KubernetesPatch: TypeAlias = "KubernetesPatchDict"
 KubernetesPatchDict = TypedDict("KubernetesPatchDict", {
     "endpoint_batch": "Duration | None",
     "failures": "Integer | str | None",
     "grace": "Duration | None",
+    "ignore_empty": "bool | str | None",
     "lease": "Duration | None",
     "monitor": "Duration | None",
     "nodes": "str | Sequence[str] | None",
     "period": "Duration | None",
     "proxy_sync": "Duration | None",
     "relist": "Literal['none'] | Duration | None",
+    "reschedule": "bool | str | None",
     "servers": "Integer | str | None",
     "status_sync": "Duration | None",
     "successes": "Integer | str | None",
     "timeout": "Duration | None",
+    "toleration": "Duration | None",
 }, total=False)
 LeafSpineForm: TypeAlias = "LeafSpineFormDict"
 LeafSpineFormDict = TypedDict("LeafSpineFormDict", {
@@ -2605,23 +2668,31 @@ MatrixFormPatchDict = TypedDict("MatrixFormPatchDict", {
 Memcached: TypeAlias = "MemcachedDict"
 MemcachedDict = TypedDict("MemcachedDict", {
     "command": "Duration",
+    "cores": "Number | str",
     "data": "Mapping[Any, Any]",
     "growth": "Number | str",
     "largest_item": "Number | str",
     "memory": "Number | str",
     "nodes": "str | Sequence[str]",
+    "per": "Literal['region']",
+    "region": "str",
     "shards": "Integer | str | Sharding",
+    "stored": "Number | str",
     "threads": "Integer | str",
 }, total=False)
 MemcachedPatch: TypeAlias = "MemcachedPatchDict"
 MemcachedPatchDict = TypedDict("MemcachedPatchDict", {
     "command": "Duration | None",
+    "cores": "Number | str | None",
     "data": "Mapping[Any, Any] | None",
     "growth": "Number | str | None",
     "largest_item": "Number | str | None",
     "memory": "Number | str | None",
     "nodes": "str | Sequence[str] | None",
+    "per": "Literal['region'] | None",
+    "region": "str | None",
     "shards": "Integer | str | ShardingPatch | None",
+    "stored": "Number | str | None",
     "threads": "Integer | str | None",
 }, total=False)
 MessageSize: TypeAlias = "Number | str | MessageSizeDict"
@@ -2805,6 +2876,7 @@ Postgres: TypeAlias = "PostgresDict"
 PostgresDict = TypedDict("PostgresDict", {
     "accept_cpu": "Duration",
     "backlog": "Integer | str",
+    "cores": "Number | str",
     "data": "Mapping[Any, Any]",
     "dcs_nodes": "str | Sequence[str]",
     "deadlock_timeout": "Duration",
@@ -2816,11 +2888,14 @@ PostgresDict = TypedDict("PostgresDict", {
     "maximum_lag": "Number | str",
     "nodes": "str | Sequence[str]",
     "pgbouncer": "PostgresPgbouncerDict",
+    "primary": "str",
     "quorum": "Integer | str",
     "read_cpu": "Distribution",
-    "replicas": "Integer | str",
+    "region": "str",
+    "replicas": "Integer | str | Sequence[str]",
     "retry_timeout": "Duration",
     "shards": "Integer | str | Sharding",
+    "stored": "Number | str",
     "strict": "bool | str",
     "synchronous": "Literal['off', 'on', 'remote_apply', 'remote_write']",
     "tables": "Mapping[Any, PostgresTablesEntryDict]",
@@ -2833,6 +2908,7 @@ PostgresPatch: TypeAlias = "PostgresPatchDict"
 PostgresPatchDict = TypedDict("PostgresPatchDict", {
     "accept_cpu": "Duration | None",
     "backlog": "Integer | str | None",
+    "cores": "Number | str | None",
     "data": "Mapping[Any, Any] | None",
     "dcs_nodes": "str | Sequence[str] | None",
     "deadlock_timeout": "Duration | None",
@@ -2844,11 +2920,14 @@ PostgresPatchDict = TypedDict("PostgresPatchDict", {
     "maximum_lag": "Number | str | None",
     "nodes": "str | Sequence[str] | None",
     "pgbouncer": "PostgresPatchPgbouncerDict | None",
+    "primary": "str | None",
     "quorum": "Integer | str | None",
     "read_cpu": "DistributionPatch | None",
-    "replicas": "Integer | str | None",
+    "region": "str | None",
+    "replicas": "Integer | str | Sequence[str] | None",
     "retry_timeout": "Duration | None",
     "shards": "Integer | str | ShardingPatch | None",
+    "stored": "Number | str | None",
     "strict": "bool | str | None",
     "synchronous": "Literal['off', 'on', 'remote_apply', 'remote_write'] | None",
     "tables": "Mapping[Any, PostgresPatchTablesEntryDict | None] | None",
@@ -2881,24 +2960,50 @@ PostgresTablesEntryDict = TypedDict("PostgresTablesEntryDict", {
 }, total=False)
 PricesForm: TypeAlias = "PricesFormDict"
 PricesFormDict = TypedDict("PricesFormDict", {
+    "across_regions": "str",
     "across_zones": "str",
     "core": "str",
     "currency": "str | Sequence[str]",
+    "egress": "str | Mapping[Any, str]",
     "memory": "str",
     "nodes": "Mapping[Any, str]",
     "requests": "Mapping[Any, str]",
+    "storage": "str | Mapping[Any, str]",
 }, total=False)
 PricesFormPatch: TypeAlias = "PricesFormPatchDict"
 PricesFormPatchDict = TypedDict("PricesFormPatchDict", {
+    "across_regions": "str | None",
     "across_zones": "str | None",
     "core": "str | None",
     "currency": "str | Sequence[str] | None",
+    "egress": "str | Mapping[Any, str | None] | None",
     "memory": "str | None",
     "nodes": "Mapping[Any, str | None] | None",
     "requests": "Mapping[Any, str | None] | None",
+    "storage": "str | Mapping[Any, str | None] | None",
 }, total=False)
 Process: TypeAlias = "Literal['none'] | str | Mapping[Any, Any] | UserCode"
 ProcessPatch: TypeAlias = "Literal['none'] | str | Mapping[Any, Any] | UserCode"
+ProfileForm: TypeAlias = "ProfileFormDict"
+ProfileFormDict = TypedDict("ProfileFormDict", {
+    "accepts": "Mapping[Any, AcceptedForm]",
+    "client": "CallPolicyForm",
+    "description": "str | Sequence[str]",
+    "evidence": "Literal['documentation', 'measured']",
+    "service": "Mapping[Any, Any]",
+    "sources": "Sequence[str | Sequence[str]]",
+    "version": "str | Sequence[str]",
+}, total=False)
+ProfileFormPatch: TypeAlias = "ProfileFormPatchDict"
+ProfileFormPatchDict = TypedDict("ProfileFormPatchDict", {
+    "accepts": "Mapping[Any, AcceptedFormPatch | None] | None",
+    "client": "CallPolicyFormPatch | None",
+    "description": "str | Sequence[str] | None",
+    "evidence": "Literal['documentation', 'measured'] | None",
+    "service": "Mapping[Any, Any] | None",
+    "sources": "Sequence[str | Sequence[str]] | None",
+    "version": "str | Sequence[str] | None",
+}, total=False)
 PublishFormMapping: TypeAlias = "PublishFormMappingDict"
 PublishFormMappingDict = TypedDict("PublishFormMappingDict", {
     "by": "str",
@@ -2915,22 +3020,28 @@ PurgeFormDict = TypedDict("PurgeFormDict", {
 Rabbitmq: TypeAlias = "RabbitmqDict"
 RabbitmqDict = TypedDict("RabbitmqDict", {
     "consumer_timeout": "Literal['none'] | Duration",
+    "cores": "Number | str",
     "cpu": "Duration",
     "heartbeat": "Duration",
     "max_message_size": "Number | str",
     "nodes": "str | Sequence[str]",
     "queues": "Mapping[Any, RabbitmqQueuesEntryDict]",
     "reconnect": "Duration",
+    "region": "str",
+    "stored": "Number | str",
 }, total=False)
 RabbitmqPatch: TypeAlias = "RabbitmqPatchDict"
 RabbitmqPatchDict = TypedDict("RabbitmqPatchDict", {
     "consumer_timeout": "Literal['none'] | Duration | None",
+    "cores": "Number | str | None",
     "cpu": "Duration | None",
     "heartbeat": "Duration | None",
     "max_message_size": "Number | str | None",
     "nodes": "str | Sequence[str] | None",
     "queues": "Mapping[Any, RabbitmqPatchQueuesEntryDict | None] | None",
     "reconnect": "Duration | None",
+    "region": "str | None",
+    "stored": "Number | str | None",
 }, total=False)
 RabbitmqPatchQueuesEntryDict = TypedDict("RabbitmqPatchQueuesEntryDict", {
     "dead_letters": "Literal['none'] | str | None",
@@ -2951,8 +3062,20 @@ ReadModelForm: TypeAlias = "ReadModelFormDict"
 ReadModelFormDict = TypedDict("ReadModelFormDict", {
     "read_model": "ReadModelActionForm",
 }, total=False)
-ReconnectForm: TypeAlias = "ServiceConsumeEntryRetryBackoffDict"
-ReconnectFormPatch: TypeAlias = "ServiceFormPatchConsumeEntryRetryBackoffDict"
+ReconnectForm: TypeAlias = "ReconnectFormDict"
+ReconnectFormDict = TypedDict("ReconnectFormDict", {
+    "factor": "Number | str",
+    "initial": "Duration",
+    "jitter": "Literal['equal', 'full', 'none']",
+    "max": "Duration",
+}, total=False)
+ReconnectFormPatch: TypeAlias = "ReconnectFormPatchDict"
+ReconnectFormPatchDict = TypedDict("ReconnectFormPatchDict", {
+    "factor": "Number | str | None",
+    "initial": "Duration | None",
+    "jitter": "Literal['equal', 'full', 'none'] | None",
+    "max": "Duration | None",
+}, total=False)
 RecordForm: TypeAlias = "RecordFormDict"
 RecordFormDict = TypedDict("RecordFormDict", {
     "sample": "Number | str",
@@ -2970,6 +3093,7 @@ Redis: TypeAlias = "RedisDict"
 RedisCache: TypeAlias = "RedisCacheDict"
 RedisCacheDict = TypedDict("RedisCacheDict", {
     "command": "Duration",
+    "cores": "Number | str",
     "data": "Mapping[Any, Any]",
     "down_after": "Duration",
     "evict": """Literal[
@@ -2992,17 +3116,21 @@ RedisCacheDict = TypedDict("RedisCacheDict", {
     "min_replicas_to_write": "Integer | str",
     "node_timeout": "Duration",
     "nodes": "str | Sequence[str]",
+    "per": "Literal['region']",
     "quorum": "Integer | str",
+    "region": "str",
     "replicas": "Integer | str",
     "sentinel_nodes": "str | Sequence[str]",
     "sentinels": "Integer | str",
     "shards": "Integer | str",
+    "stored": "Number | str",
     "subscribe": "bool | str",
     "wait": "RedisCacheWaitDict",
 }, total=False)
 RedisCachePatch: TypeAlias = "RedisCachePatchDict"
 RedisCachePatchDict = TypedDict("RedisCachePatchDict", {
     "command": "Duration | None",
+    "cores": "Number | str | None",
     "data": "Mapping[Any, Any] | None",
     "down_after": "Duration | None",
     "evict": """Literal[
@@ -3025,11 +3153,14 @@ RedisCachePatchDict = TypedDict("RedisCachePatchDict", {
     "min_replicas_to_write": "Integer | str | None",
     "node_timeout": "Duration | None",
     "nodes": "str | Sequence[str] | None",
+    "per": "Literal['region'] | None",
     "quorum": "Integer | str | None",
+    "region": "str | None",
     "replicas": "Integer | str | None",
     "sentinel_nodes": "str | Sequence[str] | None",
     "sentinels": "Integer | str | None",
     "shards": "Integer | str | None",
+    "stored": "Number | str | None",
     "subscribe": "bool | str | None",
     "wait": "RedisCachePatchWaitDict | None",
 }, total=False)
@@ -3044,6 +3175,7 @@ RedisCacheWaitDict = TypedDict("RedisCacheWaitDict", {
 RedisDict = TypedDict("RedisDict", {
     "down_after": "Duration",
     "failover_timeout": "Duration",
+    "ignore_empty": "bool | str",
     "nodes": "str | Sequence[str]",
     "parallel_syncs": "Integer | str",
     "poll": "Duration",
@@ -3060,6 +3192,7 @@ RedisPatch: TypeAlias = "RedisPatchDict"
 RedisPatchDict = TypedDict("RedisPatchDict", {
     "down_after": "Duration | None",
     "failover_timeout": "Duration | None",
+    "ignore_empty": "bool | str | None",
     "nodes": "str | Sequence[str] | None",
     "parallel_syncs": "Integer | str | None",
     "poll": "Duration | None",
@@ -3074,23 +3207,29 @@ RedisPatchDict = TypedDict("RedisPatchDict", {
 }, total=False)
 Redlock: TypeAlias = "RedlockDict"
 RedlockDict = TypedDict("RedlockDict", {
+    "cores": "Number | str",
     "drift": "Number | str",
     "members": "Integer | str",
     "nodes": "str | Sequence[str]",
+    "region": "str",
     "request_timeout": "Duration",
     "retry_delay": "Duration",
     "retry_jitter": "Duration",
     "retry_limit": "Literal['none'] | Integer | str",
+    "stored": "Number | str",
 }, total=False)
 RedlockPatch: TypeAlias = "RedlockPatchDict"
 RedlockPatchDict = TypedDict("RedlockPatchDict", {
+    "cores": "Number | str | None",
     "drift": "Number | str | None",
     "members": "Integer | str | None",
     "nodes": "str | Sequence[str] | None",
+    "region": "str | None",
     "request_timeout": "Duration | None",
     "retry_delay": "Duration | None",
     "retry_jitter": "Duration | None",
     "retry_limit": "Literal['none'] | Integer | str | None",
+    "stored": "Number | str | None",
 }, total=False)
 Registry: TypeAlias = """Literal[
         'consul',
@@ -3251,7 +3390,7 @@ RetryEnvoyDict = TypedDict("RetryEnvoyDict", {
         'unavailable',
     ]]""",
     "retry_after": "bool | str",
-    "server": "Literal['another', 'any', 'once', 'untried', 'usual']",
+    "server": "Literal['another', 'any', 'once', 'same', 'untried', 'usual']",
 }, total=False)
 RetryPatch: TypeAlias = """Literal[
         'envoy',
@@ -3294,7 +3433,7 @@ RetryPatchEnvoyDict = TypedDict("RetryPatchEnvoyDict", {
         'unavailable',
     ]] | None""",
     "retry_after": "bool | str | None",
-    "server": "Literal['another', 'any', 'once', 'untried', 'usual'] | None",
+    "server": "Literal['another', 'any', 'once', 'same', 'untried', 'usual'] | None",
 }, total=False)
 RingForm: TypeAlias = "RingFormDict"
 RingFormDict = TypedDict("RingFormDict", {
@@ -3577,6 +3716,7 @@ ServiceConsumeEntryBatchDict = TypedDict("ServiceConsumeEntryBatchDict", {
     "wait": "Duration",
 }, total=False)
 ServiceConsumeEntryDict = TypedDict("ServiceConsumeEntryDict", {
+    "ack": "Literal['after', 'before']",
     "assignor": """Literal[
         'CooperativeStickyAssignor',
         'RangeAssignor',
@@ -3594,17 +3734,20 @@ ServiceConsumeEntryDict = TypedDict("ServiceConsumeEntryDict", {
     "concurrent": "Integer | str",
     "consumers": "Integer | str",
     "endpoint": "str",
-    "failed": "Literal['discard', 'requeue']",
+    "failed": "Literal['acknowledge', 'discard', 'requeue']",
     "group": "str",
     "heartbeat": "Duration",
     "max_poll_interval": "Duration",
     "max_poll_records": "Integer | str",
+    "on_stop": "Literal['finish', 'requeue', 'requeue_at_exit']",
     "prefetch": "Integer | str",
+    "prefetch_per_worker": "Literal['none'] | Integer | str",
     "reset": "Literal['earliest', 'latest']",
     "retries": "Integer | str",
     "retry": "Literal['none'] | ServiceConsumeEntryRetryDict",
     "session_timeout": "Duration",
     "static": "bool | str",
+    "stop_timeout": "Literal['none'] | Duration",
     "window": "ServiceConsumeEntryWindowDict",
 }, total=False)
 ServiceConsumeEntryRetryBackoffDict = TypedDict("ServiceConsumeEntryRetryBackoffDict", {
@@ -3612,6 +3755,8 @@ ServiceConsumeEntryRetryBackoffDict = TypedDict("ServiceConsumeEntryRetryBackoff
     "initial": "Duration",
     "jitter": "Literal['equal', 'full', 'none']",
     "max": "Duration",
+    "power": "Literal['none'] | Integer | str",
+    "spread": "Duration",
 }, total=False)
 ServiceConsumeEntryRetryDict = TypedDict("ServiceConsumeEntryRetryDict", {
     "attempts": "Integer | str",
@@ -3650,6 +3795,7 @@ ServiceFormPatchConsumeEntryBatchDict = TypedDict("ServiceFormPatchConsumeEntryB
     "wait": "Duration | None",
 }, total=False)
 ServiceFormPatchConsumeEntryDict = TypedDict("ServiceFormPatchConsumeEntryDict", {
+    "ack": "Literal['after', 'before'] | None",
     "assignor": """Literal[
         'CooperativeStickyAssignor',
         'RangeAssignor',
@@ -3667,17 +3813,20 @@ ServiceFormPatchConsumeEntryDict = TypedDict("ServiceFormPatchConsumeEntryDict",
     "concurrent": "Integer | str | None",
     "consumers": "Integer | str | None",
     "endpoint": "str | None",
-    "failed": "Literal['discard', 'requeue'] | None",
+    "failed": "Literal['acknowledge', 'discard', 'requeue'] | None",
     "group": "str | None",
     "heartbeat": "Duration | None",
     "max_poll_interval": "Duration | None",
     "max_poll_records": "Integer | str | None",
+    "on_stop": "Literal['finish', 'requeue', 'requeue_at_exit'] | None",
     "prefetch": "Integer | str | None",
+    "prefetch_per_worker": "Literal['none'] | Integer | str | None",
     "reset": "Literal['earliest', 'latest'] | None",
     "retries": "Integer | str | None",
     "retry": "Literal['none'] | ServiceFormPatchConsumeEntryRetryDict | None",
     "session_timeout": "Duration | None",
     "static": "bool | str | None",
+    "stop_timeout": "Literal['none'] | Duration | None",
     "window": "ServiceFormPatchConsumeEntryWindowDict | None",
 }, total=False)
 ServiceFormPatchConsumeEntryRetryBackoffDict = TypedDict("ServiceFormPatchConsumeEntryRetryBackoffDict", {
@@ -3685,6 +3834,8 @@ ServiceFormPatchConsumeEntryRetryBackoffDict = TypedDict("ServiceFormPatchConsum
     "initial": "Duration | None",
     "jitter": "Literal['equal', 'full', 'none'] | None",
     "max": "Duration | None",
+    "power": "Literal['none'] | Integer | str | None",
+    "spread": "Duration | None",
 }, total=False)
 ServiceFormPatchConsumeEntryRetryDict = TypedDict("ServiceFormPatchConsumeEntryRetryDict", {
     "attempts": "Integer | str | None",
@@ -3719,9 +3870,11 @@ ServiceFormPatchDict = TypedDict("ServiceFormPatchDict", {
     "cpu_wait": "Number | str | None",
     "disruption_budget": "ServiceFormPatchDisruptionBudgetDict | None",
     "drain": "Duration | None",
+    "edge": "bool | str | None",
     "endpoints": "Mapping[Any, EndpointPatch | None] | None",
     "fail": "Number | str | None",
-    "instances": "Integer | str | None",
+    "hits": "Number | str | None",
+    "instances": "Integer | str | Mapping[Any, Integer | str | None] | None",
     "io": "DistributionPatch | None",
     "io_scale": "Number | str | None",
     "keep_alive": "Literal['none'] | Duration | None",
@@ -3734,8 +3887,27 @@ ServiceFormPatchDict = TypedDict("ServiceFormPatchDict", {
     "memory": "ServiceFormPatchMemoryDict | None",
     "message_cpu": "Duration | None",
     "nodes": "str | Sequence[str] | None",
+    "origin": "str | None",
     "process": "ProcessPatch | None",
+    "profile": """Literal[
+        'caddy',
+        'cdn',
+        'celery',
+        'envoy',
+        'go-net-http',
+        'grpc-go',
+        'grpc-python',
+        'gunicorn',
+        'gunicorn-gthread',
+        'haproxy',
+        'nginx',
+        'object-store',
+        'sidekiq',
+        'uvicorn',
+    ] | str | None""",
+    "provider": "bool | str | None",
     "readiness_probe": "Literal['none'] | ServiceFormPatchReadinessProbeDict | None",
+    "region": "str | None",
     "registry": "Literal['none'] | RegistryPatch | None",
     "request": "MessageSizePatch | None",
     "response": "MessageSizePatch | None",
@@ -3756,8 +3928,11 @@ ServiceFormPatchDict = TypedDict("ServiceFormPatchDict", {
     "speed_variation": "ServiceFormPatchSpeedVariationDict | None",
     "start": "ServiceFormPatchStartDict | None",
     "startup_probe": "Literal['none'] | ServiceFormPatchLivenessProbeDict | None",
+    "stateful": "bool | str | None",
     "steps": "Sequence[Step] | None",
     "stop": "ServiceFormPatchStopDict | None",
+    "stored": "Number | str | None",
+    "when_caller_leaves": "Literal['continue', 'skip_queued', 'stop'] | None",
     "workers": "Mapping[Any, WorkersFormPatch | None] | None",
     "zone": "str | None",
 }, total=False)
@@ -3893,13 +4068,19 @@ SloFormPatchDict = TypedDict("SloFormPatchDict", {
 }, total=False)
 Sqs: TypeAlias = "SqsDict"
 SqsDict = TypedDict("SqsDict", {
+    "cores": "Number | str",
     "nodes": "str | Sequence[str]",
     "queues": "Mapping[Any, SqsQueuesEntryDict]",
+    "region": "str",
+    "stored": "Number | str",
 }, total=False)
 SqsPatch: TypeAlias = "SqsPatchDict"
 SqsPatchDict = TypedDict("SqsPatchDict", {
+    "cores": "Number | str | None",
     "nodes": "str | Sequence[str] | None",
     "queues": "Mapping[Any, SqsPatchQueuesEntryDict | None] | None",
+    "region": "str | None",
+    "stored": "Number | str | None",
 }, total=False)
 SqsPatchQueuesEntryDict = TypedDict("SqsPatchQueuesEntryDict", {
     "dead_letters": "Literal['none'] | str | None",
@@ -3938,8 +4119,14 @@ StarFormPatchDict = TypedDict("StarFormPatchDict", {
     "loss": "Number | str | None",
     "sharing": "Literal['fair', 'first_come'] | None",
 }, total=False)
-Static: TypeAlias = "Mapping[Any, Any]"
-StaticPatch: TypeAlias = "Mapping[Any, Any]"
+Static: TypeAlias = "StaticDict"
+StaticDict = TypedDict("StaticDict", {
+    "ignore_empty": "bool | str",
+}, total=False)
+StaticPatch: TypeAlias = "StaticPatchDict"
+StaticPatchDict = TypedDict("StaticPatchDict", {
+    "ignore_empty": "bool | str | None",
+}, total=False)
 Step: TypeAlias = "BuiltStep | CpuForm | IoForm | CallFormMapping | ChooseForm | ParallelForm | CachedForm | CrashStepForm | CoroutineForm | PurgeForm | ReadModelForm | DiskStepForm | FailForm | GuardForm | LockForm | MutexForm | PublishFormMapping | RepeatForm | SendForm | SelectForm | SagaForm | TwoPhaseCommitForm | EffectForm | UndoForm | OutboxForm | RelayForm | TransactionForm | IdempotentForm | ScatterForm | BroadcastForm"
 Stick: TypeAlias = "Literal['none'] | Literal['cookie', 'haproxy'] | str | StickDict | UserCode"
 StickCookieDict = TypedDict("StickCookieDict", {
@@ -4247,6 +4434,104 @@ TcpPatchDict = TypedDict("TcpPatchDict", {
     "tls": "bool | str | None",
     "user_timeout": "Literal['none'] | Duration | None",
 }, total=False)
+TrafficDefaultsForm: TypeAlias = "TrafficDefaultsFormDict"
+TrafficDefaultsFormDict = TypedDict("TrafficDefaultsFormDict", {
+    "balance": "Balance",
+    "balance_by": "Literal['connection', 'request']",
+    "bandwidth": "str",
+    "breaker": "Breaker",
+    "cache": "Cache",
+    "deadline": "Literal['none'] | Duration",
+    "eject": "Eject",
+    "fields": "Mapping[Any, Distribution | Number | str | Mapping[Any, Any]]",
+    "filters": "Filters",
+    "from": "FromForm",
+    "health": "Health",
+    "hedge": "Hedge",
+    "key": "Keys | Literal['connection']",
+    "keys": "Mapping[Any, Keys]",
+    "labels": "str | Sequence[str]",
+    "limit": "Limit",
+    "locality": "Locality",
+    "long_lived": "LongLivedForm",
+    "mirror": "Literal['none'] | MirrorForm",
+    "on_timeout": "Literal['abandon', 'cancel']",
+    "over": "str",
+    "priority": "Integer | Mapping[Any, Number | str]",
+    "profile": """Literal[
+        'caddy',
+        'cdn',
+        'celery',
+        'envoy',
+        'go-net-http',
+        'grpc-go',
+        'grpc-python',
+        'gunicorn',
+        'gunicorn-gthread',
+        'haproxy',
+        'nginx',
+        'object-store',
+        'sidekiq',
+        'uvicorn',
+    ] | str""",
+    "retry": "Retry",
+    "slo": "SloForm",
+    "stick": "Stick",
+    "subset": "Subset",
+    "tenants": "Keys",
+    "timeout": "Literal['none'] | Duration",
+    "transport": "Transport",
+    "workload": "Workload | UserCode",
+}, total=False)
+TrafficDefaultsFormPatch: TypeAlias = "TrafficDefaultsFormPatchDict"
+TrafficDefaultsFormPatchDict = TypedDict("TrafficDefaultsFormPatchDict", {
+    "balance": "BalancePatch | None",
+    "balance_by": "Literal['connection', 'request'] | None",
+    "bandwidth": "str | None",
+    "breaker": "BreakerPatch | None",
+    "cache": "CachePatch | None",
+    "deadline": "Literal['none'] | Duration | None",
+    "eject": "EjectPatch | None",
+    "fields": "Mapping[Any, DistributionPatch | Number | str | Mapping[Any, Any] | None] | None",
+    "filters": "FiltersPatch | None",
+    "from": "FromFormPatch | None",
+    "health": "HealthPatch | None",
+    "hedge": "HedgePatch | None",
+    "key": "KeysPatch | Literal['connection'] | None",
+    "keys": "Mapping[Any, KeysPatch | None] | None",
+    "labels": "str | Sequence[str] | None",
+    "limit": "LimitPatch | None",
+    "locality": "LocalityPatch | None",
+    "long_lived": "LongLivedFormPatch | None",
+    "mirror": "Literal['none'] | MirrorFormPatch | None",
+    "on_timeout": "Literal['abandon', 'cancel'] | None",
+    "over": "str | None",
+    "priority": "Integer | Mapping[Any, Number | str | None] | None",
+    "profile": """Literal[
+        'caddy',
+        'cdn',
+        'celery',
+        'envoy',
+        'go-net-http',
+        'grpc-go',
+        'grpc-python',
+        'gunicorn',
+        'gunicorn-gthread',
+        'haproxy',
+        'nginx',
+        'object-store',
+        'sidekiq',
+        'uvicorn',
+    ] | str | None""",
+    "retry": "RetryPatch | None",
+    "slo": "SloFormPatch | None",
+    "stick": "StickPatch | None",
+    "subset": "SubsetPatch | None",
+    "tenants": "KeysPatch | None",
+    "timeout": "Literal['none'] | Duration | None",
+    "transport": "TransportPatch | None",
+    "workload": "WorkloadPatch | None | UserCode",
+}, total=False)
 TrafficFormPatch: TypeAlias = "TrafficFormPatchDict"
 TrafficFormPatchDict = TypedDict("TrafficFormPatchDict", {
     "arrivals": "ArrivalsPatch | None",
@@ -4272,6 +4557,22 @@ TrafficFormPatchDict = TypedDict("TrafficFormPatchDict", {
     "on_timeout": "Literal['abandon', 'cancel'] | None",
     "over": "str | None",
     "priority": "Integer | Mapping[Any, Number | str | None] | None",
+    "profile": """Literal[
+        'caddy',
+        'cdn',
+        'celery',
+        'envoy',
+        'go-net-http',
+        'grpc-go',
+        'grpc-python',
+        'gunicorn',
+        'gunicorn-gthread',
+        'haproxy',
+        'nginx',
+        'object-store',
+        'sidekiq',
+        'uvicorn',
+    ] | str | None""",
     "retry": "RetryPatch | None",
     "slo": "SloFormPatch | None",
     "stick": "StickPatch | None",

@@ -8,7 +8,14 @@ from typing import Annotated
 from sim.core.parameters import Parameter
 from sim.model.forms import CallPolicyForm, Form, MistakeError, MistakesError, show, unknown
 from sim.model.forms.base import InputProblem, fields_by_key, rename_keys
-from sim.model.forms.fields import DURATION_OR_ZERO, Text, choice_field, custom_parser_metadata, declare_optional, require
+from sim.model.forms.fields import (
+    DURATION_OR_ZERO,
+    Text,
+    choice_field,
+    custom_parser_metadata,
+    declare_optional,
+    require,
+)
 from sim.model.forms.parameters import read_value, value_schema
 from sim.model.forms.schemas import any_of
 from sim.scenario._sections.services import ServiceForm

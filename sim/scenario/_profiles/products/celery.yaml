@@ -3,7 +3,7 @@ description: >-
   `concurrency: {threads: 8}` for `--concurrency 8`. Under `consume`, write `ack: after` for `task_acks_late`, and `retry`
   for `autoretry_for`. Time limits, and the death of a single pool process, are not modelled.
 version: Celery 5.7.0
-evidence: documentation
+evidence: measured
 sources:
   - celery/app/defaults.py, for task_acks_late, task_acks_on_failure_or_timeout and worker_prefetch_multiplier
   - celery/worker/request.py, for when a task is acknowledged

@@ -2,7 +2,7 @@ description: >-
   A Go server and client from net/http. It has no timeouts until they are configured, and SIGTERM ends it at once unless
   the program calls `Shutdown`: then write `stop: {on_sigterm: finish}`.
 version: Go 1.26.3
-evidence: documentation
+evidence: measured
 sources:
   - net/http, `Request.Context` and `DefaultTransport`
 service:

@@ -1,6 +1,6 @@
 """Simulates a measured design question, and scores the result.
 
-python -m tests.validation.real.products.scoring [--new] prints the table of docs/reference/accuracy.md in full.
+python -m tests.validation.real.products.scoring [--new] prints each simulated figure beside the measured one.
 """
 
 from __future__ import annotations
