@@ -43,8 +43,8 @@ from sim.experiment.display import NotebookDisplay
 from sim.experiment.results import Results, build_results
 from sim.experiment.store import REPAIR, _load_plugins, load_results, save_results
 from sim.model import Model
-from sim.model.forms import unknown
 from sim.model.billing import Billing, cost_caveats
+from sim.model.forms import unknown
 from sim.scenario import Scenario, scenario_of
 from sim.scenario._variants.ranges import KeyRange, attribute_errors_to_ranges, read_ranges
 from sim.scenario.loader import ScenarioLike

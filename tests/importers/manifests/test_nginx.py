@@ -105,7 +105,7 @@ def test_a_missing_or_broken_configuration_is_reported(tmp_path: Path) -> None:
     write(tmp_path, location="proxy_read_timeout hunter2")
     (note,) = read_sources([tmp_path]).known[0].notes
     assert "nginx.conf:6: is not a valid nginx configuration (a ; is missing" in note and "hunter2" not in note
-    with pytest.raises(DsimError, match="passes requests to no server.*a ; is missing"):
+    with pytest.raises(DsimError, match=r"passes requests to no server.*a ; is missing"):
         read_sources([tmp_path / "nginx.conf"])
     (tmp_path / "nginx.conf").unlink()
     assert "mounts nginx.conf, which is not there" in read_sources([tmp_path]).known[0].notes[0]

@@ -26,9 +26,9 @@ from sim.importers.known import SystemFacts
 from sim.importers.loadtests.reading import NEEDED as LOAD_TESTS
 from sim.importers.loadtests.reading import detect_load_test_format, distinct_stages, read_load_test
 from sim.importers.loadtests.stage import Stage
+from sim.importers.manifests._cloud.lone_proxy import read_lone_proxy
 from sim.importers.manifests._compose.reader import read_compose
 from sim.importers.manifests._proxies.haproxy import is_haproxy_file
-from sim.importers.manifests._cloud.lone_proxy import read_lone_proxy
 from sim.importers.manifests._roles.guessed_limits import discard_guessed_limits
 from sim.importers.manifests._roles.limit_files import is_limit_file
 from sim.importers.manifests._syntax.compose_files import is_compose, referenced_files
