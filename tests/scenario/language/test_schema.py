@@ -121,7 +121,7 @@ def test_the_schema_and_the_parser_accept_the_same_names_of_metrics() -> None:
 def test_defaults_are_shown_in_the_syntax_of_scenarios() -> None:
     defaults = re.findall(r'"x-defaults": (\{.*?"\})', json.dumps(schema(), ensure_ascii=False))
     assert not [text for text in defaults if re.search(r"[A-Z]\w+\(|…", text)]
-    assert '{"": "{initial: 1s, factor: 2, max: 10min, jitter: full}"}' in defaults
+    assert '{"": "{initial: 1s, factor: 2, max: 10min, jitter: full, spread: 0s}"}' in defaults
 
 
 @pytest.mark.parametrize("balance", ["my_policy", "{my_policy: {}}", "{my_policy: {patience: 5ms}}"])
