@@ -42,7 +42,7 @@ from sim.scenario import ScenarioLike, scenario_of
 if TYPE_CHECKING:
     from sim.experiment._saving.recipe import Inputs, Recipe
 
-FORMAT = 7
+FORMAT = 8
 """Version of the folder format. Increase it for any change that an older reader would misread, and add a migration."""
 MANIFEST, FAULT_FREE = "manifest.json", "fault_free.parquet"
 SWEEP_MANIFEST = "sweep.json"

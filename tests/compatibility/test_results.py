@@ -1,7 +1,7 @@
 """Folders of results that older versions wrote open, and offer all that those of today do.
 
 `format4` and `format5` hold the same small system with the same random numbers: what is read of them is equal.
-`format6` and `format7` are `format5`, loaded and saved again.
+`format6` to `format8` are `format5`, loaded and saved again.
 The folders in `RELEASES` are that system as those releases wrote it; `summaries` has the numbers that they gave.
 """
 

@@ -60,10 +60,16 @@ def _upgrade_from_format_6(facts: Facts) -> Facts:
     return facts
 
 
+def _upgrade_from_format_7(facts: Facts) -> Facts:
+    """Upgrade to format 8, which adds the prices of egress and storage to models. All are optional."""
+    return facts
+
+
 STEPS: dict[int, Callable[[Facts], Facts]] = {
     4: upgrade_from_format_4,
     5: upgrade_from_format_5,
     6: _upgrade_from_format_6,
+    7: _upgrade_from_format_7,
 }
 """The upgrade steps by the format that they read; each produces the next format."""
 OLDEST = min(STEPS)
