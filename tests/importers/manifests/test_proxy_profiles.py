@@ -147,3 +147,19 @@ def test_application_servers_get_their_profiles(command, profile, tmp_path):
     compose = f"services: {{web: {{image: shop/web, ports: ['80:80'], command: '{command}'}}}}"
     (tmp_path / "compose.yaml").write_text(compose, "utf-8")
     assert sim.load_text(sim.fit(tmp_path).text, "fitted.yaml").forms["baseline"].services["web"].profile == profile
+
+
+@pytest.mark.parametrize(
+    "configuration",
+    [
+        nginx(servers="server 10.0.0.1; server 10.0.0.3 backup; server 10.0.0.4 down;"),
+        haproxy("server spare 10.0.0.3:80 backup"),
+    ],
+    ids=["nginx", "haproxy"],
+)
+def test_a_backup_server_is_named_as_such(tmp_path, configuration):
+    file, text = configuration
+    (tmp_path / file).write_text(text, "utf-8")
+    notes = " ".join(sim.fit(tmp_path / file).notes)
+    assert "backup" in notes
+    assert "unknown host" not in notes

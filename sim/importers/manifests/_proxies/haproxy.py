@@ -112,7 +112,8 @@ class _Backend:
                 if is_active:
                     callee = hosts._add_server(address, "".join(section.arguments[:1]), line.where) or callee
                 self.unread.pop(line.where, None)
-                if skipped := list(filter(_SERVER_OPTIONS.fullmatch, options)) if callee else ["an unknown host"]:
+                is_unknown = is_active and not callee
+                if skipped := ["an unknown host"] if is_unknown else list(filter(_SERVER_OPTIONS.fullmatch, options)):
                     self.unread[line.where] = "/".join(skipped)
                 if callee and is_active:
                     keys = self._policy() | self._server_policy(dict(pairwise([*options, ""])), line.where)

@@ -176,9 +176,11 @@ def _servers(upstream: Directive, hosts: HostResolver, unread: list[Directive]) 
         if is_local and callee is None:
             continue
         callee = callee or hosts.by_host(host) or _guess_server(address, upstream, hosts)
-        if callee is None or "backup" in server.arguments:
-            unread.append(Directive("a backup server" if callee else "an unknown host", [], server.where))
-        elif "down" not in server.arguments:
+        if "backup" in server.arguments:
+            unread.append(Directive("a backup server", [], server.where))
+        elif is_active and callee is None:
+            unread.append(Directive("an unknown host", [], server.where))
+        elif is_active and callee:
             found.append(callee)
             if any(re.match(r"(weight|max_conns)=", argument) for argument in server.arguments):
                 unread.append(Directive("weight or max_conns", [], server.where))
