@@ -49,6 +49,8 @@ class Billing:
     """The monthly price of the stored data, by service or store."""
     unpriced_usage: tuple[str, ...] = ()
     """The requests, traffic and storage that no price covers, such as `egress of api`."""
+    lock_stores: tuple[str, ...] = ()
+    """The stores that hold locks. They are paid for although no call may reach them."""
 
     def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
         """Restore a pickle. Up to 0.6.0 this class had slots, so its pickles list the values of the first fields."""

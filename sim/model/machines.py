@@ -241,7 +241,7 @@ class Stop(Settings):
     on_sigterm: str = choice_setting("what the process does after SIGTERM and its `drain`", "finish", "exit", "ignore")
     grace_s: float = setting(
         "duration",
-        "the time from the start of the shutdown to SIGKILL",
+        "the time from the start of the shutdown to SIGKILL, which comes at least 2 s after SIGTERM",
         30.0,
         at_least=0,
         also=("grace period", "termination grace period", "termination grace period seconds"),

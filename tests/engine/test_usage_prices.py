@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from io import StringIO
+from pathlib import Path
 
 import pytest
 from rich.console import Console
@@ -100,3 +101,22 @@ def test_comparisons_checks_and_sweeps_name_the_omissions() -> None:
 )
 def test_a_doubtful_price_gets_a_note(prices: str, note: str) -> None:
     assert note in " ".join(map(str, scenario_notes(load(prices))))
+
+
+def test_a_store_that_only_holds_locks_is_paid_for() -> None:
+    lock = "services.api.steps=[{lock: {store: locks, key: album, steps: [{call: db.write}]}}]"
+    scenario = load("{core: 30/month}", "stores.locks={redis: {region: eu, cores: 3}}", lock)
+    results = sim.run(scenario, replications=1, workers=1)
+    costs = monthly_costs(results.runs[0], results.measured("baseline").seen)
+    assert costs["instances"] == pytest.approx((2 + 2 * 4 + 3) * 30)
+
+
+def test_a_price_for_a_region_gets_a_note() -> None:
+    assert any("eu is a region" in str(note) for note in load("{egress: {eu: 1/GB}}").notes)
+
+
+def test_a_latency_matrix_covers_the_edge_and_the_providers_of_its_regions(tmp_path: Path) -> None:
+    (tmp_path / "ping.csv").write_text("from,to,rtt_ms\nus,eu,80\n", "utf-8")
+    text = PHOTOS.replace("across_regions: {latency: 40ms}", "matrix: {file: ping.csv, values: round_trip}")
+    (tmp_path / "photos.yaml").write_text(text, "utf-8")
+    assert not [note for note in scenario_notes(sim.load(tmp_path / "photos.yaml")) if "lacks" in str(note)]

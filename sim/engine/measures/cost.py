@@ -133,10 +133,14 @@ def monthly_costs(run: Run, seen: MeasureInput) -> dict[str, float]:
         )
         return sum(counts) * HOURS_PER_MONTH / hours
 
+    def paid_hours(service: ServiceOutline) -> float:
+        holds_locks = service.name in billing.lock_stores
+        return len(service.instances) * hours if holds_locks else _service_hours(run, service)
+
     priced = [service for service in seen.services if service.name in billing.instance_prices]
     return {
         "nodes": sum(group.monthly_price * node_hours(run, group) for group in billing.nodes) / hours,
-        "instances": sum(billing.instance_prices[s.name] * _service_hours(run, s) for s in priced) / hours,
+        "instances": sum(billing.instance_prices[s.name] * paid_hours(s) for s in priced) / hours,
         "providers": sum(of_requests(kind, billing.request_prices) for kind in ("service", "endpoint")),
         "estimated traffic": of_requests("source", billing.traffic_prices),
         "egress": _egress_cost(run, billing) * HOURS_PER_MONTH / hours,

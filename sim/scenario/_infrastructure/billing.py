@@ -10,6 +10,7 @@ from sim.model.billing import BilledNodes, Billing
 from sim.model.forms import unknown
 from sim.model.steps.fail import Fail
 from sim.model.steps.io import Io
+from sim.model.steps.lock import lock_steps_in
 from sim.scenario._infrastructure.usage_prices import Calls, UsagePrices
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.prices import GB, PricesForm
@@ -34,6 +35,8 @@ def check_prices(form: ScenarioForm, services: Sequence[Service], findings: Find
         for name in named if isinstance(named := getattr(form.prices, key), dict) else ():
             is_known = name in known
             text = f"there is no such entry under {section}:; {unknown(kind, name, known)}"
+            if name in form.network.regions:
+                text = f"{name} is a region, and prices are by service; write the mean price of the regions"
             if not is_known and findings.can_judge((section, name)):  # another variant may have it
                 findings.record_setting_effect(form.prices, (key, name), False, text)
 
@@ -70,6 +73,7 @@ def with_billing(model: Model, form: ScenarioForm, calls: Calls, findings: Findi
         traffic_prices=usage.traffic(),
         egress_prices=usage.egress(),
         storage_prices=usage.storage(),
+        lock_stores=tuple(sorted({lock.store for one in model.services for lock in lock_steps_in(one.steps)})),
         unpriced=tuple(_unpriced_names(model, form, prices, {*instance_prices, *billing.providers})),
     )
     return replace(model, billing=replace(billing, unpriced_usage=tuple(usage.unpriced)))

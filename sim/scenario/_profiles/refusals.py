@@ -3,21 +3,24 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from fnmatch import fnmatchcase
 from functools import cache
 from pathlib import Path
 
-from sim.model.forms import MistakeError, show
-from sim.model.forms.base import validate_form
+from sim.model.forms import MistakeError, show, suggestion
+from sim.model.forms.base import Location, validate_form
 from sim.model.forms.spellings import means_disabled
 from sim.scenario._profiles.catalog import profile_chain
+from sim.scenario._sections.call_layers import LayeredCall
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.profiles import AcceptedForm, read_amount
 from sim.scenario._yaml.reader import parse_yaml_value
-from sim.scenario._yaml.tree import YamlList, YamlMapping, value_at
+from sim.scenario._yaml.tree import SourceMark, YamlList, YamlMapping, value_at
+from sim.scenario.findings import path_without_variant_prefix
 from sim.scenario.notes import Caveat, _Clarification
+from sim.scenario.schema import schema
 
 Rules = Mapping[str, AcceptedForm]
 KeyPath = tuple[str, ...]
@@ -36,23 +39,69 @@ def _rules_by_product() -> dict[str, Rules]:
 
 
 def refused_values(form: ScenarioForm) -> Iterator[Caveat]:
-    """Yield a note for each of a variant's own values that is outside the limits of its product."""
+    """Yield a note for each value of a variant that is outside the limits of its product."""
     for section in ("services", "traffic", "stores", "defaults", "registry"):
         for path, value in _own_values(form.given.get(section), (section,)):
-            for pattern, rule in _rules_at(form, path):
-                if _ends_with(path, pattern) and _breaks(rule, value):
-                    setting = ".".join(path) if isinstance(value, Mapping) else f"{'.'.join(path)}: {show(value)}"
-                    text = f"{setting} cannot be configured in the real product, because {rule.because}"
-                    yield _Clarification(text, "", "It is simulated as it is written")
+            yield from _refusals(path, value, _rules_at(form, path))
+    for call in form._layered_calls:
+        if call.callee[0] in form.services and (rules := list(_profile_rules(form, call.caller))):
+            for path, value in _inherited_values(call):
+                yield from _refusals(path, value, rules)
+    yield from _rules_for_unknown_keys(form)
+
+
+def _refusals(path: KeyPath, value: object, rules: Iterable[tuple[str, AcceptedForm]]) -> Iterator[Caveat]:
+    for pattern, rule in rules:
+        if _ends_with(path, pattern) and _breaks(rule, value):
+            setting = ".".join(path) if isinstance(value, Mapping) else f"{'.'.join(path)}: {show(value)}"
+            text = f"{setting} cannot be configured in the real product, because {rule.because}"
+            yield _Clarification(text, "", "It is simulated as it is written")
+
+
+def _inherited_values(call: LayeredCall) -> Iterator[tuple[KeyPath, object]]:
+    """Yield the values that a call takes from `defaults.calls` or from the scenario's profiles, with their paths."""
+    in_effect: dict[KeyPath, tuple[KeyPath, object]] = {}
+    for layer in call.layers:
+        for key, value, mark in _values(layer.form.given, ()):
+            if not isinstance(value, Mapping):  # it replaces all that a wider layer has below this key
+                in_effect = {other: entry for other, entry in in_effect.items() if other[: len(key)] != key}
+            in_effect[key] = tuple(map(str, path_without_variant_prefix(mark))), value
+    for path, value in in_effect.values():
+        if path[:2] == ("defaults", "calls") or path[:1] == ("profiles",):
+            yield path, value
+
+
+def _rules_for_unknown_keys(form: ScenarioForm) -> Iterator[Caveat]:
+    """Yield a note for each limit in the scenario's profiles that can never apply, because its key is misspelt."""
+    for name, profile in form.profiles.items():
+        for pattern in profile.accepts:
+            known, last = _all_key_names(), pattern.rpartition(".")[2]
+            if not any(fnmatchcase(key, last) for key in known):
+                text = f"profiles.{name}.accepts.{pattern} has no effect, since no key is called {last}"
+                yield _Clarification(text, "", f"Correct it, or remove it{suggestion(last, known)}")
+
+
+@cache
+def _all_key_names() -> list[str]:
+    def names(part: object) -> Iterator[str]:
+        if isinstance(part, Mapping):
+            yield from part.get("properties", ())
+        for inner in part.values() if isinstance(part, Mapping) else part if isinstance(part, list) else ():
+            yield from names(inner)
+
+    return sorted(set(names(schema())))
 
 
 def _own_values(node: object, path: KeyPath) -> Iterator[tuple[KeyPath, object]]:
     """Yield each key below a node with its value, except those from profiles."""
+    return ((key, value) for key, value, mark in _values(node, path) if not mark.profile)
+
+
+def _values(node: object, path: KeyPath) -> Iterator[tuple[KeyPath, object, SourceMark]]:
     if isinstance(node, YamlMapping | YamlList):
         for key, value in node.entries():
-            if not node.marks[key].profile:  # type: ignore[index]
-                yield (*path, str(key)), value
-                yield from _own_values(value, (*path, str(key)))
+            yield (*path, str(key)), value, node.marks[key]  # type: ignore[index]
+            yield from _values(value, (*path, str(key)))
 
 
 def _rules_at(form: ScenarioForm, path: KeyPath) -> Iterator[tuple[str, AcceptedForm]]:
@@ -65,8 +114,13 @@ def _rules_at(form: ScenarioForm, path: KeyPath) -> Iterator[tuple[str, Accepted
         products += [store.kind] if store else []
     for product in dict.fromkeys(products):
         yield from _rules_by_product().get(product, {}).items()
-    name = value_at(form.given, (*path[:2], "profile")) if path[0] in ("services", "traffic") else None
-    for _, profile in profile_chain(name, form.profiles):
+    if path[0] in ("services", "traffic"):
+        yield from _profile_rules(form, path[:2])
+
+
+def _profile_rules(form: ScenarioForm, entry: Location) -> Iterator[tuple[str, AcceptedForm]]:
+    """Yield the rules of the profile of a service or a traffic class."""
+    for _, profile in profile_chain(value_at(form.given, (*entry, "profile")), form.profiles):
         yield from profile.accepts.items()
 
 

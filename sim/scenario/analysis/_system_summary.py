@@ -64,7 +64,7 @@ class UserSummary:
 
 @dataclass(frozen=True, slots=True)
 class RegionCrossing:
-    """The attempts from one region to another, of one caller to one endpoint, at low load and without faults."""
+    """One caller's attempts at an endpoint or a lock in another region, at low load and without faults."""
 
     caller: str
     callee: str
@@ -140,8 +140,8 @@ class CallLimits:
     """The first and the longest backoff; None without retries."""
     retried: tuple[str, ...]
     """The outcomes that are retried."""
-    tries_each_server_once: bool
-    """Whether the retries end when every server has been tried. `attempts` is then at most the number of servers."""
+    retry_server: str
+    """The policy's `retry.server`; empty without retries. With `once`, `attempts` is at most the number of servers."""
     is_hedged: bool
     origins: dict[str, str]
     """Where `timeout`, `deadline`, `attempts`, `backoff` and `on` were set, such as `defaults.calls, by --set`."""

@@ -30,6 +30,13 @@ MOST_ROWS = 24
 """The number of rows above which a table merges those that are alike, and then omits the rest."""
 MOST_NAMES = 6
 MORE = "more, which --json lists"
+RETRY_SERVERS = {
+    "same": " at the same server",
+    "another": ", each at another server than the last",
+    "untried": ", at untried servers first",
+    "once": ", at most one for each server",
+}
+"""How each `retry.server` restricts the balancer's choice."""
 Item = TypeVar("Item")
 
 
@@ -230,7 +237,7 @@ def _lock_sentence(lock: LockSummary) -> str:
     if lock.scope != "leader":
         facts.append("no limit on the wait" if lock.wait_s is None else f"waits at most {duration(lock.wait_s)}")
     if lock.round_trip_s:
-        facts.append(f"round trip to the store {duration(lock.round_trip_s)}")
+        facts.append(f"mean round trip to the store {duration(lock.round_trip_s)}, not in the latencies below")
     store = f" in {lock.store}" if lock.store else ""
     return f"{lock.name}{store}, taken by {lock.service}: {'; '.join(facts)}."
 
@@ -268,6 +275,8 @@ def _hit_facts(cache: CacheSummary) -> Iterator[str]:
 
 def _queue_sentence(queue: QueueSummary) -> str:
     facts = [", ".join(f"{key}: {value}" for key, value in queue.settings.items())]
+    if queue.settings.get("ack") == "before":
+        facts.append("a job that fails or is killed is not delivered again by the broker")
     if queue.attempts:
         facts.append(_retry_text(f"{queue.attempts:,} attempts", queue.backoff_s, (), queue.origins))
     elif queue.consumer:
@@ -312,7 +321,7 @@ def _retry_text(
 def _call_retry_text(call: CallLimits) -> str:
     if call.backoff_s is None:
         return "hedged" if call.is_hedged else _with_origin("none", call.origins.get("attempts"))
-    attempts = "each server once" if call.tries_each_server_once else f"{call.attempts:,} attempts"
+    attempts = _counted(call.attempts, "attempt") + RETRY_SERVERS.get(call.retry_server, "")
     return _retry_text(attempts + (", hedged" if call.is_hedged else ""), call.backoff_s, call.retried, call.origins)
 
 

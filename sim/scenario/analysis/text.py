@@ -6,7 +6,7 @@ import math
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import groupby
+from itertools import groupby, permutations
 from typing import TYPE_CHECKING, NamedTuple
 
 from rich.console import Console
@@ -279,7 +279,9 @@ def _zone_link_rows(links: Sequence[LinkSummary]) -> Iterator[tuple[str, LinkPro
     if len(within) == 1:
         yield "instances of one zone", within.pop()
         looks = {pair: look for pair, look in looks.items() if pair[0] != pair[1]}
-    if len(across) == 1 and len(looks) > 2:
+    zones = {zone for pair in looks for zone in pair if zone is not None}
+    has_all_pairs = all(pair in looks for pair in permutations(zones, 2))
+    if len(across) == 1 and len(looks) > 2 and has_all_pairs:
         yield "any two zones", across.pop()
         looks = {pair: look for pair, look in looks.items() if pair[0] == pair[1]}
     for (sender, receiver), look in looks.items():

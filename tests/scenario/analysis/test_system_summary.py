@@ -86,6 +86,16 @@ def call_to(callee: str, system: SystemSummary) -> CallLimits:
         ({"services.search": "{region: us, cpu: 1ms}"}, "No traffic reaches search."),
         ({"services.api.endpoints.admin": "[{cpu: 1ms}]"}, "No traffic reaches api.admin."),
         ({"services.mailer.consume": "{jobs.mail: {retry: {attempts: 5}}}"}, "backoff 1 s to 10 min (dsim's default)"),
+        ({"stores.locks": "{redis: {region: us}}"}, "api the lock item in locks eu → us 25 % 10/s 80 ms"),
+        ({"services.api.profile": "haproxy"}, "4 attempts at the same server"),
+        (
+            {
+                "services.api.profile": "nginx",
+                "services.pay.instances": "5",
+                "services.api.calls.pay.retry.attempts": "2",
+            },
+            "2 attempts, at most one for each server",
+        ),
         ({"traffic.readers.timeout": "null"}, "readers → api.read"),
         ({"services.api.instances": "{us: 4, eu: 0}"}, "readers api.read eu → us 40 %"),
     ],
@@ -207,3 +217,11 @@ def test_an_overload_that_depends_on_an_unknown_hit_ratio_says_so() -> None:
     changes = {"traffic.readers.key": "null", "stores.db.postgres.read_cpu": "50ms"}
     [sentence] = overload_sentences(shop(changes), ["baseline"])
     assert sentence.endswith("if the caches whose hit ratio is unknown always miss.")
+
+
+@pytest.mark.parametrize("key, is_uniform", [("across_zones", True), ("across_regions", False)])
+def test_any_two_zones_are_alike_only_if_all_pairs_have_the_link(key: str, is_uniform: bool) -> None:
+    regions = {"us": ["us-a", "us-b"], "eu": ["eu-a"]}
+    network = {"regions": regions, key: {"latency": "40ms"}}
+    scenario = sim.load(chain({"instances": {"us": 2, "eu": 1}}, network=network))
+    assert ("any two zones" in str(sim.explain(scenario))) == is_uniform

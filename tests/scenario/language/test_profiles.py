@@ -153,9 +153,40 @@ def test_errors_name_their_place_and_cause(changes, more, expected):
         ),
         ({"services.proxy.profile": "grpc-go", "services.proxy.steps.0.retry": "{attempts: 5}"}, None),
         ({"services.proxy.calls.web.hedge": "none"}, None),
+        ({"defaults.calls.health": "haproxy"}, "defaults.calls.health: haproxy cannot be configured"),
+        ({"defaults.calls.health": "haproxy", "services.proxy.calls.web.health": "none"}, None),
+        ({"services.proxy.profile": "grpc-go", "defaults.calls.retry": "{attempts: 9}"}, "at most 5"),
+        (
+            {
+                "services.proxy.profile": "grpc-go",
+                "defaults.calls.retry": "{attempts: 9}",
+                "services.proxy.calls.web.retry.attempts": "3",
+            },
+            None,
+        ),
+        (
+            {
+                "services.proxy.profile": "mine",
+                "profiles.mine": "{service: {profile: grpc-go}, client: {retry: {attempts: 9}}}",
+            },
+            "at most 5",
+        ),
         ({"registry": "kubernetes", "services.web.readiness_probe": "{period: 2s}"}, None),
     ],
 )
 def test_a_value_that_the_product_would_refuse_gets_a_note(changes, expected):
     notes = [str(note) for note in scenario_notes(load(changes)) if "real product" in str(note)]
     assert [expected in note for note in notes] == ([True] if expected else [])
+
+
+@pytest.mark.parametrize("key, is_noted", [("timout", True), ("timeout", False), ("retry.*", False)])
+def test_a_limit_for_a_misspelt_key_gets_a_note(key, is_noted):
+    scenario = load(more=f"profiles: {{mine: {{accepts: {{{key}: {{at_most: 9s, because: a rule}}}}}}}}")
+    notes = [str(note) for note in scenario_notes(scenario) if "accepts" in str(note)]
+    assert ["did you mean timeout" in note for note in notes] == [True] * is_noted
+
+
+@pytest.mark.parametrize("name", BUILT_IN)
+def test_traffic_with_a_profile_that_has_no_call_policy_gets_a_note(name):
+    notes = [note for note in load({"traffic.users.profile": name}).notes if "has no call policy" in str(note)]
+    assert bool(notes) == (not written_client_keys(name, {}))

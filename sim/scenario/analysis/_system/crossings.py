@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 import numpy as np
 
 from sim.model import CallPolicy, clients_site
+from sim.model.steps.lock import Lock
 from sim.scenario.analysis._system.context import Variant
 from sim.scenario.analysis._system_summary import RegionCrossing
 from sim.scenario.analysis.load_spread import _reached_execution_shares
@@ -16,12 +17,16 @@ from sim.scenario.analysis.locality import _supported_localities
 from sim.scenario.analysis.spread import has_known_distribution
 
 NEGLIGIBLE_SHARE = 1e-9
+WorkShares = Mapping[int, Mapping[str, np.ndarray]]
+"""For each source with a finite load, by its number: the share of each instance in the work of each service."""
 
 
 class _Flow(NamedTuple):
-    """The attempts along one edge. `attempts_per_s` has the shape (callers, servers)."""
+    """The attempts of one caller at one endpoint or lock. `attempts_per_s` has the shape (callers, servers)."""
 
-    edge: int
+    caller: str
+    callee: str
+    is_estimate: bool
     caller_sites: np.ndarray
     server_sites: np.ndarray
     attempts_per_s: np.ndarray
@@ -42,12 +47,11 @@ def describe_crossings(variant: Variant) -> list[RegionCrossing]:
     totals = defaultdict[tuple[str, str], float](float)
     crossing = defaultdict[tuple[str, str, str, str], np.ndarray](lambda: np.zeros(2))
     estimated = set[tuple[str, str]]()
-    for flow in _flows(variant):
-        edge = variant.analysis.traffic.edges[flow.edge]
-        caller = variant.written_name(edge.client) if edge.client in variant.services else edge.caller
-        call = caller, variant.written_endpoint(edge.callee)
+    work = _work_by_source(variant)
+    for flow in (*_call_flows(variant, work), *_lock_flows(variant, work)):
+        call = flow.caller, flow.callee
         totals[call] += flow.attempts_per_s.sum()
-        if not _is_routing_known(edge.policy):
+        if flow.is_estimate:
             estimated.add(call)
         senders, receivers = regions[flow.caller_sites], regions[flow.server_sites]
         there, back = flow.caller_sites, flow.server_sites
@@ -72,15 +76,22 @@ def _is_routing_known(policy: CallPolicy) -> bool:
     return has_known_distribution(policy.balance) and not has_other_locality
 
 
-def _flows(variant: Variant) -> Iterator[_Flow]:
+def _work_by_source(variant: Variant) -> WorkShares:
+    analysis = variant.analysis
+    return {
+        number: _reached_execution_shares(analysis.model, analysis.traffic, analysis.times, number)
+        for number, source in enumerate(analysis.model.sources)
+        if source.name not in analysis.traffic.endless and np.isfinite(analysis.rates[number])
+    }
+
+
+def _call_flows(variant: Variant, work_by_source: WorkShares) -> Iterator[_Flow]:
     """Yield the attempts along each edge whose callers have a location."""
     analysis = variant.analysis
     model, traffic, times = analysis.model, analysis.traffic, analysis.times
     callers_per_s: dict[int, np.ndarray] = {}
-    for number, source in enumerate(model.sources):
-        if source.name in traffic.endless or not np.isfinite(analysis.rates[number]):
-            continue
-        work = _reached_execution_shares(model, traffic, times, number)
+    for number, work in work_by_source.items():
+        source = model.sources[number]
         for row, attempts in traffic._attempts_of_source(number).items():
             client = traffic.edges[row].client
             shares = work[client] if client in work else np.array(list(source.sites.values()))
@@ -95,4 +106,28 @@ def _flows(variant: Variant) -> Iterator[_Flow]:
             callers = times.client_locations(model.sources[index])
         servers = times.locations[edge.service]
         shares = times.routing.instance_shares(callers, edge.callee, servers, edge.policy)
-        yield _Flow(number, callers.site, servers.site, rates[:, None] * shares)
+        caller = variant.written_name(edge.client) if edge.client in variant.services else edge.caller
+        callee, is_estimate = variant.written_endpoint(edge.callee), not _is_routing_known(edge.policy)
+        yield _Flow(caller, callee, is_estimate, callers.site, servers.site, rates[:, None] * shares)
+
+
+def _lock_flows(variant: Variant, work_by_source: WorkShares) -> Iterator[_Flow]:
+    """Yield the acquisitions of each lock in a store, as if they were spread evenly over its servers."""
+    analysis, by_site = variant.analysis, _region_by_site(variant)
+    traffic, times = analysis.traffic, analysis.times
+    for endpoint, handler in analysis.handlers.items():
+        service, visits = endpoint[0], traffic.visits[:, traffic.number[endpoint]]
+        visits_per_s = [
+            work[service] * visits[number] * analysis.rates[number]
+            for number, work in work_by_source.items()
+            if service in work and visits[number]
+        ]
+        for executions, step in handler.executions if visits_per_s else ():
+            if isinstance(step, Lock) and step.store in times.locations:
+                sites = times.locations[step.store].site
+                is_estimate = len({by_site.get(times.paths.all[site]) for site in sites}) > 1
+                rates = np.outer(sum(visits_per_s) * executions, np.full(len(sites), 1 / len(sites)))
+                lock = f"the lock {step.key} in {variant.written_name(step.store)}"
+                yield _Flow(
+                    variant.written_name(service), lock, is_estimate, times.locations[service].site, sites, rates
+                )

@@ -49,7 +49,7 @@ def describe_calls(variant: Variant) -> list[CallLimits]:
             attempts=_attempts(variant, edge),
             backoff_s=(retry.initial_s, retry.max_s) if retry else None,
             retried=retry.on if retry else (),
-            tries_each_server_once=retry is not None and retry.server == "once",
+            retry_server=retry.server if retry else "",
             is_hedged="hedge" in edge.policy.filters,
             origins=_origins(edge.policy, written[edge.client, edge.callee]),
             attempts_with_callers=with_callers,
