@@ -123,8 +123,6 @@ nav:
           - reference/scorecard.md
           - reference/availability.md
           - reference/long-runs.md
-          - reference/timers.md
-          - reference/bottleneck.md
           - reference/causes.md
           - reference/remedies.md
           - reference/explain.md
