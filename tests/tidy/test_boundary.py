@@ -20,11 +20,18 @@ ABOUT_OLD_NAMES = (
     "CHANGELOG.md",
     "tests/tiers/costs.json",
 )
+OLDER_THAN_THE_RULE = {"sim._legacy.cassandra._view", "sim.engine._tables._bandwidths"}
 
 
 def unmarked(paths: Iterable[str]) -> list[str]:
     known = {*released_entries(), "sim.build", *PLUGIN_API}
     return [path for path in paths if path not in known and not is_internal(path)]
+
+
+def marked_twice(paths: Iterable[str]) -> list[str]:
+    """Return the modules that have a leading underscore although their package is private."""
+    parts = (path.rpartition(".") for path in paths)
+    return [f"{package}.{name}" for package, _, name in parts if is_internal(package) and re.match(r"_[a-z]", name)]
 
 
 def old_names_in(text: str) -> Iterator[str]:
@@ -47,8 +54,16 @@ def _is_current_attribute(path: str) -> bool:
 
 
 def test_a_new_module_is_public_or_marked_as_internal() -> None:
-    assert unmarked(modules()) == [], "start its name with an underscore, or list it in tools/reference/api.py"
+    advice = (
+        'move it into a private package, or list it in tools/reference/api.py; see "Underscores" in CONTRIBUTING.md'
+    )
+    assert unmarked(modules()) == [], advice
     assert unmarked(["sim.engine.extra", "sim.engine._extra", "sim._extra.part"]) == ["sim.engine.extra"]
+
+
+def test_a_new_module_in_a_private_package_has_a_plain_name() -> None:
+    assert set(marked_twice(modules())) <= OLDER_THAN_THE_RULE, "remove the underscore: its package is already private"
+    assert marked_twice(["sim.engine._extra", "sim._extra.part", "sim._extra._part"]) == ["sim._extra._part"]
 
 
 def test_the_project_uses_no_old_name() -> None:
