@@ -55,6 +55,7 @@ nav:
       - guide/lint.md
       - guide/capacity.md
       - guide/decisions.md
+      - guide/ci.md
       - guide/sweeps.md
       - guide/notebooks.md
       - guide/stepping.md
@@ -76,7 +77,6 @@ nav:
   - Modelling a real system:
       - guide/traces.md
       - guide/manifests.md
-      - guide/call-graph.md
       - guide/metrics.md
       - guide/load-tests.md
       - guide/unknowns.md
