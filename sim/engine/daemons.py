@@ -358,10 +358,8 @@ class _Rpc:
         if self.record is not None:
             self.record.arrived_s = asker.now
         receiver._serves[self] = None
-        if at.paused:
-            receiver._deliver(receiver.asked, asker.address, self.message, self.reply)
-        else:
-            receiver.asked(asker.address, self.message, self.reply)
+        # The inspector learns of a change at a host through this call, so it must not be skipped for speed.
+        at.call_when_running(receiver.asked, at.incarnation, asker.address, self.message, self.reply)
 
     def reply(self, answer: Any) -> None:
         serves = self.receiver._serves
