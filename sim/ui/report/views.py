@@ -64,10 +64,8 @@ def views(
     style.draw_legend(figure, title, _legend_handles(journal, lanes))
     clients = sum(view.service == service for view in journal.views)
     left_out = f" {hidden} unaffected instances are omitted." if hidden else ""
-    style.footnote(
-        figure,
-        f"Replication {replication}. Thin: actual state. Thick: how many of {clients} clients list it.{left_out}",
-    )
+    listing = "whether its one client lists it" if clients == 1 else f"how many of {clients} clients list it"
+    style.footnote(figure, f"Replication {replication}. Thin: actual state. Thick: {listing}.{left_out}")
     return figure
 
 
@@ -100,13 +98,18 @@ def _count_spans_containing(spans: Sequence[Span], at_s: np.ndarray) -> np.ndarr
 
 def _select_service(journal: Journal, service: str | None) -> str:
     """Return the service to plot: the requested one, or by default the one that appears in the most client server
-    lists. Raises: DsimError."""
+    lists. Services with an instance that was down or missing from a list come first. Raises: DsimError."""
     counts = {name: sum(view.service == name for view in journal.views) for name in journal.instances}
     if not counts:
         raise DsimError("no client looks up a service in a registry here; add registry: dns, or another one")
     if service is not None and service not in counts:
         raise DsimError(f"service: got {service!r}; must be one that clients look up: {', '.join(counts)}")
-    return service if service is not None else max(counts, key=counts.__getitem__)
+    return service or max(counts, key=lambda name: (_has_affected_instance(journal, name), counts[name]))
+
+
+def _has_affected_instance(journal: Journal, service: str) -> bool:
+    was_down = any(journal.history(instance).down for instance in journal.instances[service])
+    return was_down or any(view.absent for view in journal.views if view.service == service)
 
 
 def _instances_to_draw(journal: Journal, service: str) -> tuple[list[str], int]:
