@@ -27,8 +27,10 @@ SERVERS = {
     "RTXPRO6000_Llama-3.1-8B": {"max_running": 128, "kv_tokens": AMPLE_TOKENS},
     "RTXPRO6000_Qwen3-32B": {"max_running": 128, "kv_tokens": AMPLE_TOKENS},
     "RTX4090_Llama-3.1-8B": {"max_running": 256, "kv_tokens": 41_408},
+    "RTXPRO6000_Qwen3-30B-A3B": {"max_running": 128, "kv_tokens": AMPLE_TOKENS},
 }
-"""The limits that the authors give. Only the RTX 4090 filled its KV cache."""
+"""The limits that the authors give. Only the RTX 4090 filled its KV cache. The last server has two engines with these
+limits (`data_parallel_size: 2`), which the model does not have."""
 TIMES_S: dict[str, tuple[float, float]] = {}
 """The time to the first and to the last token of each request of the latest replay."""
 
