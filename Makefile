@@ -19,7 +19,7 @@
 #   make reference  regenerate the typed builder, and the parts of docs/ that come from the code
 #   make results    run the gallery, and renew its index and digests in results/
 #   make reports    build the gallery's outputs and interactive reports, which the next `make docs` includes
-#   make pictures   redraw the gallery's pictures, and retake the screenshots of the page; needs Chromium
+#   make pictures   redraw the pictures of the gallery and the tutorial, and retake the screenshots of the page; needs Chromium
 #   make bench      requests per second, peak memory, kernel entry cost
 #   make wheel      build dist/*.whl for this platform, with the compiled kernel inside
 #   make prebuilt   renew the compiled code with which a clone starts; prebuilt-check compares it with its sources
@@ -172,6 +172,7 @@ reports: $(VENV)/.installed-dev
 
 pictures: kernel $(VENV)/.installed-dev
 	$(BIN)/python -m benchmarks.gallery --pictures
+	$(BIN)/python -m benchmarks.tutorial_pictures
 	$(BIN)/python -m benchmarks.pictures
 
 docs: $(VENV)/.installed-dev

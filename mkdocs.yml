@@ -33,7 +33,13 @@ nav:
       - guide/page.md
       - guide/python.md
       - guide/from-simpy.md
+      - guide/glossary.md
   - Modelling:
+      - guide/nodes.md
+      - guide/networks.md
+      - guide/failures.md
+      - guide/registries.md
+      - guide/balancing.md
       - guide/profiles.md
       - guide/job-queues.md
       - guide/streams.md
@@ -42,7 +48,6 @@ nav:
       - guide/keys.md
       - guide/sharding.md
       - guide/regions.md
-      - guide/networks.md
       - guide/network-graphs.md
       - guide/own-logic.md
       - guide/extending.md

@@ -89,11 +89,17 @@ def tutorial_queueing() -> None:
 
 
 def tutorial_failure() -> None:
-    Path("shop.yaml").write_text(code_blocks("docs/guide/tutorial.md", "yaml")[-1], "utf-8")
+    Path("shop.yaml").write_text(code_blocks("docs/guide/failures.md", "yaml")[0], "utf-8")
     dsim("compare shop.yaml")
     dsim("compare shop.yaml --until-known --budget 100runs --no-reruns")
     dsim("run shop.yaml --variant two_tries --set traffic.users.retry.attempts=4")
     dsim("run shop.yaml --variant two_tries --no-reruns --json")
+
+
+def tutorial_zones() -> None:
+    Path("shop.yaml").write_text(code_blocks("docs/guide/tutorial.md", "yaml")[-1], "utf-8")
+    dsim("compare shop.yaml --replications 2 --set run.duration=40s")
+    dsim("explain shop.yaml --variant consul")
 
 
 def retry_storm() -> None:
@@ -137,7 +143,16 @@ def python_tutorial() -> None:
 
 WALKTHROUGHS: dict[str, Callable[[], None]] = {
     walkthrough.__name__: walkthrough
-    for walkthrough in (demo, readme, tutorial_queueing, tutorial_failure, retry_storm, overload, python_tutorial)
+    for walkthrough in (
+        demo,
+        readme,
+        tutorial_queueing,
+        tutorial_failure,
+        tutorial_zones,
+        retry_storm,
+        overload,
+        python_tutorial,
+    )
 }
 
 
