@@ -41,10 +41,11 @@ def print_explanation(found: Explanation, console: Console) -> None:
     title = f": {found.title}" if found.title else ""
     name = f"[bold]{escape(found.scenario)}[/bold], variant {escape(found.variant)}{escape(title)}"
     console.print(name, highlight=False)
+    _print_lines(console, found.outlook)  # the unknown values qualify everything below
     if found.system is not None:
         print_system(found.system, console)
         console.print("\nLoad, calculated without faults", highlight=False, style="italic")
-    _print_lines(console, (*found.outlook, *found.verdict))
+    _print_lines(console, found.verdict)
     if found._unseen_code:
         _print_lines(console, (f"The tables omit the time and the calls of {found._unseen_code}.",))
     for table in (_traffic_table, _station_table, _endpoint_table, _call_table, _placement_table, _link_table):
