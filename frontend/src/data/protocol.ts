@@ -188,6 +188,21 @@ export interface Call {
   by_source: boolean;
 }
 
+/** The calls on one arrow. Each series has one value for each window of `Result.course`. */
+export interface CallFlow extends Omit<Call, "name"> {
+  /** The calls that began. */
+  calls: number[];
+  /** The calls that ended with a failure. */
+  failed: number[];
+  /** The calls that succeeded or failed; missing if none failed. */
+  ended?: number[];
+  /** The attempts that began; missing without retries and hedges, and in sampled runs. */
+  attempts?: number[];
+  hits?: number[];
+  /** The attempts of the whole run. */
+  tries: number;
+}
+
 export interface Structure {
   duration_s: number;
   warmup_s: number;
@@ -338,7 +353,7 @@ export interface Result {
   latencies_s?: Record<string, (number | null)[]>;
   /** The owner of each cache, with its hits and lookups in the measured part of the run. */
   caches?: [string, number, number][];
-  flows: (Omit<Call, "name"> & { calls: number[]; failed: number[]; hits?: number[]; tries: number })[];
+  flows: CallFlow[];
   peak_backlogs?: Record<string, number>;
   charts?: DesignChart[];
   messages: Messages;

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import numpy as np
 
 from sim.core.names import CallName, Endpoint
+from sim.engine.observed._more_windows import recorded_total
 from sim.engine.observed.run import Run
 from sim.model.steps._process import BACKGROUND
 
@@ -26,6 +27,10 @@ class CallFlow:
     failed: np.ndarray
     tries: float = 0.0
     """Total attempts of these calls, estimated from the mean attempts per call."""
+    _succeeded: np.ndarray | int = field(default=0, kw_only=True)
+    """Number of calls that ended with a success in each window."""
+    _attempts: np.ndarray | int = field(default=0, kw_only=True)
+    """Number of attempts started in each window; 0 for brief runs and older results, which lack this series."""
 
 
 def _process_names(run: Run) -> set[str]:
@@ -48,6 +53,8 @@ def call_flows(run: Run) -> list[CallFlow]:
                 flow = found.setdefault(ends, CallFlow(*ends, *np.zeros((2, len(run.windows)), int)))
                 flow.calls += columns["offered"].astype(int)
                 flow.failed += columns["failed"].astype(int)
+                flow._succeeded += columns["ok"].astype(int)
+                flow._attempts += recorded_total(run, kind, [name], "attempts").astype(int)
                 flow.tries += each.get(name, 1.0) * float(columns["offered"].sum())
     processes = _process_names(run)
     return [flow for flow in found.values() if flow.by_source or flow.caller not in processes or flow.calls.any()]

@@ -10,7 +10,7 @@ import numpy as np
 
 from sim.core.names import Endpoint
 from sim.engine.observed.control_plane import Span
-from sim.engine.observed.flows import call_flows
+from sim.engine.observed.flows import CallFlow, call_flows
 from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series, SeriesBlock
 from sim.ui.page.structure import SystemLayout
@@ -76,8 +76,19 @@ def call_flow_series(run: Run) -> list[Figures]:
     return [
         {"from": flow.caller, "to": flow.callee, "by_source": flow.by_source, "tries": round(flow.tries)}
         | {"calls": flow.calls.tolist(), "failed": flow.failed.tolist()}
+        | _failure_series(flow)
         for flow in call_flows(run)
     ]
+
+
+def _failure_series(flow: CallFlow) -> Figures:
+    """Return the calls that `ended` in each window if any failed, and the `attempts` if any call had several."""
+    series = {}
+    if flow.failed.any():
+        series["ended"] = (flow.failed + flow._succeeded).tolist()
+    if np.any(flow._attempts > flow.calls):
+        series["attempts"] = np.asarray(flow._attempts).tolist()
+    return series
 
 
 def service_latencies(run: Run) -> dict[str, list[float | None]]:

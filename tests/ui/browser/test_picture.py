@@ -36,6 +36,14 @@ from tests.ui.page.systems import STOREFRONT, tree
 pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
 
 SERVICES = ["accounts", "cart", "catalogue", "search", "prices", "recommendations", "orders", "payments", "shipping"]
+RETRY_STORM = """
+run: {duration: 50s, warmup: 2s, window: 1s, replications: 1}
+services:
+  shop: {steps: [{call: db}], calls: {db: {timeout: 1s, retry: {attempts: 3}}}}
+  db: {concurrency: {threads: {workers: 1}}, cpu: 25ms}
+traffic: {users: {to: shop, arrivals: poisson(20/s)}}
+failures: {stall: {at: 15s, pause: db-1, for: 3s}}
+"""
 EACH = f"""async ([systems, opens]) => {{
   const {{ mountPicture }} = await import(new URL("web/picture.js", location.href));
   const root = document.body.appendChild(document.createElement("div"));
@@ -117,6 +125,15 @@ def test_the_storefront_shows_its_culprit_on_a_projector_and_on_a_phone(tab: Pag
         assert sorted(texts(tab, ".chain text")) == ["80/s"] * 3 + ["×2"]
         assert unreadable(tab) == []
         assert is_within(tab, ".card")
+
+
+def test_failures_and_attempts_are_those_of_the_time_shown(tab: Page, file: Path) -> None:
+    """In the retry storm, all requests that end have failed, however many begin in that second."""
+    show(tab, file, RETRY_STORM, "shop")
+    assert texts(tab, ".alert, .policy") == ["retries"]
+    for time_s in (30, 35, 40, 45):
+        seek(tab, time_s)
+        assert texts(tab, ".alert, .policy") == ["×3", "100 % fail"]
 
 
 def test_the_keyboard_opens_parts_and_injects_faults(tab: Page, file: Path) -> None:

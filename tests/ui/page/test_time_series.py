@@ -28,6 +28,15 @@ def test_flows_count_the_calls_between_two_services_and_their_tries() -> None:
     assert well["tries"] == sum(well["calls"]) and slow["tries"] > 1.9 * sum(slow["calls"])
 
 
+def test_only_flows_with_failures_and_retries_have_their_series() -> None:
+    run = simulate(load_text(STOREFRONT, "f.yaml").resolve("baseline"), 0)
+    found = {(flow["from"], flow["to"]): flow for flow in call_flow_series(run)}
+    well, slow = found["web", "catalog"], found["web", "recommend"]
+    assert not {"ended", "attempts"} & set(well)
+    assert sum(slow["attempts"]) == slow["tries"]
+    assert slow["failed"][0] <= slow["ended"][0] < slow["calls"][0]  # some end in the next window
+
+
 def test_every_cell_has_a_utilization_including_a_broker_with_dead_letters() -> None:
     model = load_text(TEXT, "s.yaml").resolve("baseline")
     busy = cell_series(simulate(model), build_structure(model), {})["busy"]

@@ -1,7 +1,7 @@
 // The measurements that the canvas shows at one time of a run.
 
 import { createContext } from "react";
-import type { Interval, Outage, Result } from "../../data/protocol";
+import type { CallFlow, Interval, Outage, Result } from "../../data/protocol";
 import { partsOfColumn as partsOf } from "../../state/view";
 import type { Outcome } from "../hooks";
 import type { Part } from "../model/graph";
@@ -11,6 +11,17 @@ export const ReadingsContext = createContext<Readings | undefined>(undefined);
 
 const IDLE = 0.02;
 const total = (values: number[]) => values.reduce((sum, value) => sum + value, 0);
+/** A retry can begin in a later window than its call, so the ratio of a single window would be noisy. */
+const ATTEMPT_WINDOWS = 5;
+
+/** Return the attempts per call in the windows up to `index`, or in the whole run if it has no series of attempts. */
+function attemptsPerCall(flows: CallFlow[], index: number) {
+  const recent = (series: number[]) => total(series.slice(Math.max(index + 1 - ATTEMPT_WINDOWS, 0), index + 1));
+  const hasSeries = flows.some(({ attempts }) => attempts);
+  const attempts = total(flows.map((one) => (hasSeries ? recent(one.attempts ?? one.calls) : one.tries)));
+  const calls = total(flows.map((one) => (hasSeries ? recent(one.calls) : total(one.calls))));
+  return calls ? attempts / calls : 0;
+}
 
 /** `compared` are the results that share the scale of the backlogs. */
 export function readingsAt({ result, structure }: Outcome, time_s: number, compared: (Result | null)[]) {
@@ -50,11 +61,12 @@ export function readingsAt({ result, structure }: Outcome, time_s: number, compa
     const sum = (key: "calls" | "failed" | "hits") => flows.reduce((total, one) => total + (one[key]?.[index] ?? 0), 0);
     if (!flows.length) return undefined;
     const calls = to ? sum("calls") - sum("hits") : (each[from.name]?.[index] ?? 0);
+    const ended = total(flows.map((one) => (one.ended ?? one.calls)[index] ?? 0));
     return {
-      tries: total(flows.map(({ tries }) => tries)) / Math.max(total(flows.map(({ calls }) => total(calls))), 1),
+      tries: attemptsPerCall(flows, index),
       rate: calls / window_s,
       cached: sum("hits") / Math.max(sum("calls"), 1),
-      failing: Math.min(sum("failed") / Math.max(sum("calls"), 1), 1),
+      failing: sum("failed") / Math.max(ended, 1),
     };
   }
 

@@ -256,8 +256,10 @@ export function CallArrow({ data }: EdgeProps<CallEdge>) {
   const readings = useContext(ReadingsContext);
   const flow = readings?.flow(from, to);
   if (isOpen && from === to) return null;
+  // From two attempts on, the decimal of a few windows is mostly noise, and could exceed the limit on attempts.
+  const factor = (tries: number) => (tries < 2 ? number(tries, 2) : Math.round(tries));
   const hits = from.role && flow?.cached;
-  const policy = flow && flow.tries >= 1.15 ? `×${number(flow.tries, 2)}` : hits ? `${percent(hits)} cached` : note;
+  const policy = flow && flow.tries >= 1.15 ? `×${factor(flow.tries)}` : hits ? `${percent(hits)} cached` : note;
   const classes = [
     readings?.cause?.chain.some((name, index, chain) => name === from.name && chain[index + 1] === to.name) && "chain",
     isOpen && "opened",
