@@ -19,7 +19,6 @@ from sim.engine.measures import MEASURES
 from sim.engine.measures._names import column_name, subtracted_from
 from sim.experiment import Results
 from sim.ui.report import style
-from sim.ui.report.finding.bars import MOST_UNTRUNCATED
 from sim.ui.report.finding.indicators import MISSING, Indicator, event_indicators
 from sim.ui.report.finding.layout import draw_picture
 from sim.ui.report.finding.selection import Chart, PicturePlan, _variant_rows
@@ -81,11 +80,8 @@ def answer_picture(results: Results, content: PictureContent, answer: str) -> st
         timeline = replace(timeline, label=label or timeline.label)
     bars = [] if content.chart == "load" else indicators
     plan = PicturePlan(indicators, source, rows, content.chart, [replace(indicators[0], source=source)], timeline, bars)
-    figure = draw_picture(results, plan, "")
-    if len(bars) > 1 and len(rows) <= MOST_UNTRUNCATED and len({one.metric for one in bars}) == 1:
-        panels = figure.axes[-len(bars) :]  # they show the same measure, so they get the same scale
-        for axes in panels:
-            axes.set_xlim(0.0, max(other.get_xlim()[1] for other in panels))
+    has_one_measure = len({one.metric for one in bars}) == 1
+    figure = draw_picture(results, replace(plan, _shares_scale=has_one_measure), "")
     rewrite_footnote(figure, results, plan, len(all_variants))
     add_heading(figure, results.origin.texts["question"], answer)
     return figure

@@ -22,7 +22,7 @@ from benchmarks.gallery import (
     index,
     write_reports,
 )
-from benchmarks.gallery_pictures import PICTURES, answer_picture, picture_contents
+from benchmarks.gallery_pictures import PICTURES, PictureContent, answer_picture, picture_contents
 from sim.scenario.gallery import gallery_scenarios
 from tests.validation.gallery.gallery import loaded
 
@@ -43,6 +43,20 @@ def test_a_picture_draws_both_sides_of_its_answer() -> None:
     for axes, measure in zip(panels, ["p50", "lost_updates"], strict=True):
         expected = [results.measured(variant)[measure].value for variant in results.variants]
         assert [bar.get_width() for bar in axes.patches] == expected
+
+
+def test_panels_of_one_measure_have_one_scale_also_if_a_bar_is_truncated() -> None:
+    variants = {f"v{number}": {"services.slow.io": f"{10 * number}ms"} for number in (*range(1, 9), 90)}
+    text = f"""
+    question: Which is slower?
+    run: {{duration: 2s, warmup: 0s, replications: 1}}
+    services: {{slow: {{io: 10ms}}, fast: {{io: 5ms}}}}
+    traffic: {{a: {{to: slow, arrivals: constant(20/s)}}, b: {{to: fast, arrivals: constant(20/s)}}}}
+    variants: {variants}
+    """
+    results = sim.run(sim.load_text(text, "two"), workers=1)
+    slow, fast = answer_picture(results, PictureContent(["a.mean", "b.mean"]), "The first.").axes
+    assert slow.get_xlim() == fast.get_xlim() and slow.get_xlim()[1] < 0.9
 
 
 def test_the_gallerys_page_shows_them(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -22,15 +22,19 @@ MOST_UNTRUNCATED = 8
 """With more rows than this, outliers are truncated so that the differences between the other rows stay visible."""
 
 
-def draw_bars(axes: Axes, indicator: Indicator, estimates: Sequence[Estimate], width_in: float) -> None:
-    """Draw one bar per estimate from 0, on axes whose y coordinate is the row number."""
-    values = [estimate.value for estimate in estimates if math.isfinite(estimate.value)]
+def draw_bars(
+    axes: Axes, indicator: Indicator, estimates: Sequence[Estimate], width_in: float, *, scale: Sequence[Estimate] = ()
+) -> None:
+    """Draw one bar per estimate from 0, on axes whose y coordinate is the row number.
+
+    The axis fits the estimates of `scale`, by default the drawn ones. Give several panels the same to compare them.
+    """
+    scale = scale or estimates
+    values = [estimate.value for estimate in scale if math.isfinite(estimate.value)]
     longest = max(values, default=0.0)
     if len(estimates) > MOST_UNTRUNCATED and indicator.unit != "share":
         longest = style.longest_untruncated_length(values) or longest
-    highs = [
-        one.high for one in estimates if one.value <= longest and one.has_interval and one.high <= _WIDEST * longest
-    ]
+    highs = [one.high for one in scale if one.value <= longest and one.has_interval and one.high <= _WIDEST * longest]
     full = max([longest, *highs]) * (1.15 if longest < max(values, default=0.0) else 1.0) or 1.0
     is_harm = indicator.family == "harm" or (indicator.unit == "share" and indicator.better == "less")
     colour = style.VERMILLION if is_harm else style.BLUE

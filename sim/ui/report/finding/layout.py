@@ -93,14 +93,18 @@ def _draw_table(part: SubFigure, results: Results, plan: PicturePlan, names: lis
     panels = list(part.subplots(1, len(widths_in), squeeze=False, sharey=True, width_ratios=widths_in)[0])
     if plan.timeline:
         draw_timeline(panels[0], plan.timeline, widths_in[0])
-    for axes, indicator in zip(panels[bool(plan.timeline) :], plan.bars, strict=True):
-        estimates = [
+    columns = [
+        [
             indicator.values[row.variant]
             if row.label == row.variant
             else indicator.estimator(row.own_results(results), row.variant)
             for row in plan.rows
         ]
-        draw_bars(axes, indicator, estimates, widths_in[-1])
+        for indicator in plan.bars
+    ]
+    scale = [estimate for estimates in columns for estimate in estimates] if plan._shares_scale else []
+    for axes, indicator, estimates in zip(panels[bool(plan.timeline) :], plan.bars, columns, strict=True):
+        draw_bars(axes, indicator, estimates, widths_in[-1], scale=scale)
     for axes in panels:
         axes.tick_params(axis="y", left=False, labelcolor=style.BLACK)
         axes.spines["left"].set_visible(False)

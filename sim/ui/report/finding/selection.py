@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import combinations, pairwise
 from typing import Literal
 
@@ -58,6 +58,8 @@ class PicturePlan:
     """The indicators that the chart plots."""
     timeline: Timeline | None
     bars: Sequence[Indicator]
+    _shares_scale: bool = field(default=False, kw_only=True)
+    """Whether all bar panels get the same scale."""
 
 
 def plan_picture(results: Results, comparison: Comparison | None, sources: Sequence[str]) -> PicturePlan:
