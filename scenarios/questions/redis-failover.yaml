@@ -9,11 +9,11 @@ predict: >-
   replica has it. How many writes fail, and how many are acknowledged but lost? What changes if a primary rejects writes
   after 2 s without its replica, or if clients wait for the replica?
 look_at: >-
-  The lost writes. A dead primary loses none in these runs: each was sent to the replica. About 600 fail: 5 s of silence, and just
-  over 1 s for the failover. A partitioned primary keeps acknowledging, so 20 s · 100/s = 2,000 are lost, and 1,200 more
-  until the sentinels have demoted it. With min_replicas_to_write only 2.5 s · 100/s = 250 are: Redis counts whole
-  seconds. With wait none are, and each write takes a round trip of 2 ms. Both cause failed writes, also while the new
-  primary has no replica.
+  The lost writes. A dead primary loses none in these runs: each was sent to the replica. About 600 fail: 5 s of
+  silence, and just over 1 s for the failover. A partitioned primary keeps acknowledging, so 20 s · 100/s = 2,000 are
+  lost, and 1,200 more until the sentinels have demoted it. With min_replicas_to_write only 2.5 s · 100/s = 250 are:
+  Redis counts whole seconds. With wait none are, and each write takes a round trip of 2 ms. Both cause failed writes,
+  also while the new primary has no replica.
 run: {duration: 1min, warmup: 0s, replications: 4}
 nodes: {here: {zones: [a]}, there: {zones: [b]}, watchers: {count: 3, zones: [c]}}
 network: {across_zones: {latency: 1ms}}

@@ -64,7 +64,10 @@ class Costs:
         for case, seconds in measured_s.items():
             functions[function_of(case)][case] = self._stable_cost_s(case, seconds * scale)
         for function, cases in functions.items():
-            typical_s = self._stable_cost_s(function, sum(cases.values()) / len(cases))
+            # The entry of a known series also stands for the cases that this run has left out, so it must stay.
+            is_known_series = function in self.seconds and function not in cases
+            mean_s = self._stable_cost_s(function, sum(cases.values()) / len(cases))
+            typical_s = self.seconds[function] if is_known_series else mean_s
             self.seconds[function] = typical_s
             for case, cost_s in cases.items():
                 if case != function:

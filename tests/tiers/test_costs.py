@@ -53,6 +53,12 @@ def test_a_series_has_one_entry_and_another_for_each_unusual_case(tmp_path: Path
     )
 
 
+def test_measuring_one_cheap_case_leaves_the_others_of_its_series_slow() -> None:
+    costs = Costs("", {TEST: 9.0})
+    costs.update({f"{TEST}[small]": 0.5})
+    assert (costs.cost_s(f"{TEST}[small]"), costs.cost_s(f"{TEST}[other]")) == (0.5, 9.0)
+
+
 def test_removed_files_and_functions_are_found(tmp_path: Path) -> None:
     (tmp_path / "test_a.py").write_text("def test_ab(): ...")
     tests = ["test_a.py::test_a", "test_a.py::test_a[1]", "test_b.py::test_ab", "test_a.py::test_ab[a::b]"]
