@@ -58,12 +58,27 @@ def _file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Cavea
         model = scenario.models[variant]
         network = scenario.forms[variant].network
         notes = *load_file_caveats(model), *matrix_notes(network, model), *_shared_zone_link_notes(network, model)
+        notes += tuple(_unlinked_provider_notes(network, model))
         notes += tuple(_calls_to_all_regions(scenario.forms[variant], model))
         notes += tuple(refused_values(scenario.forms[variant]))
         for note in dict.fromkeys(notes):
             affected.setdefault(note, []).append(variant)
     for note, names in affected.items():
         yield note if len(names) == len(variants) else replace(note, variants=tuple(names))
+
+
+def _unlinked_provider_notes(network: NetworkForm, model: Model) -> Iterator[Caveat]:
+    """Yield a warning if `between` links zones of two regions, but not the providers and the edge in these regions."""
+    if network.matrix or network.locations:  # these give every part of a region its latency
+        return
+    with_own_zones = {node.region for node in model.nodes if node._is_edge or node._is_managed}
+    pairs = [pair for between in network.between for pair in between.pairs()]
+    for pair in pairs:
+        first, second = (network.region_by_zone.get(zone) for zone in pair)
+        if first and second and first != second and (first, second) not in pairs and with_own_zones & {first, second}:
+            regions = ", ".join(sorted((first, second)))
+            text = f"network.between links zones of {regions}, but providers and the edge are in none of these zones"
+            yield Caveat(text, "", f"To give their calls that latency too, link the regions: zones: [{regions}]")
 
 
 def _shared_zone_link_notes(network: NetworkForm, model: Model) -> Iterator[Caveat]:

@@ -338,3 +338,27 @@ def test_claims_name_a_region_and_a_time() -> None:
 def test_a_wrong_claim_about_a_region_is_refused(claim: str, message: str) -> None:
     with pytest.raises(ScenarioErrors, match=message):
         load(more=f"expect: [{claim}]")
+
+
+def linked(*entries: str) -> Scenario:
+    network = f"network:={{regions: {{us: [us-a, us-b], eu: [eu-a]}}, between: [{', '.join(entries)}]}}"
+    return sim.load_text(SYSTEM, "regions.yaml", (*CDN, "traffic.pages={to: api, arrivals: poisson(9/s)}", network))
+
+
+def test_a_link_between_regions_equals_the_link_across_regions() -> None:
+    scenario = linked("{zones: [us, eu], latency: 40ms}")
+    expected = sim.load_text(SYSTEM, "regions.yaml", (*CDN, "traffic.pages={to: api, arrivals: poisson(9/s)}"))
+    assert scenario.resolve("baseline").network.links == expected.resolve("baseline").network.links
+    assert not [note for note in scenario_notes(scenario) if "between" in str(note)]
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_a_link_between_zones_overrides_that_of_their_regions(order: int) -> None:
+    entries = ["{zones: [us-b, eu-a], latency: 70ms}", "{zones: [us, eu], latency: 40ms}"]
+    links = linked(*entries[::order]).resolve("baseline").network.links
+    assert [links[zone, "eu-a"].latency.mean() for zone in ("us-a", "us-b")] == [0.04, 0.07]
+
+
+def test_a_link_between_zones_warns_that_it_leaves_out_providers() -> None:
+    notes = scenario_notes(linked("{zones: [us-a, eu-a], latency: 40ms}"))
+    assert sum("link the regions: zones: [eu, us]" in str(note) for note in notes) == 1

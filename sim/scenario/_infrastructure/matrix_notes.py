@@ -81,7 +81,11 @@ def _unmeasured_pairs(
     explicit = {pair for between in network.between for pair in between.pairs()}
     plain = {area: [plain_name(name) for name in area] for area in areas}
     for a, b in permutations(areas, 2):
-        if a[-1] != b[-1] and (a[0], b[0]) not in explicit and matrix.keys().isdisjoint(product(plain[a], plain[b])):
+        if (
+            a[-1] != b[-1]
+            and explicit.isdisjoint(product(a, b))
+            and matrix.keys().isdisjoint(product(plain[a], plain[b]))
+        ):
             yield a, b
 
 

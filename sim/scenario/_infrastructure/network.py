@@ -49,6 +49,7 @@ class ZoneSites(Sites):
         """Whether all zone names could be read."""
         self.region_of |= {clients_site(region): region for region in self.clients_in_regions}
         self.linked = {zone for between in form.network.between for pair in between.pairs() for zone in pair}
+        self.linked -= form.network.regions.keys() - form.network.region_by_zone.keys()
         self.linked |= set(filter(form.network.has_place, self.clients_in - set(form.network.regions)))
 
     def pool_positions(self, name: str, pool: PoolForm) -> list[NodePosition]:
@@ -142,19 +143,21 @@ class ZoneSites(Sites):
         return links
 
     def _explicit_links(self, site_zones: dict[str, str]) -> dict[tuple[str, str], Link]:
-        """Return the links that `between` defines."""
+        """Return the links that `between` defines. An entry for two zones overrides one that names a region."""
         sites: dict[str, list[str]] = {}
         for site in sorted(site_zones):
             sites.setdefault(site_zones[site], []).append(site)
-        links: dict[tuple[str, str], Link] = {}
+        regions = {self.region_of[zone] for zone in sites if zone in self.region_of} - sites.keys()
+        for region in regions:
+            sites[region] = [site for site in sorted(site_zones) if self.region_of.get(site_zones[site]) == region]
         given: set[tuple[str, str]] = set()
         for between in self.form.network.between:
-            self._check_between(between, given)
+            self._check_between(between, given, regions)
             given |= set(between.pairs())
-            for sender, receiver in between.pairs():
-                links |= dict.fromkeys(
-                    product(sites.get(sender, ()), sites.get(receiver, ())), merge_link_layers(between)
-                )
+        entries = [(pair, between) for between in self.form.network.between for pair in between.pairs()]
+        links: dict[tuple[str, str], Link] = {}
+        for (sender, receiver), between in sorted(entries, key=lambda entry: -len(regions.intersection(entry[0]))):
+            links |= dict.fromkeys(product(sites.get(sender, ()), sites.get(receiver, ())), merge_link_layers(between))
         return links
 
     def _link_kinds(self, sender: str, receiver: str, site_zones: dict[str, str]) -> tuple[str, ...]:
@@ -165,9 +168,9 @@ class ZoneSites(Sites):
         regions = {self.region_of[zone] for zone in (a, b) if zone in self.region_of}
         return ("across_regions", "across_zones") if len(regions) > 1 else ("across_zones",)
 
-    def _check_between(self, between: BetweenForm, given: set[tuple[str, str]]) -> None:
+    def _check_between(self, between: BetweenForm, given: set[tuple[str, str]], regions: Collection[str]) -> None:
         for zone in dict.fromkeys(zone for pair in between.pairs() for zone in pair):
-            if zone not in self.all_sites and self.can_judge:
+            if zone not in self.all_sites and zone not in regions and self.can_judge:
                 self.findings.add(between, between.location_of(zone), unknown("zone", zone, self.all_sites))
         twice = [pair for pair in between.pairs() if pair in given]
         if twice:
@@ -194,6 +197,7 @@ class ZoneSites(Sites):
         if regions:
             text = "no cross-region link or fault uses the regions; add across_regions: {latency: 40ms}, or"
             useful = self.form.network.across_regions is not None or bool(self.form.failures or self.clients_in_regions)
+            useful |= any(regions.keys() & pair for between in self.form.network.between for pair in between.pairs())
             useful |= self.places_by_region or any(map(self.form.network.has_place, regions))
             self.findings.record_setting_effect(self.form, ("network", "regions"), useful, f"{text} remove them")
         for zone in sorted(used - set(self.region_of) - {DEFAULT_ZONE}) if regions else ():

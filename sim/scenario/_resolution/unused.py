@@ -356,6 +356,8 @@ def _check_zone_links(form: ScenarioForm, placement: Placement, findings: Findin
     zone_of = {node.name: node.zone for node in placement.nodes.values()}
     inhabited = {zone_of.get(i.node, "") for group in placement.instances.values() for i in group}
     inhabited |= {source.from_.zone for source in form.traffic.values() if source.from_ and source.from_.zone}
+    regions = (source.from_.region or () for source in form.traffic.values() if source.from_)
+    inhabited = inhabited.union(*regions, filter(None, map(placement.sites.region_of.get, inhabited)))
     for i, between in enumerate(form.network.between):
         for zone in dict.fromkeys(zone for pair in between.pairs() for zone in pair):
             text = f"zone {zone} has no instance and no client; remove it, or place an instance or a client there"

@@ -117,7 +117,9 @@ class NetworkForm(Form):
     )
     regions: dict[Identifier, Names] = declare_optional("which zones are in which region", "{eu: [a, b], us: [c]}", {})
     between: list[BetweenForm] = declare_optional(
-        "links between the given zones; they take precedence over all others", "[{zones: [a, b], latency: 5ms}]", []
+        "links between the given zones or regions; they take precedence over all others",
+        "[{zones: [a, b], latency: 5ms}]",
+        [],
     )
     locations: Locations = declare_optional(
         "the city or `[latitude, longitude]` of regions, zones or vertices, for estimated latencies",
