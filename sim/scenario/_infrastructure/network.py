@@ -17,14 +17,10 @@ from sim.scenario._sections.machines import DEFAULT_ZONE, PoolForm
 from sim.scenario._sections.traffic import FromForm
 from sim.scenario.findings import Findings
 
-ZONES_COME_FROM = {
-    "nodes": {"zones"},
-    "services": {"zone", "region", "instances"},
-    "stores": {"region", "per", "leader_region", "replicas"},
-    "traffic": {"from"},
-    "network": {"between"},
-}
-"""For each section, the keys of its entries that name zones or regions."""
+ZONES_COME_FROM = {"nodes": {"zones"}, "services": {"zone"}, "traffic": {"from"}, "network": {"between"}}
+"""For each section, the keys of its entries that name zones."""
+_REGIONS_COME_FROM = {"services": {"region", "instances"}, "stores": {"region", "per", "leader_region", "replicas"}}
+"""Likewise, the keys that can put a part into the zones of a region."""
 MAX_SITES = 500
 """Maximum number of network locations, that is, racks plus zones with nodes or clients outside any rack. Every pair of
 locations has a link."""
@@ -41,10 +37,11 @@ class ZoneSites(Sites):
         self.zone_of: dict[str, str] = {}
         """The zone of each site that has nodes."""
         self.clients_in = {source.from_.zone for source in form.traffic.values() if source.from_ and source.from_.zone}
+        naming_keys = [*ZONES_COME_FROM.items(), *(_REGIONS_COME_FROM.items() if form.network.regions else ())]
         self.can_judge = not any(
             gone[0] == section and (len(gone) < 3 or not keys.isdisjoint(gone))
             for gone in findings.removed
-            for section, keys in ZONES_COME_FROM.items()
+            for section, keys in naming_keys
         )
         """Whether all zone names could be read."""
         self.region_of |= {clients_site(region): region for region in self.clients_in_regions}

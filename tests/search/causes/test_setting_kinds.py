@@ -23,6 +23,7 @@ CALLS = "services.web.calls.api"
 USES = {
     **{kind: [f"registry={kind}"] for kind in ("etcd", "consul", "eureka", "go_micro", "redis")},
     "kubernetes": ["registry={kubernetes: {endpoint_batch: 2s}}"],
+    "rescheduling": ["registry={kubernetes: {reschedule: true}}"],
     "dns": ["registry={dns: {keep: 30s, health: {haproxy: {timeout: 2s}}}}"],
     "probes": ["registry=kubernetes", "services.api.liveness_probe={}", "services.api.readiness_probe={period: 5s}"],
     **{f"{kind} lock": [f"stores.s={kind}", LOCK] for kind in ("etcd", "consul", "redlock")},

@@ -32,7 +32,8 @@ def model_with(*entries: str, base: str = SHOP) -> Model:
 class Recorder:
     """Stands in for `sim.engine.cluster.Cluster`. Of an act that is undone it writes `undo` before its words."""
 
-    def __init__(self) -> None:
+    def __init__(self, model: Model | None = None) -> None:
+        self.env = SimpleNamespace(tables=SimpleNamespace(model=model))
         self.acts: list[tuple[Any, ...]] = []
 
     def clock(self, node: str) -> SimpleNamespace:
@@ -48,9 +49,9 @@ class Recorder:
         return record
 
 
-def acts_of(fault: Fault) -> tuple[list[tuple[Any, ...]], list[tuple[Any, ...]]]:
+def acts_of(fault: Fault, model: Model | None = None) -> tuple[list[tuple[Any, ...]], list[tuple[Any, ...]]]:
     """What a fault does when it strikes, and when it ends."""
-    cluster = Recorder()
+    cluster = Recorder(model)
     undo = fault.start(cluster)
     begun = len(cluster.acts)
     undo()

@@ -21,6 +21,8 @@ ACTS: dict[str, Acts] = {
     "crash: app-2": [("crash", "node", "app-2")],
     "crash: api-2": [("crash", "instance", "api-2")],
     "pause: api-1": [("pause", "instance", "api-1")],
+    "errors: api-1, share: 30%": [("_fail_requests", "api", "api-1", 0.3)],
+    "errors: app-2": [("_fail_requests", "api", "api-2", 1.0)],
     "slow: app-2, factor: 0.2": [("slow_node", "app-2", 0.2)],
     "stress: app-2, cores: 2": [("stress_node", "app-2", 2.0)],
     "slow_disk: db-1, factor: 0.2": [("slow_disk", "db-1", 0.2)],
@@ -48,8 +50,9 @@ ACTS: dict[str, Acts] = {
 
 @pytest.mark.parametrize("entry", ACTS)
 def test_each_fault_applies_and_undoes_its_actions(entry: str) -> None:
-    [fault] = model_with(f"{{at: 5s, for: 1s, {entry}}}").faults
-    assert acts_of(fault) == (ACTS[entry], [("undo", *act) for act in ACTS[entry]])
+    model = model_with(f"{{at: 5s, for: 1s, {entry}}}")
+    [fault] = model.faults
+    assert acts_of(fault, model) == (ACTS[entry], [("undo", *act) for act in ACTS[entry]])
 
 
 def test_every_fault_kind_is_covered() -> None:
