@@ -343,6 +343,7 @@ class Placement:
         """Create a host in each of `regions` but in none of its declared zones: at the edge, or of a provider."""
         zones = list(map(edge_zone if is_edge else managed_zone, regions))
         self.sites.region_of |= dict(zip(zones, regions, strict=True))
+        self.sites.places_by_region = True
         hosts = self._create_dedicated_hosts(name, zones, cores)
         self.nodes |= {host.name: replace(host, _is_edge=is_edge, _is_managed=not is_edge) for host in hosts}
         return [self.nodes[host.name] for host in hosts]

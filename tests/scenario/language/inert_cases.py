@@ -611,7 +611,7 @@ SERVICES = {
         "once",
         "same",
     ),
-    "ServiceForm.profile": case(SYSTEM, "services.db.profile", "gunicorn", "grpc-python"),
+    "ServiceForm.profile": case(SYSTEM, "services.api.profile", "caddy", "grpc-python"),
     "TrafficForm.profile": case(SYSTEM, "traffic.users.profile", "grpc-go", "caddy"),
     "ServiceForm.when_caller_leaves": case(
         SYSTEM, "services.api.when_caller_leaves", "skip_queued", "stop", also="traffic.users.timeout=25ms"
