@@ -6,7 +6,8 @@ import { at, type Design, entries, isMapping, put, Refusal } from "./tree";
 import { CARD, hostsOf, type Point } from "./zones";
 
 /** The keys whose values name parts: as a text, a list, or the keys of a mapping. */
-const REFERENCES = "to call scatter broadcast publish purge outbox store stores log in calls consume nodes".split(" ");
+const REFERENCES =
+  "to call scatter broadcast publish purge outbox store stores log in origin calls consume nodes".split(" ");
 
 export type Clipping = ReturnType<typeof copyParts>;
 

@@ -118,11 +118,13 @@ function readConnections(design: Design, parts: Part[], made?: MadeCall[]) {
     const to = at(value, "to");
     for (const target of isMapping(to) ? names(to) : strings(to)) add("traffic", target, [...part.path, "to", target]);
     for (const [queue] of entries(at(value, "consume"))) add("consume", queue, [...part.path, "consume", queue]);
+    add("other", at(value, "origin"), [...part.path, "origin"]);
     for (const [mapping, path] of mappingsIn(value, part.path)) {
       add("step", mapping.call ?? mapping.scatter ?? mapping.broadcast ?? mapping.publish, path);
       if (!refersTo(String(mapping.outbox), part.name)) add("step", mapping.outbox, path);
       add("cache", at(mapping, "cache", "shared", "in"), [...path, "cache"]);
       add("other", mapping.store ?? mapping.log ?? at(mapping, "mirror", "to"), path);
+      add("other", at(mapping, "cached", "in"), [...path, "cached"]);
       for (const callee of strings(mapping.calls ?? mapping.stores)) add("other", callee, path);
     }
     if (!at(value, "process")) continue;
