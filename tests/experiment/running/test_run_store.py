@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import os
 import pickle
+import re
 import time
 from dataclasses import replace
 from pathlib import Path
@@ -138,7 +139,10 @@ def test_loading_a_foreign_run_executes_no_code(simulated: list[tuple[str, int]]
 def test_a_folder_that_cannot_be_written_ends_no_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "file").write_text("")
     monkeypatch.setenv("DSIM_STORE", str(tmp_path / "file" / "store"))
-    with pytest.warns(UserWarning, match="cannot store runs: Not a directory") as told:
+    with pytest.raises(OSError) as refusal:  # each operating system has its own words for this
+        (tmp_path / "file" / "store").mkdir(parents=True)
+    reason = re.escape(refusal.value.strerror)
+    with pytest.warns(UserWarning, match=f"cannot store runs: {reason}") as told:
         results = run_scenario(load_text(SCENARIO, "small.yaml"))
     assert len(results.runs) == 2
     assert len(told) == 1

@@ -146,7 +146,7 @@ def test_quiet_says_nothing() -> None:
 def test_results_on_disk(folder: Path) -> None:
     assert dsim("small.yaml", "--out", "out", "--quiet").exit_code == 0
     manifest = json.loads((folder / "out" / "manifest.json").read_text("utf-8"))
-    assert manifest["files"] == {"small.yaml": SMALL}
+    assert manifest["files"] == {"small.yaml": SMALL.replace("\n", os.linesep)}
     assert list(load_results(folder / "out").summary().index) == [("baseline", "users")]
 
 
