@@ -21,6 +21,9 @@ MAP_NORESERVE: int = getattr(mmap, "MAP_NORESERVE", 0x4000 if _HAS_GENERIC_FLAGS
 that of Linux's `asm-generic/mman.h`."""
 _RARE_COLLECTION_OBJECTS = 20_000
 
+ADDRESS_SPACE_GB = 6
+"""The address space that one worker needs: the kernel's tables, the traces, the histograms and the libraries."""
+
 
 def reserve_zeroed(size: int, huge_page_ranges: Iterable[tuple[int, int]] = ()) -> mmap.mmap | memoryview:
     """Return `size` zero bytes, whose pages take memory only once they are touched. Raises: DsimError.
@@ -63,7 +66,7 @@ def is_out_of_memory(error: BaseException) -> bool:
 def memory_advice() -> str:
     """Return what to do about a failed allocation, naming the limits that are set on this process."""
     if limits := " and ".join(_memory_limits()):
-        return f"{limits}; raise the limit to 4 GB for each worker, or use fewer --workers"
+        return f"{limits}; raise the limit to {ADDRESS_SPACE_GB} GB for each worker, or use fewer --workers"
     return "use fewer --workers or a smaller system, or add memory or swap"
 
 

@@ -15,6 +15,7 @@ from pathlib import Path
 
 import pytest
 
+from sim.core._memory import ADDRESS_SPACE_GB
 from sim.engine import Simulation, simulate
 from sim.engine._tables.histograms import LARGE, allocate_histograms
 from sim.engine.observed.blame import default_tracing
@@ -83,13 +84,15 @@ def test_linux_does_not_count_the_tables_against_ram_and_swap() -> None:
 
 
 @on_linux
-@pytest.mark.parametrize("flag, limit_gb, workers", [("v", 1, 1), ("v", 2, 1), ("d", 2, 2), ("v", 4, 1), ("v", 8, 2)])
+@pytest.mark.parametrize(
+    "flag, limit_gb, workers", [("v", 1, 1), ("v", 2, 1), ("d", 2, 2), ("v", ADDRESS_SPACE_GB, 1), ("v", 8, 2)]
+)
 def test_a_memory_limit_suffices_or_is_named(flag: str, limit_gb: int, workers: int, tmp_path: Path) -> None:
     (file := tmp_path / "a.yaml").write_text(LAMBDA)
     limited = ["sh", "-c", f'ulimit -{flag} {limit_gb * 10**9 // 1024} && exec "$@"', "sh"]
     command = [sys.executable, "-m", "sim", "run", file, f"--workers={workers}"]
     done = subprocess.run([*limited, *command], capture_output=True, text=True)
-    if limit_gb >= 4 * workers:
+    if limit_gb >= ADDRESS_SPACE_GB:  # the limit applies to each process
         assert done.returncode == 0, done.stderr
     else:
         assert done.returncode == 2 and f"limited to {limit_gb}.0 GB (ulimit -{flag})" in done.stderr
