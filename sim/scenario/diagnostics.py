@@ -18,6 +18,7 @@ from sim.model.steps.step import calls_in, walk_steps
 from sim.scenario import Scenario
 from sim.scenario._calls.cached_blocks import restarting_faults
 from sim.scenario._calls.calls import iter_calls_with_policies
+from sim.scenario._calls.retry_servers import retries_without_a_server
 from sim.scenario._infrastructure.billing import only_waits
 from sim.scenario._infrastructure.matrix_notes import matrix_notes
 from sim.scenario._profiles.refusals import refused_values
@@ -60,6 +61,7 @@ def _file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Cavea
         notes = *load_file_caveats(model), *matrix_notes(network, model), *_shared_zone_link_notes(network, model)
         notes += tuple(_unlinked_provider_notes(network, model))
         notes += tuple(_calls_to_all_regions(scenario.forms[variant], model))
+        notes += tuple(retries_without_a_server(scenario.forms[variant], model))
         notes += tuple(refused_values(scenario.forms[variant]))
         for note in dict.fromkeys(notes):
             affected.setdefault(note, []).append(variant)

@@ -16,6 +16,8 @@ MEASURED = {**MEASURES, "quantity": MEASURES["duration"]}
 """Quantity parsers by parameter kind."""
 _SIGNS: dict[Sign, str] = {"any": "[+-]?", "zero or above": r"\+?", "above zero": r"\+?(?=[0-9_.]*[1-9])"}
 _NUMBER = r"(?:[0-9][0-9_]*(?:\.[0-9]*)?|\.[0-9]+)(?:[eE](?:-[0-9]{1,3}|\+?[0-9]{1,2}))?"
+_NOT_ZERO = r"(?![0.]+[^0-9]*$)"
+"""Excludes a zero with a unit, such as `0s`, which the patterns for other spellings would accept."""
 _PERCENTAGE = r"\+?(?:0*(?:100(?:\.0*)?|[0-9]{1,2}(?:[.,][0-9]*)?)|\.[0-9]+|[0-9.]*[eE_][0-9eE_.+-]*)\s*%"
 """Pattern for 0% to 100%. Numbers with an exponent are not checked against these limits."""
 
@@ -28,9 +30,9 @@ def quantity_pattern(rule: Parameter) -> str:
     if rule.kind == "integer":
         return rf"{_SIGNS[_allowed_sign(rule)]}{_NUMBER}\s*[{''.join(PREFIXES)}]?"
     measure = MEASURED.get(rule.item_kind, MEASURES["percentage"])
-    return (
-        rf"(?:{_SIGNS[_allowed_sign(rule)]}{_NUMBER}\s*(?:{'|'.join(map(re.escape, measure.units))})|{measure.other})"
-    )
+    sign, units = _allowed_sign(rule), "|".join(map(re.escape, measure.units))
+    not_zero = _NOT_ZERO if sign == "above zero" else ""
+    return rf"(?:{_SIGNS[sign]}{_NUMBER}\s*(?:{units})|{not_zero}(?:{measure.other}))"
 
 
 def pattern_schema(pattern: str, expected: str) -> Schema:

@@ -7,6 +7,7 @@
 - `origins`: Resolve the keys `origin` and `hits` of a service, which answers a known share of its requests itself.
 - `channels`: Resolve Go-style channels inside the instances of a service, and the workers that range over them.
 - `queues`: Resolve the `consume` key of services, and connect brokers to their consumers.
+- `retry_servers`: Which server a retry goes to, and the retries that have no server left to try.
 - `jobs`: Resolve the kinds of job in each queue, and check that batches can run their steps.
 - `elections`: Resolve leader election for services with `leader_elected`.
 - `cycles`: Detect endless recursion: cycles of calls that every request makes.

@@ -190,3 +190,17 @@ def test_a_limit_for_a_misspelt_key_gets_a_note(key, is_noted):
 def test_traffic_with_a_profile_that_has_no_call_policy_gets_a_note(name):
     notes = [note for note in load({"traffic.users.profile": name}).notes if "has no call policy" in str(note)]
     assert bool(notes) == (not written_client_keys(name, {}))
+
+
+@pytest.mark.parametrize(
+    "instances, retry, is_noted",
+    [
+        (1, "{attempts: 2}", True),
+        (1, "{attempts: 2, server: any}", False),
+        (2, "{attempts: 2}", False),
+        (1, "nginx", False),
+    ],
+)
+def test_a_retry_that_has_no_server_left_gets_a_note(instances, retry, is_noted):
+    scenario = load({"services.web.instances": instances, "services.proxy.calls.web.retry": retry})
+    assert any("never retries" in str(note) for note in scenario_notes(scenario)) == is_noted

@@ -73,7 +73,8 @@ def test_the_spike_recovers_without_a_retry_and_collapses_with_it(attempts: int)
     changes["traffic.spike"] = (
         f"{{to: {{{mix}}}, arrivals: {{spike: {{base: 0.001/s, peak: {extra_per_s}/s, at: 15s, for: 5s}}}}}}"
     )
-    changes |= {"services.nginx.calls.web.retry": "{attempts: 2}"} if attempts == 2 else {}
+    # The real upstream block listed its only server twice, since nginx tries each entry once.
+    changes |= {"services.nginx.calls.web.retry": "{attempts: 2, server: any}"} if attempts == 2 else {}
     told = answer(sim.run(found.changed(changes), replications=4, workers=1), "baseline")
     failed = 1.0 - told.all_traffic.estimates["availability"].value
     assert (told.stuck is not None) == (attempts == 2)

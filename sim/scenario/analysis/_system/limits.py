@@ -9,6 +9,7 @@ from sim.core.names import BacklogName
 from sim.model import CallPolicy, Service
 from sim.model.messaging import Consumption
 from sim.model.steps.step import EndpointName
+from sim.scenario._calls.retry_servers import retry_server
 from sim.scenario._yaml.tree import value_at
 from sim.scenario.analysis._system.context import Variant, written_settings
 from sim.scenario.analysis._system.origins import DEFAULT, origin_of, policy_origins
@@ -49,7 +50,7 @@ def describe_calls(variant: Variant) -> list[CallLimits]:
             attempts=_attempts(variant, edge),
             backoff_s=(retry.initial_s, retry.max_s) if retry else None,
             retried=retry.on if retry else (),
-            retry_server=retry.server if retry else "",
+            retry_server=retry_server(edge.policy),
             is_hedged="hedge" in edge.policy.filters,
             origins=_origins(edge.policy, written[edge.client, edge.callee]),
             attempts_with_callers=with_callers,
@@ -92,7 +93,8 @@ def _origins(policy: CallPolicy, candidates: Sequence[WrittenPolicy]) -> dict[st
 def _attempts(variant: Variant, edge: AnalysedCallEdge) -> int:
     if (retry := edge.policy.retry) is None:
         return 1
-    return min(retry.attempts, variant.services[edge.service].most) if retry.server == "once" else retry.attempts
+    tries_each_once = retry_server(edge.policy) == "once"
+    return min(retry.attempts, variant.services[edge.service].most) if tries_each_once else retry.attempts
 
 
 def _attempts_with_callers(variant: Variant) -> dict[int, int]:
