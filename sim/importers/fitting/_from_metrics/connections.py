@@ -208,6 +208,10 @@ def _assume_cancellation(system: SystemFacts, client: str) -> None:
         cancel = CommentedValue("cancel", "assumed for a Go program", basis=Basis.ASSUMED)
         system.traffic[name] = replace(source, value=source.value | {"on_timeout": cancel})
         system.unknowns["traffic", name, "on_timeout"] = UncertainRange("abandon", None, about, "an overload test")
+    # A profile decides what its server does when a caller leaves, and does not pass the users' cancellation on.
+    for part in (system.parts[name] for name in callers if name != client and "profile" in system.parts[name].keys):
+        for callee in callers.intersection(part.calls):
+            part.calls[callee].setdefault("on_timeout", Fact("cancel", "assumed for a Go program", Basis.ASSUMED))
 
 
 def _add_costs(database: SystemPart, known: SystemFacts, server: SqlServer, pools: list[_Pool], queries: int) -> None:
