@@ -362,3 +362,10 @@ def test_a_link_between_zones_overrides_that_of_their_regions(order: int) -> Non
 def test_a_link_between_zones_warns_that_it_leaves_out_providers() -> None:
     notes = scenario_notes(linked("{zones: [us-a, eu-a], latency: 40ms}"))
     assert sum("link the regions: zones: [eu, us]" in str(note) for note in notes) == 1
+
+
+def test_a_link_between_regions_that_are_named_like_their_zones_covers_providers() -> None:
+    network = "network:={regions: {us: [us], eu: [eu]}, between: [{zones: [us, eu], latency: 40ms}]}"
+    scenario = sim.load_text(SYSTEM, "regions.yaml", (*CDN, "traffic.pages={to: api, arrivals: poisson(9/s)}", network))
+    links = scenario.resolve("baseline").network.links
+    assert [links[sender, "us-managed"].latency.mean() for sender in ("eu", "eu-edge")] == [0.04, 0.04]

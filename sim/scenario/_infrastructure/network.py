@@ -10,6 +10,7 @@ from sim.model import Link, Network, Node, Service, Source, clients_site
 from sim.model._sites import Site
 from sim.model.forms.base import MistakeError, inside, unknown
 from sim.scenario._infrastructure.distances import geographic_links
+from sim.scenario._infrastructure.regions import edge_zone, managed_zone
 from sim.scenario._infrastructure.sites import NodePosition, Sites, node_zones
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.links import BetweenForm, merge_link_layers
@@ -147,6 +148,8 @@ class ZoneSites(Sites):
         regions = {self.region_of[zone] for zone in sites if zone in self.region_of} - sites.keys()
         for region in regions:
             sites[region] = [site for site in sorted(site_zones) if self.region_of.get(site_zones[site]) == region]
+        for name in (sites.keys() - regions) & self.form.network.regions.keys():  # a zone named like its region
+            sites[name] += [*sites.get(edge_zone(name), ()), *sites.get(managed_zone(name), ())]
         given: set[tuple[str, str]] = set()
         for between in self.form.network.between:
             self._check_between(between, given, regions)
