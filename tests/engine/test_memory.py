@@ -83,15 +83,25 @@ def test_linux_does_not_count_the_tables_against_ram_and_swap() -> None:
     assert accounted_mb() - before < 100
 
 
+def run_with_limit(flag: str, limit_gb: int, workers: int, folder: Path) -> subprocess.CompletedProcess[str]:
+    (file := folder / "a.yaml").write_text(LAMBDA)
+    limited = ["sh", "-c", f'ulimit -{flag} {limit_gb * 10**9 // 1024} && exec "$@"', "sh"]
+    command = [sys.executable, "-m", "sim", "run", file, f"--workers={workers}"]
+    return subprocess.run([*limited, *command], capture_output=True, text=True)
+
+
+@on_linux
+@pytest.mark.xfail(strict=True, reason="the kernel's tables alone reserve 3.8 GB; in 0.6.0 they reserved 3.1 GB")
+def test_the_limit_that_sufficed_for_0_6_0_still_does(tmp_path: Path) -> None:
+    assert run_with_limit("v", 4, 1, tmp_path).returncode == 0
+
+
 @on_linux
 @pytest.mark.parametrize(
     "flag, limit_gb, workers", [("v", 1, 1), ("v", 2, 1), ("d", 2, 2), ("v", ADDRESS_SPACE_GB, 1), ("v", 8, 2)]
 )
 def test_a_memory_limit_suffices_or_is_named(flag: str, limit_gb: int, workers: int, tmp_path: Path) -> None:
-    (file := tmp_path / "a.yaml").write_text(LAMBDA)
-    limited = ["sh", "-c", f'ulimit -{flag} {limit_gb * 10**9 // 1024} && exec "$@"', "sh"]
-    command = [sys.executable, "-m", "sim", "run", file, f"--workers={workers}"]
-    done = subprocess.run([*limited, *command], capture_output=True, text=True)
+    done = run_with_limit(flag, limit_gb, workers, tmp_path)
     if limit_gb >= ADDRESS_SPACE_GB:  # the limit applies to each process
         assert done.returncode == 0, done.stderr
     else:
