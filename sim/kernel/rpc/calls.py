@@ -302,7 +302,10 @@ def mirror_call(S, call_row):
     copy.attempt = 0
     copy.first_attempt = NONE
     count_offered_request(S, S.edge[mirror].stat, copy.measured)
-    schedule_attempt(S, row, _shards.direct_call_wait_s(S, row))
+    wait_s = _shards.direct_call_wait_s(S, row)
+    if wait_s > 0.0:
+        trace_if(S, copy.path, _path_codes.CALL_WAITS, row, _path_codes.RESHARDING)
+    schedule_attempt(S, row, wait_s)
 
 
 @kernel(void, STATE, i8)

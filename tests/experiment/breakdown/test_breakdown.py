@@ -161,6 +161,23 @@ traffic: {users: {to: api.main, arrivals: constant(5/s)}}
     assert times_s[_waits.IO] == pytest.approx(0.050) and _waits.CODE not in times_s
 
 
+def test_a_mirrored_call_that_waits_for_a_cut_over_names_that_wait() -> None:
+    text = """
+run: {duration: 10s, replications: 1}
+stores: {bus: {rabbitmq: {queues: {mail: {}}}}}
+services:
+  front: {steps: [{call: old, mirror: {to: new}}]}
+  old: {io: 1ms}
+  new: {shards: {count: 2, by: directory}, steps: [{publish: bus.mail}]}
+  mailer: {io: 1ms, consume: {bus.mail: {}}}
+traffic: {users: {to: front, arrivals: poisson(50/s), keys: {user: uniform(1000)}}}
+rollouts: {split: {at: 2s, service: new, reshard: {shards: 3, data: 10MB, pause: 1s}}}
+"""
+    results = sim.run(sim.load_text(text, "mirror.yaml"), workers=1)
+    rows = results.select(flow="mailer.main").breakdown().table()
+    assert "resharding" in set(rows.detail) and _waits.OTHER not in set(rows.activity)
+
+
 def test_a_timeout_is_placed_where_most_of_its_time_went() -> None:
     text = """
 run: {duration: 5s, replications: 1}
