@@ -134,7 +134,8 @@ def check_notes(row: Row) -> None:
     scenario, run = load_tree(tree), run_tree(tree)
     paths = {note.place.split(": ")[1] for note in scenario.notes if type(note) is Note and note.place}
     for path in sorted(paths, reverse=True):
-        *parents, key = re.split(r"\.(?!\d)", path)
+        # The name of a queue, such as bus.q, and a version number contain a dot.
+        *parents, key = re.split(r"(?<!consume\.bus)\.(?!\d)", path)
         if parents[:-1] == ["failures"] and key in FAULT_FORMS:  # the note is about the whole fault
             *parents, key = parents
         # Deleting a step would renumber random streams, and an unused store may still be named.
