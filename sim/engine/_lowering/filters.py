@@ -31,6 +31,7 @@ from sim.kernel.rpc.filters import (
 from sim.kernel.rpc.hooked import HookPlugin, compiled_hook_addresses
 from sim.kernel.state.codes import NONE
 from sim.model import CallPolicy, Model, Node, distinct_zones
+from sim.model._retry_servers import effective_retry_server
 from sim.model.balancing.policy import POLICIES
 from sim.model.filters.filter import FILTERS, Filter
 from sim.model.filters.kubernetes import ZONES
@@ -196,8 +197,8 @@ def lower_filters(
         balancer = POLICIES[edge.policy.balance.policy]
         to["hooks"] |= KEYED if balancer.goes_by_key() else 0
         if edge.policy.retry:
-            where = edge.policy.retry.server
-            to["hooks"] |= RETRY_SERVER_BITS[balancer.retries_at if where == "usual" else where]
+            server = effective_retry_server(edge.policy.retry.server, edge.policy.balance.policy)
+            to["hooks"] |= RETRY_SERVER_BITS[server]
         for kind, params in uses:
             to["hooks"] |= (HEDGES if kind.hedges else 0) | (TIES if kind.ties else 0)
             to["hooks"] |= STICKS if kind.stage == "stick" else 0

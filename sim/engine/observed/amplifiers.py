@@ -10,7 +10,7 @@ from typing import Any
 from sim.core.names import CallName, Endpoint
 from sim.core.traffic.keys import KEYS
 from sim.engine.observed.run import Run, Scope
-from sim.model.balancing import POLICIES
+from sim.model._retry_servers import effective_retry_server
 
 ClientCalls = Sequence[tuple[Any, str, int, Mapping[str, Any]]]
 """All calls of a model, each as (`request` or `call`, client name, maximum client instances, call settings); see
@@ -145,8 +145,7 @@ def outline_retries(calls: ClientCalls) -> tuple[RetryOutline, ...]:
 
 
 def _tries_each_once(policy: Mapping[str, Any]) -> bool:
-    usual = getattr(POLICIES.get(policy["balance"]["policy"]), "retries_at", "any")
-    return (usual if (server := policy["retry"].get("server", "usual")) == "usual" else server) == "once"
+    return effective_retry_server(policy["retry"].get("server", "usual"), policy["balance"]["policy"]) == "once"
 
 
 def hottest_key_share(keys: Mapping[str, Any] | None) -> float:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from sim.model import CallPolicy, Model
-from sim.model.balancing import POLICIES
+from sim.model._retry_servers import effective_retry_server
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._yaml.tree import value_at
 from sim.scenario.notes import Caveat
@@ -13,12 +13,7 @@ from sim.scenario.notes import Caveat
 
 def retry_server(policy: CallPolicy) -> str:
     """Return a policy's `retry.server`, with `usual` replaced by its balancer's rule; empty without retries."""
-    if policy.retry is None:
-        return ""
-    if policy.retry.server != "usual":
-        return policy.retry.server
-    balancer = POLICIES.get(policy.balance.policy)  # a plugin may not be loaded
-    return balancer.retries_at if balancer else "any"
+    return effective_retry_server(policy.retry.server, policy.balance.policy) if policy.retry else ""
 
 
 def retries_without_a_server(form: ScenarioForm, model: Model) -> Iterator[Caveat]:
