@@ -104,6 +104,9 @@ class LatencyModel(Protocol):
     def call_time(self, call: Any) -> Any:
         """Return the time of a call, including its retries."""
 
+    def broadcast_times(self, call: Any, width: int) -> Sequence[Any]:
+        """Return the times of `width` copies of a call, each of which goes to another instance."""
+
     def join_time(self, branches: Sequence[Any], need: int) -> Any:
         """Return the time until `need` of several concurrent branches have ended."""
 

@@ -105,16 +105,23 @@ class UncontendedLatency:
 
     def attempt_latency(self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy) -> Moments:
         """Return the time from an attempt's start to its response, for each of the caller's instances."""
+        weights = self.routing.instance_shares(caller, callee, self.locations[callee[0]], policy)
+        mean, second = self._attempt_moments(caller, callee, policy)
+        if weights.ndim > 1:
+            return Moments((mean * weights).sum(axis=1), (second * weights).sum(axis=1))
+        return Moments(mean @ weights, second @ weights)
+
+    def _attempt_moments(
+        self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy
+    ) -> tuple[np.ndarray, np.ndarray]:
+        """Return the first and second moments of an attempt's time, each of shape (callers, instances)."""
         to = self.locations[callee[0]]
-        weights = self.routing.instance_shares(caller, callee, to, policy)
         away, back = self._latency_moments(caller, to), self._latency_moments(to, caller)
         residence = self._residence_of(callee, policy)
         self._asked.add(callee)
         mean = away[0] + residence.mean + back[0].T + self.transmissions_s(caller, callee, policy)
         variance = away[1] + residence.variance + back[1].T
-        if weights.ndim > 1:
-            return Moments((mean * weights).sum(axis=1), ((variance + mean**2) * weights).sum(axis=1))
-        return Moments(mean @ weights, (variance + mean**2) @ weights)
+        return mean, variance + mean**2
 
     def transmissions_s(self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy) -> np.ndarray:
         """Return the time that bandwidths and windows add to a request and its response of the mean sizes, with shape
@@ -173,7 +180,22 @@ class UncontendedLatency:
 
     def call_latency(self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy) -> Moments:
         """Return the duration of a call, including its retries."""
-        attempt, retry = self.attempt_latency(caller, callee, policy), policy.retry
+        return self._with_retries(self.attempt_latency(caller, callee, policy), callee, policy.retry)
+
+    def _broadcast_latencies(self, caller: InstanceLocations, call: Call, width: int) -> list[Moments]:
+        """Return the durations of the `width` calls of a broadcast, each of which has its own instance."""
+        shares = self.routing.instance_shares(caller, call.callee, self.locations[call.service], call.policy)
+        called = np.flatnonzero(np.atleast_2d(shares).any(axis=0))
+        if len(called) != width:  # a store chooses among the servers of each shard
+            return [self.call_latency(caller, call.callee, call.policy)] * width
+        mean, second = self._attempt_moments(caller, call.callee, call.policy)
+        # In sorted order, callers that only differ in which instances are near share the calculation of their join.
+        fastest_first = called[np.argsort(mean[:, called], axis=1)]
+        callers = np.arange(len(mean))
+        attempts = (Moments(mean[callers, instances], second[callers, instances]) for instances in fastest_first.T)
+        return [self._with_retries(attempt, call.callee, call.policy.retry) for attempt in attempts]
+
+    def _with_retries(self, attempt: Moments, callee: EndpointName, retry: Retry | None) -> Moments:
         if retry is None or "error" not in retry.on:
             return attempt
         failing = self.failing[callee]
@@ -253,6 +275,9 @@ class _StepTimer:
 
     def call_time(self, call: Call) -> Moments:
         return self.times.call_latency(self.locations, call.callee, call.policy)
+
+    def broadcast_times(self, call: Call, width: int) -> list[Moments]:
+        return self.times._broadcast_latencies(self.locations, call, width)
 
     def join_time(self, branches: Sequence[Moments], need: int) -> Moments:
         return order_statistic(branches, need)

@@ -242,6 +242,10 @@ class Broadcast(FanOut):
     def add_demand(self, to: DemandCollector, reached: float) -> None:
         to.add_steps([self.call], reached * self.width)
 
+    def uncontended_time(self, at: LatencyModel) -> Any:
+        awaited = self.width if self.rest == "wait" else self._join.need
+        return at.join_time(at.broadcast_times(self.call, self.width), awaited)
+
     def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:
         first, edge = program.reserve_branches([0.0]), program.names.edge(self.call, program.endpoint)
         self._emit_join(program, routing.BROADCAST, "", edge, a=first, c=self.max_width)

@@ -50,6 +50,14 @@ def test_a_broadcast_reaches_each_instance_once_whatever_the_balancer():
     assert {run.scope("instance", f"db-{n}").cohort.offered for n in range(1, 71)} == {users(run).cohort.offered}
 
 
+@pytest.mark.parametrize("keys", [{}, {"need": 1, "rest": "cancel"}, {"need": 3, "rest": "continue"}, {"need": 1}])
+def test_the_calculated_latency_of_a_broadcast_is_that_of_the_instances_that_it_waits_for(keys):
+    network = {"regions": {"us": ["a"], "eu": ["b"]}, "across_regions": {"latency": "40ms"}}
+    api, db = {"instances": {"us": 1, "eu": 1}}, {"instances": {"us": 3, "eu": 1}, "io": "1ms"}
+    model = scenario_of({"broadcast": "db"} | keys, api=api, db=db, network=network).resolve("baseline")
+    assert explain(model).sources[0].latency_s == pytest.approx(users(simulate(model)).latency.mean_s, rel=0.01)
+
+
 @pytest.mark.parametrize("crashed, failed", [("db-1", 0.0), (["db-1", "db-2"], 1.0)])
 def test_a_broadcast_follows_the_callers_view(crashed, failed):
     step, failures = {"broadcast": "db", "health": "haproxy@2.6"}, {"x": {"at": "0s", "crash": crashed}}
