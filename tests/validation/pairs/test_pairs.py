@@ -45,14 +45,17 @@ def rows() -> list[Row]:
 
 
 def check_each(check, chosen: list[Row]) -> list[object]:
+    """Check all rows, also after one has failed, so that a single run shows every failure."""
     assert chosen
-    results = []
+    results, errors = [], []
     for row in chosen:
         try:
             results.append(check(row))
         except Exception as error:
             error.add_note(f"features, which checks.shrink can reduce: {format_row(row)}")
-            raise
+            errors.append(error)
+    if errors:
+        raise ExceptionGroup(f"{len(errors)} of {len(chosen)} rows fail", errors)
     return results
 
 
