@@ -19,7 +19,7 @@ class Routes:
 
     def __init__(self, network: Network, sites: Sequence[str], ends: int) -> None:
         number = {site: position for position, site in enumerate(sites)}
-        pairs = np.array([(number[a], number[b]) for a, b in network.links], np.int64).reshape(-1, 2)
+        pairs = np.array([(number[a], number[b]) for a, b in network.links], np.intp).reshape(-1, 2)
         self._ends, self._positions, self._is_routed = ends, len(sites) * ends, network.routed
         self._receivers = pairs[:, 1]
         if network.routed:
@@ -79,7 +79,8 @@ def _shortest_next_links(network: Network, sites: Sequence[str], ends: int) -> t
     routes = _ShortestRoutes(sites, {pair: link.latency.mean() for pair, link in network.links.items()})
     number = {pair: link for link, pair in enumerate(network.links)}
     numbers = np.array([number[pair] for pair in routes.links], np.int32)
-    counts, next_links = np.zeros((len(sites), ends), np.int64), [numbers[:0]]
+    # NumPy refuses 64-bit repeat counts and offsets on a 32-bit platform, such as WebAssembly.
+    counts, next_links = np.zeros((len(sites), ends), np.intp), [numbers[:0]]
     for site, leaving in enumerate(routes.leaving):
         if leaving:
             choices = routes.choices(site)[:, :ends]
