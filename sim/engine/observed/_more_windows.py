@@ -48,6 +48,11 @@ def recorded_total(run: Run, kind: str, names: Iterable[str], column: str) -> np
     return sum((columns[column] for columns in recorded(run, kind, names)), np.zeros(len(run.windows)))
 
 
+def is_recorded(run: Run, kind: str) -> bool:
+    """Return whether a run has any series of one kind."""
+    return bool(run._more_windows and run._more_windows._column_locations.get(kind))
+
+
 def recorded_names(runs: Iterable[Run], kind: str) -> list[str]:
     """Return the objects of one kind that any of the runs has."""
     blocks = (block for run in runs if run._more_windows for block in run._more_windows.blocks if block.kind == kind)

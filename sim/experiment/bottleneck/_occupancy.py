@@ -19,7 +19,7 @@ from sim.engine.observed._more_windows import (
     REDELIVERY,
     ROW_LOCKS,
     recorded,
-    recorded_names,
+    is_recorded,
     recorded_total,
 )
 from sim.engine.observed._resources import named_resources
@@ -198,7 +198,7 @@ def waiting_for_cores(
     Brief runs and older results lack that series, and get an estimate. A request that is neither in a call nor on a
     core waits for one, or sleeps in an `io` step. An M/M/1 queue at the same utilization bounds the first.
     """
-    if loads and recorded_names([run := loads[0].run], CORES):
+    if loads and is_recorded(run := loads[0].run, CORES):
         return recorded_total(run, CORES, [one for load in loads for one in load.instances_at(kind, names)], "waiting")
     in_own_steps = sum((load.in_own_steps_at(kind, names) for load in loads if load.calls), np.zeros(len(busy)))
     bound = (utilization**2 / np.maximum(1.0 - utilization, TINY)).sum(axis=0)
