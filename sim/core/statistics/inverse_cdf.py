@@ -16,6 +16,8 @@ TINY = 1e-300
 MAX_STEPS = 200
 MAX_SHAPE = 1e7
 """Above this sum of the shape parameters, the continued fraction loses digits, and SciPy is used."""
+_MAX_STEEP_SHAPE = 1e4
+"""The same limit if one shape is below 0.5, where a quantile is far more sensitive to those digits."""
 _STIRLING_FROM = 1e5
 """From this shape on, a difference of log-gamma values loses digits, and Stirling's series replaces it."""
 
@@ -40,8 +42,13 @@ def beta_quantile(a: float, b: float, probability: float) -> float:
         return -math.expm1(math.log1p(-probability) / b)
     if b == 1.0:
         return math.exp(math.log(probability) / a)
-    if a + b > MAX_SHAPE or min(a, b) < 0.5:
+    is_steep = min(a, b) < 0.5  # Newton's method may not converge on such a density
+    if a + b > (_MAX_STEEP_SHAPE if is_steep else MAX_SHAPE):
         return _beta_quantile_by_scipy(a, b, probability)
+    if is_steep:
+        from sim.core.statistics._special import betaincinv
+
+        return float(betaincinv(a, b, probability))
     return _solve_beta_quantile(a, b, probability)
 
 

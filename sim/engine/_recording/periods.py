@@ -89,8 +89,10 @@ class PeriodRecorder:
         cells = self._periods_at(calls["started"]) * len(self._keys) + series
         np.add.at(own["period_cell"]["unfinished"], cells[is_request], 1)
 
+        is_job_edge = np.zeros(len(self._tables.edges) + 1, bool)  # the last entry stands for NONE
+        is_job_edge[[row for row in self._flow_edges if self._tables.edges[row].flow]] = True
         for flows, since_s in (*waiting_items(self._tables), *waiting_rows):
-            is_job = np.isin(flows, [row for row in self._flow_edges if self._tables.edges[row].flow])
+            is_job = is_job_edge[flows]
             rows = self._periods_at(since_s) * len(self._flow_edges) + own["flow"]["position"][flows]
             np.maximum.at(own["period_wait"]["longest"], rows[is_job], state["now"] - since_s[is_job])
 

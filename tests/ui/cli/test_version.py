@@ -50,12 +50,14 @@ def test_import_costs_nothing() -> None:
     assert loaded_by("import sim") == ("", set())
 
 
-def test_a_run_imports_what_it_needs(tmp_path: Path) -> None:
+@pytest.mark.parametrize("flags, needed", [([], {"sim.scenario.analysis"}), (["--quiet"], set())])
+def test_a_run_imports_what_it_needs(flags: list[str], needed: set[str], tmp_path: Path) -> None:
+    """Only the warning of an overload, which `--quiet` leaves out, needs the analysis."""
     (tmp_path / "knee.yaml").write_text(KNEE)
-    command = ["dsim", "run", str(tmp_path / "knee.yaml")]
+    command = ["dsim", "run", str(tmp_path / "knee.yaml"), *flags]
     text, loaded = loaded_by(f"sys.argv = {command}\nfrom sim.ui.cli import main\nmain()", NOT_FOR_RUNS)
-    assert "Latency" in text
-    assert not loaded
+    assert ("Latency" in text) != bool(flags)
+    assert loaded == needed
 
 
 @pytest.mark.parametrize("command", ["compare", "explain"])

@@ -60,7 +60,8 @@ class Population:
         own_labels = (label for sample in samples for label in sample.totals.labels)
         self.labels = list(dict.fromkeys([NOT_TRACED, NEVER_SENT, *UNTRACED_FAILURES, *own_labels]))
         self._numbers = {label: number for number, label in enumerate(self.labels)}
-        self._codes = np.unique(np.concatenate([_group_codes(one.totals)[one.is_own_group] for one in samples]))
+        codes = np.concatenate([_group_codes(one.totals)[one.is_own_group] for one in samples])
+        self._codes = np.array(sorted(set(codes.tolist())), codes.dtype)  # `np.unique` would import `numpy.ma`
         self._ending, self._class = np.divmod(self._codes, LATENCY_CLASSES)
         self._items, self._samples = np.zeros((2, blocks, len(self._codes)))
         self._seconds, self._failures = np.zeros((2, blocks, len(self._codes), len(self.labels)))
