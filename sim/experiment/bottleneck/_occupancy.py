@@ -18,8 +18,8 @@ from sim.engine.observed._more_windows import (
     LOCK,
     REDELIVERY,
     ROW_LOCKS,
-    recorded,
     is_recorded,
+    recorded,
     recorded_total,
 )
 from sim.engine.observed._resources import named_resources
