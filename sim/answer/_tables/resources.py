@@ -15,7 +15,7 @@ from sim.answer._tables.series import Phase, share_text, time_text, utilization_
 from sim.answer._tables.usage import BUSY, SATURATED, Usage
 from sim.answer._tables.variant import VariantSeries
 from sim.core.grid import TextTable
-from sim.core.numbers import MISSING
+from sim.core.numbers import MISSING, ROUNDING
 from sim.experiment import Results
 from sim.experiment.bottleneck import stations
 from sim.experiment.bottleneck.consumers import consumer_station
@@ -68,15 +68,20 @@ class _Candidate(NamedTuple):
     demand: Demand | None
 
     @property
+    def excessive_demand(self) -> float:
+        """The demand if it is above 100 %, and otherwise 0. Closed-loop users demand exactly 100 %, up to rounding."""
+        return self.demand.mean if self.demand and self.demand.mean > 1.0 + ROUNDING else 0.0
+
+    @property
     def is_overloaded(self) -> bool:
-        return self.saturated_s > 0.0 or bool(self.demand and self.demand.mean >= 1.0)
+        return self.saturated_s > 0.0 or self.excessive_demand > 0.0
 
     @property
     def rank(self) -> tuple[bool, bool, float, bool]:
         """Among saturated resources, the one with the highest demand saturates first as the load grows."""
-        excess = self.demand.mean if self.demand and self.demand.mean >= 1.0 else 0.0
+        load = round(max(self.utilization, self.excessive_demand), 2)
         has_queue = self.usage.mean("waiting") > IDLE
-        return not self.is_overloaded, self.usage.only_flushes, -round(max(self.utilization, excess), 2), not has_queue
+        return not self.is_overloaded, self.usage.only_flushes, -load, not has_queue
 
 
 def resource_rows(variant: VariantSeries, phases: Sequence[Phase], variants: int) -> list[ResourceRow]:
