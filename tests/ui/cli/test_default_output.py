@@ -109,3 +109,11 @@ def test_a_wide_table_wraps_between_words() -> None:
     print_tables(console := Console(width=66, record=True), [TextTable("", ["flow", "measure", "now", ""], [row], 2)])
     words = console.export_text().split()
     assert words.count("flow") == 1 and set(" ".join(row).split()) <= set(words)
+
+
+def test_a_table_that_must_be_split_keeps_its_labels_on_one_line() -> None:
+    label, numbers = "workers of mapper-1 and 8 more", [f"{1_000_000 + column:,}" for column in range(8)]
+    grid = TextTable("", ["resource", *"abcdefgh"], [[label, *numbers]])
+    print_tables(console := Console(width=80, record=True), [grid])
+    text = console.export_text()
+    assert text.count(label) == text.count("resource") > 1 and all(number in text for number in numbers)
