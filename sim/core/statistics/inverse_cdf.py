@@ -46,9 +46,9 @@ def beta_quantile(a: float, b: float, probability: float) -> float:
     if a + b > (_MAX_STEEP_SHAPE if is_steep else MAX_SHAPE):
         return _beta_quantile_by_scipy(a, b, probability)
     if is_steep:
-        from sim.core.statistics._special import betaincinv
+        from sim.core._scipy import special_for
 
-        return float(betaincinv(a, b, probability))
+        return float(special_for(evaluations=1).betaincinv(a, b, probability))
     return _solve_beta_quantile(a, b, probability)
 
 
