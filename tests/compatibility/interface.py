@@ -1,4 +1,4 @@
-"""The Python interface of 6d931c04, 54cff5c2, 99541921, 95d313a5, 3e33b6a4, 30509f43 and 0.6.0, down to keywords.
+"""The Python interface of each release from 6d931c04 to 0.7.0, down to keywords.
 
 `interface.txt.xz` has one entry per line, `module [name[.member] [keyword…]]`; `xzgrep` searches it. To add a release:
 

@@ -1,4 +1,4 @@
-"""What the functions of 3e33b6a4, 30509f43 and 0.6.0 return: members, and the columns and dtypes of tables.
+"""What the functions of the releases from 3e33b6a4 to 0.7.0 return: members, and the columns and dtypes of tables.
 
 `returned.txt.xz` has one entry per line: `call:member`, or `call:method() column dtype`. To add a release:
 
@@ -76,6 +76,8 @@ CALLS: dict[str, Callable[[], Any]] = {
     "play": stopped_page,
     "rank": lambda: sim.rank(scenario(), "mean", budget=40, workers=1),
     "run": lambda: sim.run(scenario(VARIANTS).changed({"run.record": "all"}), workers=1),
+    "select": lambda: returned("run").select(fault="crash"),
+    "select.breakdown": lambda: returned("run").select().breakdown(),
     "start": lambda: sim.start(scenario()),
     "states": lambda: sim.states(scenario(CRASHES), years=0.01, replications=2),
     "structure": lambda: sim.structure(scenario()),

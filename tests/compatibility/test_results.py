@@ -3,6 +3,7 @@
 `format4` and `format5` hold the same small system with the same random numbers: what is read of them is equal.
 `format6` to `format8` are `format5`, loaded and saved again.
 The folders in `RELEASES` are that system as those releases wrote it; `summaries` has the numbers that they gave.
+`sweeps` has a saved sweep of that system.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ import pandas as pd
 import pytest
 from pandas.testing import assert_frame_equal
 
+from sim import load_sweep
 from sim.answer import answers
 from sim.experiment import Results, load_results
 from sim.experiment._running.run_store import RunStore
@@ -30,7 +32,8 @@ from tests.ui.cli.command import CachingRunner
 
 FOLDER = Path(__file__).parent / "results"
 FORMATS = sorted(int(folder.name.removeprefix("format")) for folder in FOLDER.glob("format*"))
-RELEASES = "6d931c04", "54cff5c2", "30509f43", "0.6.0"
+RELEASES_WITHOUT_PERIODS = "6d931c04", "54cff5c2", "30509f43", "0.6.0"
+RELEASES = *RELEASES_WITHOUT_PERIODS, "0.7.0"
 by_folder = pytest.mark.parametrize("folder", sorted(FOLDER.iterdir()), ids=lambda folder: folder.name)
 
 
@@ -68,13 +71,26 @@ def test_old_results_give_tables(table: Callable[[Results], pd.DataFrame]) -> No
     assert set(newest) <= set(latest_release)
 
 
+def assert_recorded_numbers(table: pd.DataFrame, name: str) -> None:
+    recorded = pd.read_csv(FOLDER.with_name("summaries") / f"{name}.csv")
+    expected = recorded.select_dtypes("number").dropna(axis=1, how="all")
+    assert expected.size > 30
+    assert_frame_equal(table.reset_index()[expected.columns], expected, rtol=1e-9)
+
+
 @pytest.mark.parametrize("release", RELEASES)
 def test_old_results_give_the_numbers_of_their_release(release: str) -> None:
-    expected = (
-        pd.read_csv(FOLDER.with_name("summaries") / f"{release}.csv").select_dtypes("number").dropna(axis=1, how="all")
-    )
-    assert expected.size > 30
-    assert_frame_equal(loaded(FOLDER / release).summary().reset_index()[expected.columns], expected, rtol=1e-9)
+    assert_recorded_numbers(loaded(FOLDER / release).summary(), release)
+
+
+def test_old_results_give_the_periods_and_the_breakdown_of_their_release() -> None:
+    results = loaded(FOLDER / "0.7.0")
+    assert_recorded_numbers(results.select(flow="*").table(["mean", "errors"], every="2s"), "0.7.0-periods")
+    assert_recorded_numbers(results.select().breakdown(replay=False).table(), "0.7.0-breakdown")
+
+
+def test_an_old_sweep_gives_the_numbers_of_its_release() -> None:
+    assert_recorded_numbers(load_sweep(FOLDER.with_name("sweeps") / "0.7.0").to_frame(), "0.7.0-sweep")
 
 
 @pytest.mark.parametrize("release", RELEASES)
@@ -89,7 +105,7 @@ def test_an_old_run_store_gives_the_numbers_of_its_results(release: str, tmp_pat
         assert found.latency.quantile_s(share) == expected.latency.quantile_s(share) > 0
 
 
-@pytest.mark.parametrize("name", ["format4", "format5", *RELEASES])
+@pytest.mark.parametrize("name", ["format4", "format5", *RELEASES_WITHOUT_PERIODS])
 def test_old_results_have_no_measurements_by_period(name: str) -> None:
     assert {(run._flow_periods, run._more_windows) for run in loaded(FOLDER / name).runs} == {(None, None)}
 
