@@ -130,7 +130,8 @@ def test_a_fix_has_the_verdict_and_the_claims_of_an_ordinary_variant() -> None:
     assert set() < {row[1:] for row in card.rows} <= {(c.label, *c.value_texts, c.state_text) for c in verdict.cells}
     assert list(card.claims) == claim_lines(sim.run(scenario.changed(fix.changes), workers=1))
     assert [line[0] for line in card.claims] == ["✓", "✗"]
-    assert "order 100 %" in card.remaining[0] and card.cost == "50 USD a month → 75 USD a month"
+    assert "order 100 %" in card.remaining[0]
+    assert card.cost == "50 USD a month → 75 USD a month; not priced: egress of web and egress of pay"
 
 
 def test_a_cause_survives_json_and_an_older_one_still_prints() -> None:
