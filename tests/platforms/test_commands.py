@@ -135,7 +135,7 @@ def test_a_notebook_runs_its_own_class_in_two_workers() -> None:
     assert "image/png" in plot.outputs[-1].data
 
 
-def test_the_quickstart_needs_only_the_kernel_and_its_two_policies() -> None:
+def test_the_quickstart_needs_only_the_kernel_the_tracer_and_its_two_policies() -> None:
     """A unit is compiled when it is first loaded, so these are all that a first run compiles."""
     program = (
         "import sim\n"
@@ -145,4 +145,4 @@ def test_the_quickstart_needs_only_the_kernel_and_its_two_policies() -> None:
         "sim.run('quickstart', replications=1, workers=1)"
     )
     loaded = subprocess.check_output([sys.executable, "-c", program], text=True).split()
-    assert sorted(loaded) == ["filter-retry-RetryFilter", "kernel", "policy-round_robin-RoundRobin"]
+    assert sorted(loaded) == ["filter-retry-RetryFilter", "kernel", "policy-round_robin-RoundRobin", "tracer"]
