@@ -21,6 +21,7 @@ The other modules:
 - `_effect_rules`: The rules that the business effects of each request must follow.
 - `_entries`: The services through which the users of regions enter a system.
 - `_regional_counts`: Divide the instances of a service among its regions.
+- `_retry_servers`: Which server a retry may go to.
 - `_flows`: The kinds of work that are counted, timed and judged apart from each other.
 - `_jobs`: The settings of batches and delayed retries.
 - `_long_lived`: The settings of long-lived connections.
