@@ -8,6 +8,7 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
+from sim.core.distributions import Exponential
 from sim.core.errors import DsimError
 from sim.core.plugins import PLUGIN_OPTION, Plugin, _imports, _reload_changed_plugins, loaded_plugins
 from sim.core.words import listed
@@ -83,7 +84,7 @@ class SavedScenario:
             raise DsimError(f"it holds no scenario that describes these runs; {GIVE_SCENARIO}")
         try:
             scenario = build_from_recipe(self.recipe, self.folder)
-            overrides = self._run_overrides(scenario)
+            overrides = [*self._run_overrides(scenario), *self._periodic_fault_overrides(scenario)]
             return build_from_recipe(self.recipe, self.folder, overrides) if overrides else scenario
         except DsimError as error:
             raise DsimError(f"{self._obstacle(error)}\n{error}") from error
@@ -96,6 +97,17 @@ class SavedScenario:
             for key in ("seed", "replications")
             if getattr(scenario.resolve(variant).run, key) != getattr(plan, key)
         )
+        return list(dict.fromkeys(overrides))
+
+    def _periodic_fault_overrides(self, scenario: Scenario) -> list[str]:
+        """Return overrides that keep the meaning which a plain `mtbf` had up to version 0.7: a constant."""
+        overrides = []
+        for variant in self.plans:
+            saved = (fields for fault in self.models[variant].get("faults", ()) for fields in fault.values())
+            periodic = {fields["cause"] for fields in saved if _is_periodic(fields["when"])}
+            for name, failure in scenario.forms[variant].failures.items():
+                if name in periodic and isinstance(mtbf := getattr(failure, "mtbf", None), Exponential):
+                    overrides.append(f"failures.{name}.mtbf=constant({mtbf.mean()!r}s)")
         return list(dict.fromkeys(overrides))
 
     def _obstacle(self, error: DsimError) -> str:
@@ -121,6 +133,12 @@ class SavedScenario:
                 )
             models[variant] = replace(model, run=plan)
         return replace(scenario, models=models)
+
+
+def _is_periodic(schedule: Mapping[str, Any]) -> bool:
+    """Return whether a saved fault has a constant `mtbf`, which `common_cause` may have scaled."""
+    mtbf = schedule.get("renewal", {}).get("mtbf", {})
+    return "constant" in (mtbf["scaled"]["of"] if "scaled" in mtbf else mtbf)
 
 
 def _differences(saved: object, now: object, path: tuple[str, ...] = ()) -> Iterator[tuple[str, ...]]:

@@ -10,11 +10,13 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Annotated, Any
 
-from sim.core.distributions import DISTRIBUTIONS, Distribution, Parameter, Percentiles
+from pydantic import ValidationInfo
+
+from sim.core.distributions import DISTRIBUTIONS, Constant, Distribution, Parameter, Percentiles
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameterized
 from sim.core.readings import normalize_name
@@ -323,6 +325,16 @@ def _read_distribution(rule: Parameter, value: Any, folder: Path | None) -> Any:
     return distribution
 
 
+def _read_mean_interval(value: Any, info: ValidationInfo) -> Distribution:
+    """Read the time between random events. A plain time is their mean interval, as the name MTBF says."""
+    folder = scenario_folder(info)
+    distribution: Distribution = read_value(_POSITIVE_DISTRIBUTION, value, folder)
+    if isinstance(distribution, Constant):
+        distribution = read_parameterized(replace(DISTRIBUTION, lone="exponential"), value, folder)
+    return distribution
+
+
+_POSITIVE_DISTRIBUTION = Parameter("distribution", above=0.0)
 _COUNT = Parameter("number", at_least=0.0)
 _BUCKETS = "{0.1s: 240, 0.5s: 280, inf: 300}"
 
@@ -364,6 +376,9 @@ READERS["distribution"] = _DISTRIBUTION_READER = ValueReader(
     ),
 )
 DistributionField = Annotated[Distribution, *parameter_field(Parameter("distribution"))]
-PositiveDistribution = Annotated[Distribution, *parameter_field(Parameter("distribution", above=0.0))]
+PositiveDistribution = Annotated[Distribution, *parameter_field(_POSITIVE_DISTRIBUTION)]
+MeanInterval = Annotated[
+    Distribution, *custom_parser_metadata(_read_mean_interval, value_schema(_POSITIVE_DISTRIBUTION))
+]
 KeysField = Annotated[Keys, *_family_field(KEY, "Keys")]
 ArrivalsField = Annotated[Arrivals, *_family_field(ARRIVAL, "Arrivals")]

@@ -385,8 +385,8 @@ class SystemMethods(ABC):
             fault: a `sim.Fault` object, or the keys of a plugin's fault
             at: when it starts; in YAML e.g. `40s`
             for_: how long it lasts; in YAML e.g. `20s`
-            mtbf: the distribution of the time from the end of one episode to the next; in YAML e.g. `exponential(10min)`
-            mttr: a distribution: how long an episode lasts; in YAML e.g. `exponential(30s)`
+            mtbf: the time from the end of one episode to the next; a plain time is the mean of an exponential distribution; in YAML e.g. `exponential(10min)`
+            mttr: how long an episode lasts: a constant time, or a distribution; in YAML e.g. `exponential(30s)`
             duplicate: each is delivered a second time with this probability; in YAML e.g. `5%`
             within: the longest delay; in YAML e.g. `100ms`
             reorder: each is held back with this probability, so that later ones overtake it; in YAML e.g. `5%`

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import groupby
 
+from sim.core.distributions import Constant
 from sim.core.names import BacklogName, NumberedName
 from sim.core.numbers import format_factor as format_factor
 from sim.core.numbers import format_number as format_number
@@ -51,6 +52,8 @@ def describe_schedule(schedule: When) -> str:
     """Describe a schedule, as in `at 40s for 20s` or `at random: after 10min, for 30s, on average`."""
     if isinstance(schedule, Renewal):
         after_s, for_s = schedule.mtbf.mean(), schedule.mttr.mean()
+        if isinstance(schedule.mtbf, Constant) and isinstance(schedule.mttr, Constant):
+            return f"periodically: after {format_duration(after_s, 3)}, for {format_duration(for_s, 3)}"
         return f"at random: after {format_duration(after_s, 3)}, for {format_duration(for_s, 3)}, on average"
     until = "" if schedule.for_s is None else f" for {format_duration(schedule.for_s)}"
     return f"{'from' if schedule.for_s is None else 'at'} {format_duration(schedule.at_s)}{until or ' on'}"

@@ -18,7 +18,7 @@ from sim.core.words import listed
 from sim.model import Fault, Once, Renewal, When
 from sim.model.forms import Form, MistakeError, MistakesError, inside, show, suggestion
 from sim.model.forms.base import InputProblem, Location, example_value, fields_by_key, rename_keys, validate_form
-from sim.model.forms.declared import PositiveDistribution
+from sim.model.forms.declared import MeanInterval, PositiveDistribution
 from sim.model.forms.fields import (
     Duration,
     DurationOrZero,
@@ -107,11 +107,12 @@ class RandomFaultForm(FaultForm):
 
     rules: ClassVar[Rules] = (exactly_one_key_set_rule((("at",), ("for",)), (("mtbf", "mttr"), ())),)
 
-    mtbf: PositiveDistribution | None = declare_optional(
-        "the distribution of the time from the end of one episode to the next", "exponential(10min)"
+    mtbf: MeanInterval | None = declare_optional(
+        "the time from the end of one episode to the next; a plain time is the mean of an exponential distribution",
+        "exponential(10min)",
     )
     mttr: PositiveDistribution | None = declare_optional(
-        "a distribution: how long an episode lasts", "exponential(30s)"
+        "how long an episode lasts: a constant time, or a distribution", "exponential(30s)"
     )
 
     def problems(self) -> Iterator[InputProblem]:

@@ -129,6 +129,8 @@ def value_label(key: str, value: str) -> str:
     if text in (AS_IT_IS, "null"):
         return ABSENT_LABELS.get(last, "default" if key.startswith("registry.") else "none")
     if match := _SIMPLE_DISTRIBUTION.fullmatch(text):
+        if match[1] == "constant" and key.endswith(".mtbf"):  # a plain mtbf is a mean
+            return f"exactly {value_label(key, match[2])}"
         return value_label(key, match[2]) + (" on average" if match[1] == "exponential" else "")
     if match := _QUANTITY.fullmatch(text):
         return _format_quantity(match[1], match[2])

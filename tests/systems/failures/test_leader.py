@@ -41,7 +41,7 @@ def test_the_leader_dies_and_another_is_elected() -> None:
 
 def test_the_leader_is_resolved_when_the_fault_starts() -> None:
     """The second time it is the one that was elected after the first, not the one that led at the start."""
-    run = run_with("crash: {leader: etcd}, mtbf: 15s, mttr: 5s")
+    run = run_with("crash: {leader: etcd}, mtbf: constant(15s), mttr: 5s")
     elected = run.control.query("component == 'etcd' and event == 'elected'")["subject"].tolist()
     assert len(died(run)) >= 2
     assert died(run)[:2] == elected[:2]

@@ -118,5 +118,5 @@ def test_crashes_of_a_process_on_a_host_that_loses_power_nest() -> None:
 
 def test_a_common_cause_fails_both_targets_at_once() -> None:
     """With β = 1 the two hosts are down at the same times: mtbf 4 s, mttr 1.5 s: in [4, 5.5) and [9.5, 11)."""
-    entry = "{crash: [app-1, app-2], mtbf: 4s, mttr: 1500ms, common_cause: 100%}"
+    entry = "{crash: [app-1, app-2], mtbf: constant(4s), mttr: 1500ms, common_cause: 100%}"
     assert [end_s for outcome, end_s in told(entry) if outcome != "ok"] == [4.9, 5.9, 10.9]

@@ -22,7 +22,7 @@ def told(section: str) -> list[str]:
 
 def test_a_frequent_fault_has_one_sentence() -> None:
     often, once = told(
-        "failures: {collects: {pause: api-1, mtbf: 800ms, mttr: 200ms}, "
+        "failures: {collects: {pause: api-1, mtbf: constant(800ms), mttr: 200ms}, "
         "dies: {crash: {instance: db-1}, at: 5s, for: 2s}}"
     )
     assert once == "Fault “dies”: from 5 s to 7 s."

@@ -49,7 +49,7 @@ def test_the_answer_has_a_timeline_and_survives_saving(tmp_path) -> None:
 
 
 def test_a_fix_that_duplicates_effects_says_so() -> None:
-    crashes = {"x": {"crash": "api-1", "mtbf": "1s", "mttr": "1ms"}}
+    crashes = {"x": {"crash": "api-1", "mtbf": "constant(1s)", "mttr": "1ms"}}
     tree = {"services": {"api": service(effect("charge"), {"io": "200ms"}, instances=3)}, "failures": crashes}
     tree["design"] = {"only": ["traffic.users.retry"]}  # otherwise a fix without duplicates is preferred
     fix = sim.why(sim.run(load(tree), replications=2, workers=1))["baseline"].fix

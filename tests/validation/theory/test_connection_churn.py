@@ -116,7 +116,7 @@ def test_faults_during_setup_leak_nothing(transport: str) -> None:
         "pause: {instance: web-1}",
     )
     more = "network: {same_zone: {latency: 1ms, loss: 1%}}\ndefaults: {calls: {timeout: 300ms}}\nfailures:\n"
-    more += "".join(f"  f{n}: {{{fault}, mtbf: 1s, mttr: 50ms}}\n" for n, fault in enumerate(faults))
+    more += "".join(f"  f{n}: {{{fault}, mtbf: constant(1s), mttr: 50ms}}\n" for n, fault in enumerate(faults))
     tcp = f"{{{transport}: {{connect_cpu: 9ms, max_connections: 8, max_connection_age: 200ms}}}}"
     simulation = Simulation(model(tcp, "cpu: 2ms, accept_cpu: 9ms, backlog: 3", seconds=60, more=more))
     scope, state = calls(simulation.run()), simulation.tables.state
