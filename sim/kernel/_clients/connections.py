@@ -2,6 +2,9 @@
 
 Each closed-loop user is one client. Its request opens a connection to the instance that answers, and its think time is
 the connection's lifetime. If the request fails or the connection breaks, it tries again after a back-off.
+
+At the end of its lifetime, a connection is replaced: it carries the client's messages until the request for the next
+one has ended. It gives up its slots at once, so that a server at its limit has room for the replacement.
 """
 
 from __future__ import annotations
@@ -45,11 +48,19 @@ def set_disconnected(S, user, is_disconnected):
     clients.disconnected += is_disconnected - session.is_disconnected
     if S.cohort_start <= S.now <= S.cohort_end:
         clients.most_disconnected = max(clients.most_disconnected, clients.disconnected)
-    session.is_disconnected, session.failures, session.is_closing = is_disconnected, 0, 0
+    session.is_disconnected, session.is_closing = is_disconnected, 0
     if is_disconnected:
+        session.failures = 0
         release_slots(S, user, codes.NONE)
     else:
         take_slots(S, user)
+
+
+@kernel(b1, STATE, i8)
+def is_replacing(S, user):
+    """Return whether a client still uses a connection whose lifetime has ended, while it opens the next one."""
+    session = annex(S).session[user]
+    return not session.is_disconnected and session.held_hops == 0
 
 
 @kernel(f8, STATE, i8)
@@ -100,9 +111,11 @@ def handle_timer(S, user, generation):
     if session.is_closing:
         break_connection(S, user, 0.0)
         return False
-    if not session.is_disconnected:
-        set_disconnected(S, user, 1)
-    session.route[0] = codes.NONE
+    if session.is_disconnected:
+        session.route[0] = codes.NONE
+    else:
+        session.failures = 0
+        release_slots(S, user, codes.NONE)
     return True
 
 
@@ -113,6 +126,8 @@ def handle_answer(S, call_row, outcome):
         set_disconnected(S, call.user, 0)
         set_timer(S, call.user, lifetime(S, call.user))
     else:
+        if is_replacing(S, call.user):
+            set_disconnected(S, call.user, 1)
         back_off(S, call.user, 0.0)
 
 
@@ -124,7 +139,12 @@ def end_connections(S, instance, has_crashed, silent):
         clients, session = annex(S).client_class[S.user[user].source], annex(S).session[user]
         if not session.is_disconnected and passes_through(S, user, instance):
             share = uniform(timer_key(S, user), PHASE_WORD)
-            if has_crashed:
+            if is_replacing(S, user):
+                if has_crashed:  # its request for the next connection is under way, so it needs no timer
+                    clients.broken += 1
+                    set_disconnected(S, user, 1)
+                    session.route[0], session.failures = codes.NONE, 1
+            elif has_crashed:
                 release_slots(S, user, instance)
                 break_connection(S, user, silent * share * clients.heartbeat)
             elif clients.close_over > 0.0 and not session.is_closing:

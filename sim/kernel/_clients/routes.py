@@ -159,7 +159,9 @@ def server_of_message(S, call_row):
     session = annex(S).session[
         first_hop_sender(S, call_row) if hop == 0 else sender_of_message(S, call.source, call.index)
     ]
-    if session.is_disconnected or (hop > 0 and session.route[hop - 1] != call.client):
+    # A message that was under way when its connection was replaced goes on. Only a broken one leads to a back-off.
+    is_on_earlier_route = hop > 0 and session.route[hop - 1] != call.client
+    if session.is_disconnected or (is_on_earlier_route and session.failures > 0):
         return NONE
     prepare_channel(S, call_row)
     return session.route[hop] - S.service[S.edge[call.edge].service].first_instance

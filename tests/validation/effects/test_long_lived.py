@@ -142,3 +142,42 @@ def test_a_mistake_is_named(source: str, keys: dict, message: str) -> None:
     tree["traffic"][source] |= keys
     with pytest.raises(DsimError, match=message):
         load(tree)
+
+
+def renewing(fault: dict | None = None, **api) -> dict:
+    """Return a system whose clients replace their connections every 2 s, which takes 100 ms."""
+    endpoints = {"open": [{"io": "100ms"}], "send": [{"io": "1ms"}]}
+    tree = system(fault, {"backoff": EXACT}, "exponential(2s)", endpoints=endpoints, **api)
+    tree["traffic"]["sockets"]["arrivals"]["closed"]["users"] = 200
+    return tree
+
+
+@pytest.mark.parametrize("tiers", [0, 1, 3])
+@pytest.mark.parametrize("transport", ["ideal", {"tcp": {"max_connection_age": "1s"}}])
+def test_a_client_that_replaces_a_healthy_connection_loses_no_message(tiers: int, transport: object) -> None:
+    tree = behind_proxies(renewing(instances=3), tiers) | {"defaults": {"calls": {"transport": transport}}}
+    for tier in range(tiers):  # so that messages are inside a proxy when their route changes
+        tree["services"][f"lb{tier}"]["endpoints"]["send"].insert(0, {"io": "50ms"})
+    tree["traffic"]["sockets"]["long_lived"]["backend"] = "api"
+    run, away_s, most = measure(tree)
+    messages = run.scope("source", "chat").cohort
+    assert messages.outcomes["ok"] == messages.offered and (away_s, most) == (0, 0)
+
+
+def test_a_server_at_its_connection_limit_has_room_for_a_replacement() -> None:
+    run, away_s, _ = measure(renewing(max_connections=200))
+    assert run.scope("source", "sockets").cohort.outcomes["ok"] > 3000 and away_s == 0
+
+
+def test_a_crash_also_breaks_the_connections_that_are_being_replaced() -> None:
+    run, _, most = measure(renewing({"crash": "api-1"}))
+    (counts,) = client_counts(run, CONNECTED, ["sockets"])
+    assert most == counts["broken"] == 200
+    assert run.scope("source", "chat").cohort.outcomes["ok"] == pytest.approx(1000, abs=4 * math.sqrt(1000))
+
+
+def test_a_client_whose_replacement_fails_is_disconnected() -> None:
+    tree = renewing()
+    tree["services"]["api"]["endpoints"]["open"] = [{"fail": "100%"}]
+    run, _, most = measure(tree)
+    assert most == 200 and run.scope("source", "chat").cohort.outcomes["unavailable"] > 0.9 * 500 * DURATION_S
