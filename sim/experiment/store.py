@@ -1,6 +1,6 @@
 """Results on disk: a folder with a manifest and Parquet tables, from which everything can be read again.
 
-manifest.json        what was run, with what, and a line a replication
+manifest.json        what was run, with what, a line a replication, and the digest of each table
 metrics.parquet      variant, replication, kind, name, metric, value
 histograms.parquet   variant, replication, kind, name, bin, count: latencies of the ok ones of the cohort
 timeseries.parquet   variant, replication, window_start_s, kind, name, …
@@ -31,6 +31,7 @@ from sim.experiment._running.warmup import Warmup
 from sim.experiment._saving.periods import read_periods, write_periods
 from sim.experiment._saving.saved_scenario import SavedScenario
 from sim.experiment._storage import tidy
+from sim.experiment._storage.digests import check_tables, table_digests
 from sim.experiment._storage.folder import atomic_output_folder
 from sim.experiment._storage.migrations import OLDEST, upgrade_manifest
 from sim.experiment._storage.origin import ResultProvenance
@@ -101,7 +102,8 @@ def _save_copy(results: Results, target: Path) -> None:
 
 def write_manifest(results: Results, folder: Path) -> None:
     """Write the manifest of a results folder, or replace it atomically."""
-    text = json.dumps(_with_finite_numbers(build_manifest(results)), indent=2, ensure_ascii=False, allow_nan=False)
+    facts = build_manifest(results) | {"table_digests": table_digests(folder)}
+    text = json.dumps(_with_finite_numbers(facts), indent=2, ensure_ascii=False, allow_nan=False)
     partial = folder / f"{MANIFEST}.partial"
     try:
         partial.write_text(text + "\n", encoding="utf-8")
@@ -170,6 +172,7 @@ def load_results(
     original = None if scenario is None else scenario_of(scenario)
     tables = {name: read_table(folder / f"{name}.parquet", columns) for name, columns in TABLES.items()}
     try:
+        check_tables(folder, facts.get("table_digests", {}), REPAIR)  # folders up to 0.7.0 have none
         facts = upgrade_manifest(facts, FORMAT)
         keys = [(entry["variant"], entry["replication"]) for entry in facts["runs"]]
         measured = tidy.tidy_tables_to_run_fields(tables, keys)

@@ -105,13 +105,14 @@ def estimate_columns(name: str, estimate: Estimate) -> dict[str, float]:
 def read_table(path: Path, columns: Iterable[str]) -> pd.DataFrame:
     """Read a Parquet file that must have these columns. Raises: DsimError if it is unreadable or lacks one."""
     import pandas as pd
+    import pyarrow as pa
 
     again = "copy the whole folder of results again, or run the scenario again"
     try:
         table = pd.read_parquet(path)
     except FileNotFoundError as error:
         raise DsimError(f"{path}: is missing; {again}") from error
-    except (OSError, ValueError) as error:  # pyarrow's errors are among them
+    except (OSError, ValueError, LookupError, TypeError, pa.ArrowException) as error:
         why = str(error).partition("\n")[0].rstrip(".")
         raise DsimError(f"{path}: is damaged ({why}); {again}") from error
     lacking = [column for column in columns if column not in table]
