@@ -17,10 +17,11 @@ _NUMBER = re.compile(r"([-+−]?)((?:[0-9][0-9.,]*|[.,][0-9]+)(?:[eE][-+]?[0-9]{
 _CLOCK = re.compile(r"([0-9]+):([0-5][0-9]):([0-5][0-9](?:[.,][0-9]+)?)")
 _BRACKETED = re.compile(r".*[(\[]\s*([^()\[\]]+?)\s*[)\]]\s*")
 _UNIT_SUFFIX = re.compile(
-    r".+?(?:[_\s./-]|(?<=[a-z])(?=[A-Z]))"
-    r"([uµμnm]?s|secs?|seconds?|(?:milli|micro|nano)s?(?:ec(?:ond)?s?)?|[kMG]i?B)",
+    r"(?:.*?[_\s./-]|.*?(?-i:[a-z](?=[A-Z]))|.*?(?:time|latency|duration|delay|elapsed|rtt|stamp|size|p[0-9]+)(?!s$))??"
+    r"([uµμnm]?s|m?secs?|seconds?|(?:milli|micro|nano)s?(?:ec(?:ond)?s?)?|mins|minutes|h|hrs?|hours|days|[kMG]i?B)",
     re.IGNORECASE,
 )
+"""A unit that is a whole name or its last word. The end of a word such as `durations` or `length` is not a unit."""
 
 
 class CellError(DsimError):
@@ -32,7 +33,7 @@ class CellError(DsimError):
 
 
 def header_unit(name: str, kind: str) -> float | None:
-    """Return the unit in a column's name, in base units, or None: `latency (ms)` and `latency_ms` give 0.001.
+    """Return the unit in a column's name, in base units, or None: `latency (ms)`, `latency_ms` and `ms` give 0.001.
 
     Raises: DsimError for `(min)` and `(m)`, which may be minutes, a minimum or milliseconds.
     """
@@ -54,12 +55,15 @@ def header_unit(name: str, kind: str) -> float | None:
 def read_cells(cells: Sequence[str], kind: str, scale: float | None, separator: str) -> list[float]:
     """Parse cells and return their values in base units. Raise CellError for an invalid or ambiguous cell.
 
-    `scale` is the unit of bare numbers, and `separator` is the table's cell separator.
+    `scale` is the unit of bare numbers, and `separator` is the table's cell separator. Cells of the kind `count` have
+    no unit, and are expected to be whole, so `1,200` is not ambiguous.
     """
     texts = [_GROUPS.sub("", cell.strip()) for cell in cells]
     found = [_NUMBER.fullmatch(text) for text in texts]
     are_bytes = kind == "size" and not any(match and match.group(3) for match in found)  # whole ones
-    point = _detect_decimal_separator([match.group(2) if match else "" for match in found], separator, are_bytes)
+    numbers = [match.group(2) if match else "" for match in found]
+    are_counts = kind == "count" and not (separator == ";" and any("," in number for number in numbers))
+    point = _detect_decimal_separator(numbers, separator, are_bytes or are_counts)
     has_units = scale is None and any(match and match.group(3) for match in found)
     values = []
     for index, (text, match) in enumerate(zip(texts, found, strict=True)):

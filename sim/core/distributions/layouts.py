@@ -21,7 +21,8 @@ NONE = "\x1f"
 _HEAD_BYTES = 2**16
 _MOST_LINES = 200
 _MOST_TITLES = 10
-_USUAL_NAMES = frozenset(("time", "timestamp", "date", "latency", "duration", "elapsed", "value", "size", "bytes"))
+_USUAL_NAME = re.compile(r"time|timestamp|date|latency|duration|elapsed|value|size|[\w ]+s", re.IGNORECASE)
+"""Common names of columns, and any plural."""
 _EXCEL_HINT = re.compile(r'"?sep=(.)"?\s*', re.IGNORECASE)
 _VALUE = re.compile(
     r"""[-+]?[.,]?[0-9][0-9.,'’\s]*(?:e[-+]?[0-9]+)?|[-+]?(?:nan|inf|infinity)|n/?a|null|none|-""", re.I
@@ -116,4 +117,4 @@ def _find_header(rows: list[list[str]]) -> int | None:
 
 def _is_column_name(cell: str) -> bool:
     """Return whether a single cell below a title looks like a column name rather than a malformed value."""
-    return header_unit(cell, "duration") is not None or cell.strip().lower() in _USUAL_NAMES
+    return header_unit(cell, "duration") is not None or bool(_USUAL_NAME.fullmatch(cell.strip()))

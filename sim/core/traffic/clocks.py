@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import re
+from bisect import bisect_left
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -11,13 +11,14 @@ import numpy as np
 from sim.core.distributions.cells import header_unit
 from sim.core.distributions.files import cell_error, read_numbers, read_quantities
 from sim.core.errors import DsimError
+from sim.core.traffic._tables.time_columns import DAY_S, compact_dates, named_unit_s, names_calendar
 
 if TYPE_CHECKING:
     import pandas as pd
 
 _IS_DATE = (
     r"\s*\[?(?:[0-9]{1,4}[-/.][0-9A-Za-z]{1,9}[-/.][0-9]{2,4}|[0-9]{8}T|[0-9]{1,2}:[0-9]{2}|[A-Za-z]{3,9}\.?,? [0-9]"
-    r"|[0-9]{1,2} [A-Za-z]{3,9} [0-9]{4})"
+    r"|[0-9]{1,2} [A-Za-z]{3,9} [0-9]{4}|20[0-9]{2}[-/](?:0[1-9]|1[0-2])\s*$|20[0-9]{6} [0-9]{1,2}:)"
 )
 _NUMERIC_DATE = r"([0-9]{1,2})([-/.])([0-9]{1,2})[-/.]([0-9]{4}|[0-9]{2})(?![0-9])[,T]?\s*(.*)"
 _LOG_DATE = r"\[?([0-9]{1,2}/[A-Za-z]{3}/[0-9]{4}):([^\]]*)\]?"
@@ -28,9 +29,7 @@ _LAST_EPOCH = 4.1
 """Ratio of the largest accepted Unix time (the year 2099) to the smallest."""
 _SERIAL_DAYS = (36_526, 73_051)
 """Spreadsheet serial day numbers (days since 1900) of the years 2000 to 2099."""
-_ENDS_IN_S = re.compile(r"(?:ts|stamps|times)$", re.IGNORECASE)
-"""Names of columns whose last letter does not stand for seconds."""
-_DAY_S = 86_400.0
+_MINUTE_S = 60.0
 
 
 def read_timestamps(frame: pd.DataFrame, path: Path, column: str, scale: float | None, from_zero: bool) -> np.ndarray:
@@ -38,45 +37,75 @@ def read_timestamps(frame: pd.DataFrame, path: Path, column: str, scale: float |
     given = frame[column]
     lowest = -np.inf if from_zero else 0.0
     if given.dtype.kind == "M" or (given.dtype.kind in "OTSU" and _are_dates(given)):
-        if not from_zero:
-            raise DsimError(
-                f"{path}: column {column!r} has dates, which are always measured from the first row; "
-                f"remove from_zero: false"
-            )
+        _check_counted_from_zero(path, column, from_zero)
         return _seconds_since_first_date(frame, path, column)
+    unit_s = scale or _stated_unit_s(path, column)
     if given.dtype.kind in "OTSU":
-        read = read_quantities(frame, path, column, scale, at_least=lowest)
+        read = read_quantities(frame, path, column, unit_s, at_least=lowest)
         times: np.ndarray = read - read[0] if from_zero else read
         return times
     times = read_numbers(frame, path, column, lowest)
-    if scale is None and not _ENDS_IN_S.search(column):
-        scale = header_unit(column, "duration")
-    if scale is None and _are_serial_days(times):
-        return _days_to_seconds(times - times[0] if from_zero else times)
-    if scale is None:
-        scale = next(
-            (unit for first, unit in _EPOCHS if first <= times.min() <= times.max() < first * _LAST_EPOCH), 1.0
-        )
-    times_s: np.ndarray = (times - times[0] if from_zero else times) * scale
+    # A column named `hour` or `day` often holds the date or the Unix time at which each hour or day starts.
+    may_be_absolute = unit_s is None or unit_s >= _MINUTE_S
+    if may_be_absolute and (dates := compact_dates(times, column)) is not None:
+        _check_counted_from_zero(path, column, from_zero)
+        return _elapsed_seconds(dates)
+    if scale is None and may_be_absolute:
+        if _are_serial_days(times, is_date=unit_s is None and names_calendar(column)):
+            return _days_to_seconds(times - times[0] if from_zero else times)
+        unit_s = _unix_unit_s(times) or unit_s
+    if unit_s is None and names_calendar(column):
+        allowed = "must be a date such as 2026-01-12 or 20260112; for other numbers write their unit, e.g. unit: d"
+        raise cell_error(frame, path, column, _first_invalid_date(times, column), allowed)
+    times_s: np.ndarray = (times - times[0] if from_zero else times) * (unit_s or 1.0)
     return times_s
+
+
+def _check_counted_from_zero(path: Path, column: str, from_zero: bool) -> None:
+    if not from_zero:
+        raise DsimError(
+            f"{path}: column {column!r} has dates, which are always measured from the first row; "
+            f"remove from_zero: false"
+        )
+
+
+def _stated_unit_s(path: Path, column: str) -> float | None:
+    """Return the unit that the header of a column of times names, if any. Here `min` cannot be a minimum."""
+    if unit_s := named_unit_s(column):
+        return unit_s
+    try:
+        return header_unit(column, "duration")
+    except DsimError as error:
+        raise DsimError(f"{path}: {error}") from None
+
+
+def _unix_unit_s(times: np.ndarray) -> float | None:
+    return next((unit for first, unit in _EPOCHS if first <= times.min() <= times.max() < first * _LAST_EPOCH), None)
+
+
+def _first_invalid_date(times: np.ndarray, column: str) -> int:
+    """Return the position of the first number with which a column stops being one of dates."""
+    return bisect_left(range(times.size), True, key=lambda at: compact_dates(times[: at + 1], column) is None)
 
 
 def _are_dates(given: pd.Series) -> bool:
     return bool(given.dropna().astype(str).iloc[:20].str.match(_IS_DATE).any())
 
 
-def _are_serial_days(times: np.ndarray) -> bool:
+def _are_serial_days(times: np.ndarray, *, is_date: bool) -> bool:
     """Return whether numbers are spreadsheet serial days of this century rather than seconds.
 
-    They must have more decimals than seconds would, and either span less than 1, or be whole seconds or milliseconds
-    when read as days.
+    Unless the header says that they are dates, they must have more decimals than seconds would, and either span less
+    than 1, or be whole seconds or milliseconds when read as days.
     """
     first, last = _SERIAL_DAYS
-    if not (first <= times.min() and times.max() < last and times.size > 1):
+    if not (first <= times.min() and times.max() < last):
         return False
+    if is_date or times.size == 1:
+        return is_date
     if np.ptp(times) < 1.0:
         return not _are_whole(times * 1e4, 1e-3)
-    on_a_clock = _are_whole(times * _DAY_S, 2e-3) or _are_whole(times * _DAY_S * 1e3, 1e-2)
+    on_a_clock = _are_whole(times * DAY_S, 2e-3) or _are_whole(times * DAY_S * 1e3, 1e-2)
     return times.size > 2 and on_a_clock and not _are_whole(times * 1e7, 1e-2)
 
 
@@ -86,7 +115,7 @@ def _are_whole(values: np.ndarray, within: float) -> bool:
 
 def _days_to_seconds(days: np.ndarray) -> np.ndarray:
     """Convert serial days to seconds. Spreadsheets save about eight decimals (1 ms), so whole seconds are restored."""
-    times_s = days * _DAY_S
+    times_s = days * DAY_S
     digits = 0 if _are_whole(times_s, 2e-3) else 3
     rounded: np.ndarray = np.round(times_s, digits)
     return rounded

@@ -15,7 +15,8 @@ _TIME_UNITS = {
     1e-3: "ms|msecs?|millis|milliseconds?",
     1e-6: "us|usecs?|micros|microseconds?",
     1e-9: "ns|nanos|nanoseconds?",
-    60.0: "minutes?",
+    60.0: "minutes?|mins",
+    3600.0: "h|hrs?|hours?",
 }
 
 

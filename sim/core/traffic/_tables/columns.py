@@ -10,11 +10,12 @@ from typing import TYPE_CHECKING, Literal
 
 import numpy as np
 
-from sim.core.distributions.cells import CellError, read_cells
+from sim.core.distributions.cells import CellError, header_unit, read_cells
 from sim.core.distributions.files import pick_column
 from sim.core.distributions.layouts import is_value
 from sim.core.errors import DsimError
 from sim.core.traffic._tables.exports import value_error
+from sim.core.traffic._tables.time_columns import DAY_S, named_unit_s
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -23,12 +24,16 @@ Meaning = Literal["counts", "rates", "counter"]
 MEANINGS: tuple[Meaning, ...] = ("counts", "rates", "counter")
 
 _SAMPLE_ROWS = 20
+_FIRST_UNIX_TIME_S = 1e9
 _TIME_NAME = re.compile(r"_?(?:time|date)[\s_]?(?:stamp|time|bucket)?(?:[\s_(].*)?|ts|at|t", re.IGNORECASE)
+_PERIOD_NAME = re.compile(r"(?:second|minute|hour|day|week|month)s?(?:[\s_]?(?:of|since|\().*)?", re.IGNORECASE)
 _COUNT_NAME = re.compile(r"(?:requests?[\s_]?)?counts?(?: sum)?|sum", re.IGNORECASE)
 _RATE_UNIT = re.compile(
-    r"(?:/|per[\s_]?)(s|sec|second|m|min|minute|h|hour)[)\]]?$|(?<![a-z])(?:r|q|t|req)p([sm])[)\]]?$", re.IGNORECASE
+    r"(?:(?:/\s?|per[\s_]?)(?P<count>[1-9]\d*)?[\s_]?(?P<unit>[smhd]|(?:sec|second|min|minute|hr|hour|day|week)s?)"
+    r"|(?<![a-z])(?:r|q|t|req)p(?P<letter>[smh]))[)\]]?$",
+    re.IGNORECASE,
 )
-_UNITS_S = {"s": 1.0, "m": 60.0, "h": 3600.0}
+_UNITS_S = {"s": 1.0, "m": 60.0, "h": 3600.0, "d": DAY_S, "w": 7 * DAY_S}
 _FACTORS = {None: 1.0, "k": 1e3, "K": 1e3, "M": 1e6, "B": 1e9}
 _AMOUNT = re.compile(
     r"(?P<number>[-+−]?[.,]?\d+(?:[.,'’\s]\d{3})*(?:[.,]\d+)?(?:[eE][-+]?\d+)?)\s*(?P<factor>[kKMB])?\s*"
@@ -41,12 +46,24 @@ _ALLOWED = "must be a number of at least 0"
 def time_column(frame: pd.DataFrame, path: Path, given: str | None) -> str:
     """Return the column of the times: the given one, the one that is named like it, or the first. Raises: DsimError."""
     named = [name for name in frame.columns if _TIME_NAME.fullmatch(name)]
+    if not named and not named_unit_s(frame.columns[0]):
+        named = [name for name in frame.columns if _PERIOD_NAME.fullmatch(name)]
     if given is None and len(named) <= 1:
         given = named[0] if named else frame.columns[0]
     column = pick_column(frame, path, given)
     if is_value(column):
         raise DsimError(f"{path}: starts with values; must have a header, such as time,count")
     return column
+
+
+def has_guessed_unit(frame: pd.DataFrame, column: str, times_s: np.ndarray) -> bool:
+    """Return whether a table's times were read as seconds, although they may just number its rows.
+
+    That is so if they rise in steps of 1, and the header names neither a unit nor a time.
+    """
+    is_named = _TIME_NAME.fullmatch(column) or named_unit_s(column) or header_unit(column, "duration")
+    is_small = frame[column].dtype.kind in "iuf" and frame[column].max() < _FIRST_UNIX_TIME_S
+    return bool(not is_named and is_small and len(times_s) > 1 and np.diff(times_s).min() == 1.0)
 
 
 def numeric_columns(frame: pd.DataFrame, times: str) -> list[str]:
@@ -102,7 +119,8 @@ def _parse_amounts(cells: list[str], separator: str, unit_s: float | None) -> li
         if match["unit"] and unit_s is None:
             raise CellError(index, "must be a number of requests; name a column of rates as rates")
         matches.append(match)
-    numbers = read_cells([match["number"] for match in matches], "rate", 1.0, separator)
+    are_whole = unit_s is None and not any(match["factor"] for match in matches)
+    numbers = read_cells([match["number"] for match in matches], "count" if are_whole else "rate", 1.0, separator)
     amounts = []
     for index, (number, match) in enumerate(zip(numbers, matches, strict=True)):
         amounts.append(number * _FACTORS[match["factor"]] / (_rate_unit_s(match["unit"] or "") or unit_s or 1.0))
@@ -114,7 +132,7 @@ def _parse_amounts(cells: list[str], separator: str, unit_s: float | None) -> li
 def _rate_unit_s(text: str) -> float | None:
     """Return the time in the unit at the end of a text: 60 for `req/min`."""
     found = _RATE_UNIT.search(text)
-    return _UNITS_S[(found[1] or found[2])[0].lower()] if found else None
+    return int(found["count"] or 1) * _UNITS_S[(found["unit"] or found["letter"])[0].lower()] if found else None
 
 
 def _sample(frame: pd.DataFrame, column: str) -> list[str]:

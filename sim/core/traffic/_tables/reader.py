@@ -37,6 +37,9 @@ class TableReader:
         if (repeated := np.flatnonzero(np.diff(self._times_s) == 0.0)).size:
             text = "must differ from the other times; export one column for each series, with times in UTC"
             raise value_error(self._frame, path, self._times, int(repeated[0]) + 1, text)
+        if unit_s is None and columns.has_guessed_unit(frame, self._times, self._times_s):
+            text = f"the times in the column {self._times} of {path.name} have no unit, and are read as seconds"
+            self.warnings.append(FileWarning(text, "If they are not, write their unit, e.g. unit: h"))
 
     def stated_load(self) -> tuple[Meaning, str]:
         """Return the meaning and the name of the column with the load, if the file leaves no doubt about them."""
