@@ -22,7 +22,7 @@ network: {regions: {us: [us-a], eu: [eu-a]}, across_regions: {latency: 40ms}}
 stores:
   db: {postgres: {primary: us, replicas: [eu], cores: 4, stored: 100GB}}
 services:
-  media: {profile: object-store, region: us, stored: 200TB, response: 100kB}
+  media: {profile: object-store, region: us, stored: 200TB, response: 100kB, free_egress_within: gcp}
   cdn: {profile: cdn, origin: media.get, hits: 0%, response: 200kB}
   api: {region: eu, cores: 2, steps: [{call: media.put}, {call: db.write}]}
 defaults: {traffic: {from: {region: eu}}}
@@ -55,6 +55,38 @@ def test_an_item_of_the_bill_is_its_sum_by_hand(prices: str, item: str, expected
     results = sim.run(load(prices), replications=1, workers=1)
     costs = monthly_costs(results.runs[0], results.measured("baseline").seen)
     assert {name: cost for name, cost in costs.items() if cost} == {item: pytest.approx(expected, rel=0.011)}
+
+
+@pytest.mark.parametrize(
+    "media, cdn, kilobytes",
+    [
+        ("profile: object-store", "profile: cdn", 200),
+        ("free_egress_within: aws", "profile: cdn", 200),
+        ("instances: 1", "profile: cdn", 200 + 100),
+        ("profile: object-store", "edge: true", 200 + 100),
+        ("profile: object-store", "profile: cdn, free_egress_within: other", 200 + 100),
+    ],
+)
+def test_a_miss_pays_egress_once_within_one_cloud(media: str, cdn: str, kilobytes: int) -> None:
+    text = f"""
+run: {{duration: 10s, warmup: 0s}}
+network: {{regions: {{us: [us-a]}}}}
+services:
+  media: {{{media}, region: us, endpoints: {{get: [{{io: 1ms}}]}}, response: 100kB}}
+  cdn: {{{cdn}, origin: media.get, hits: 0%, response: 200kB}}
+defaults: {{traffic: {{from: {{region: us}}}}}}
+traffic: {{images: {{to: cdn, arrivals: constant(10/s)}}, direct: {{to: media.get, arrivals: constant(10/s)}}}}
+prices: {{egress: 1/GB}}
+"""
+    results = sim.run(sim.load_text(text, "cdn.yaml"), replications=1, workers=1)
+    costs = monthly_costs(results.runs[0], results.measured("baseline").seen)
+    assert costs["egress"] == pytest.approx((kilobytes + 100) * MILLIONS_PER_MONTH, rel=0.011)  # users always pay
+
+
+def test_a_price_for_free_egress_gets_a_note() -> None:
+    scenario = load("{egress: {cdn: 1/GB, media: 1/GB}}", "services.media.free_egress_within=aws")
+    assert "free_egress_within exempts" in " ".join(map(str, scenario.notes))
+    assert "egress of media" not in scenario.resolve("baseline").billing.omissions
 
 
 def test_each_shard_has_the_price_of_its_store() -> None:

@@ -81,10 +81,15 @@ class UsagePrices:
         leaving = dict.fromkeys(
             (caller, *callee)
             for (section, caller), callee, _ in self._calls
-            if (caller not in jobs if section == "traffic" else caller in at_edge and callee[0] not in at_edge)
+            if (
+                caller not in jobs
+                if section == "traffic"
+                else caller in at_edge and callee[0] not in at_edge and not self._is_egress_free(callee[0], caller)
+            )
         )
         senders = list(dict.fromkeys(service for _, service, _ in leaving))
-        prices = self._prices_by_name("egress", senders, "sends no response to users or to the edge")
+        reason = "sends no response to users or to the edge, other than those that free_egress_within exempts"
+        prices = self._prices_by_name("egress", senders, reason)
         self._leave_out("egress of", (name for name in senders if name not in prices))
         sizes = {(s.name, e.name): e.response_bytes for s in self._model.services for e in s.endpoints}
         return {
@@ -92,6 +97,12 @@ class UsagePrices:
             for caller, service, endpoint in leaving
             if service in prices
         }
+
+    def _is_egress_free(self, origin: str, edge: str) -> bool:
+        """Return whether an origin and the service at the edge that calls it are in the same cloud."""
+        services = self._form.services
+        cloud = services[edge].free_egress_within
+        return cloud is not None and origin in services and services[origin].free_egress_within == cloud
 
     def storage(self) -> dict[str, float]:
         """Return the monthly price of the stored data, by service or store."""

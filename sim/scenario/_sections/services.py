@@ -316,6 +316,9 @@ class ServiceForm(Form):
     provider: Flag | None = declare_optional(
         "whether someone else operates it, so that its instances cost nothing", True, left_out="inferred; see `prices`"
     )
+    free_egress_within: Identifier | None = declare_optional(
+        "the name of its cloud; its responses to an `edge` service with the same name pay no `prices.egress`", "aws"
+    )
     stored: Size | None = declare_optional("the data that it holds, for `prices.storage`", "200TB")
 
     rules = (

@@ -79,6 +79,7 @@ ELSEWHERE = {
     *(f"PricesForm.{key}" for key in ("currency", "nodes", "core", "memory", "across_zones", "requests")),
     *(f"PricesForm.{key}" for key in ("across_regions", "egress", "storage")),
     *(f"{form}.stored" for form in ("ServiceForm", "PlacedStore")),
+    "ServiceForm.free_egress_within",
     *(f"TrafficDefaultsForm.{key}" for key in fields_by_key(TrafficDefaultsForm)),  # they become keys of TrafficForm
     *(f"RecordedForm.{key}" for key in ("rate", "peak")),
     *(f"StagesForm.{key}" for key in ("breaker", "cache", "eject", "hedge", "limit", "locality", "stick", "subset")),
