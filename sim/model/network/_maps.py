@@ -43,15 +43,12 @@ def with_labels_as_names(graph: nx.Graph) -> nx.Graph:
 
 
 def with_parallel_cables_merged(graph: nx.Graph, link_keys: tuple[str, ...]) -> nx.Graph:
-    """Merge the parallel edges of a map, add up their speeds and drop loops, unless edges have any `link_keys`."""
+    """Merge the parallel edges of a map, and add up their speeds, unless edges have any `link_keys`."""
     import networkx as nx
 
     is_map = "GeoExtent" in graph.graph or any(location_attribute(data) for _, data in graph.nodes(data=True))
     if not is_map or any(set(data) & set(link_keys) for *_, data in graph.edges(data=True)):
         return graph
-    if loops := list(nx.selfloop_edges(graph)):
-        graph = graph.copy()
-        graph.remove_edges_from(loops)
     if not graph.is_multigraph():
         return graph
     merged = nx.DiGraph(graph) if graph.is_directed() else nx.Graph(graph)

@@ -1,7 +1,7 @@
 """Convert networkx graphs and graph files to the topology syntax of scenarios.
 
 Edge attributes are the keys of a link (`latency: 1ms`, `bandwidth: 10Gbps` …), and vertex attributes are `zone`,
-`rack` and `host`. `_maps` reads labels and coordinates; other attributes are ignored, unless they look misspelt.
+`rack`, `host` and `host_bandwidth`. `_maps` reads labels and coordinates, and `_other_tools` the names of other tools.
 """
 
 from __future__ import annotations
@@ -13,7 +13,6 @@ from math import inf
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from sim.core.encodings import encoding_of
 from sim.core.errors import DsimError
 from sim.core.words import listed
 from sim.model.network._attributes import (
@@ -25,17 +24,19 @@ from sim.model.network._attributes import (
     number_pair,
     place_of,
 )
+from sim.model.network._edge_lists import read_edge_list
 from sim.model.network._gml import read_gml
-from sim.model.network._maps import SPEED, location_attribute, with_parallel_cables_merged
+from sim.model.network._maps import COORDINATES, SPEED, location_attribute, with_parallel_cables_merged
+from sim.model.network._other_tools import HOST_BANDWIDTH, SELF_LOOPS, Skipped, translated, unread_attributes
 
 if TYPE_CHECKING:
     import networkx as nx
 
 EDGE_KEYS = ("latency", "jitter", "loss", "bandwidth", "sharing", "buffer")
 VERTEX_KEYS = ("zone", "rack", "host")
+_COPIED_KEYS = ("zone", "rack", HOST_BANDWIDTH)
+"""The attributes of a vertex that a scenario writes in the same way."""
 SUFFIXES = (".graphml", ".gml", ".edgelist")
-_ENDS = frozenset((("from", "to"), ("source", "target"), ("src", "dst"), ("source", "destination")))
-"""Accepted pairs of names for the first two columns (the two ends of an edge) of an edge list."""
 
 
 class GraphError(DsimError):
@@ -53,7 +54,7 @@ def read_graph(path: Path) -> nx.Graph:
     import networkx as nx
 
     try:
-        graph = {".edgelist": _read_edges, ".gml": read_gml, ".graphml": nx.read_graphml}[suffix](path)
+        graph = {".edgelist": read_edge_list, ".gml": read_gml, ".graphml": _read_graphml}[suffix](path)
     except RecursionError:
         raise GraphError(f"{path}: cannot be read as {suffix[1:]}: it is nested too deeply; must be flatter") from None
     except Exception as error:  # the readers raise whatever the parsers below them do
@@ -64,59 +65,51 @@ def read_graph(path: Path) -> nx.Graph:
     return nx.relabel_nodes(graph, str)
 
 
-def _read_edges(path: Path) -> nx.Graph:
-    """Read an edge list with lines `a b` or `a b {'latency': '1ms'}`, or a table of edges with an optional header."""
+def _read_graphml(path: Path) -> nx.Graph:
+    """Read GraphML. networkx reads the `default` of an attribute, but does not give it to the edges or vertices."""
     import networkx as nx
 
-    data = path.read_bytes()
-    lines = [line.partition("#")[0].strip() for line in data.decode(encoding_of(data)).splitlines()]
-    edges = [line for line in lines if line]
-    separator = next((sign for sign in ",;|\t" if edges and all(_is_separator(sign, line) for line in edges)), None)
-    for number, line in enumerate(lines, 1):
-        if line and len(line.split(separator)) < 2:
-            raise ValueError(f"line {number}: got {line}; must have the two ends of an edge")
-    first, *others = [[cell.strip(" \"'") for cell in line.split(separator)] for line in edges] or [[]]
-    ends = {name for cells in others for name in cells[:2]}
-    has_header = bool(others) and tuple(name.lower() for name in first[:2]) in _ENDS and ends.isdisjoint(first[:2])
-    columns = [(name.lower(), str.strip) for name in first[2:]] if has_header else []
-    return nx.parse_edgelist(
-        edges[1:] if has_header else edges,
-        delimiter=separator,
-        nodetype=lambda name: name.strip(" \"'"),
-        data=columns or True,
-    )
+    graph = nx.read_graphml(path)
+    for kind, items in (("edge", graph.edges(data=True)), ("node", graph.nodes(data=True))):
+        for *_, attributes in items:
+            attributes.update(graph.graph.get(f"{kind}_default", {}) | attributes)
+    return graph
 
 
-def _is_separator(sign: str, line: str) -> bool:
-    """Return whether `sign` separates the two ends of an edge on this line, rather than being part of a name."""
-    before = line.partition("{")[0]
-    return sign in before and (len(before.split()) != 2 or f"{sign} " in before or sign == "\t")
+def _as_network(graph: nx.Graph) -> tuple[nx.Graph, Skipped]:
+    """Return a graph with dsim's attributes and one edge for each link, and what was skipped. Raises: GraphError."""
+    graph, skipped = translated(graph)
+    graph = with_parallel_cables_merged(graph, EDGE_KEYS)
+    check_simple(graph)
+    return graph, skipped
 
 
 def from_graph(graph: nx.Graph, *, geographic: bool | None = None, **defaults: Any) -> dict[str, Any]:
     """Return the value of `network.topology` for a networkx graph, which is read as a graph file would be.
 
     An edge of an undirected graph is a link in both directions. Attributes of edges are those of a link as a scenario
-    writes them, with units: `latency="1ms"`, `bandwidth="10Gbps"`. Vertices may have `zone`, `rack`, `host`, `latitude`
-    and `longitude` (or `city`), and `pos`. A misspelt attribute, or a vertex without edges, gives a warning.
+    writes them, with units: `latency="1ms"`, `bandwidth="10Gbps"`. Vertices may have `zone`, `rack`, `host`,
+    `host_bandwidth`, `latitude` and `longitude` (or `city`), and `pos`. A warning names vertices without edges,
+    misspelt attributes, unread attributes that look like properties of a network, and self-loops outside of maps.
 
     Args:
         geographic: whether to use the labels, coordinates and link speeds of a map from the Internet Topology Zoo; by
             default only if an edge would otherwise have no latency.
         defaults: link keys for the edges that lack them, such as `latency="1ms"`.
 
-    Raises: GraphError for parallel edges and loops, except in a map, and for a default that is not a link key.
+    Raises: GraphError for parallel edges, except in a map, and for a default that is not a link key.
     """
     if wrong := [key for key in defaults if key not in EDGE_KEYS]:
         raise GraphError(f"from_graph: got the keyword {wrong[0]}; must be {listed(['geographic', *EDGE_KEYS], 'or')}")
-    graph = with_parallel_cables_merged(_without_results(graph), EDGE_KEYS)
-    check_simple(graph)
-    for text in _ignored_parts(graph):
-        warnings.warn(f"from_graph: {text}", stacklevel=2)
+    graph, skipped = _as_network(_without_results(graph))
     is_map = geographic
     if is_map is None:
         is_incomplete = "latency" not in defaults and any("latency" not in found for *_, found in edges_of(graph))
         is_map = is_incomplete and any(place_of(data) for _, data in graph.nodes(data=True))
+    if any(place_of(data) for _, data in graph.nodes(data=True)):  # published maps often have them
+        skipped.pop(SELF_LOOPS, None)
+    for text in (*skipped.values(), *_ignored_parts(graph, is_map=is_map)):
+        warnings.warn(f"from_graph: {text}", stacklevel=2)
     links = []
     for a, b, data in graph.edges(data=True):
         speed = {"bandwidth": f"{data[SPEED]}bps"} if is_map and data.get(SPEED) else {}
@@ -163,18 +156,34 @@ def _written_vertices(graph: nx.Graph, *, with_labels: bool) -> dict[str, dict[s
             "location": place and [place.latitude, place.longitude],
             "pos": pos and list(pos),
         }
-        if keys := _select_attributes(data, ("zone", "rack")) | {key: one for key, one in optional.items() if one}:
+        if keys := _select_attributes(data, _COPIED_KEYS) | {key: one for key, one in optional.items() if one}:
             vertices[name] = keys
     return vertices
 
 
-def _ignored_parts(graph: nx.Graph) -> Iterator[str]:
+def _ignored_parts(graph: nx.Graph, *, is_map: bool) -> Iterator[str]:
     """Yield one sentence for each kind of thing that seems meant for the network, but is not used."""
     edges = ((f"{a} – {b}", data) for a, b, data in graph.edges(data=True))
     yield from (text for _, text in misspellings("edge", edges, EDGE_KEYS))
     yield from (text for _, text in _ignored_vertex_attributes(graph))
+    yield from (text for _, text in _unread_attributes(graph, is_map=is_map, only_network=True))
     if isolated := [str(name) for name, degree in graph.degree if not degree]:
         yield f"{first_of('vertex', isolated)} {'are' if isolated[1:] else 'is'} left out, since no edge leads there"
+
+
+def _unread_attributes(graph: nx.Graph, *, is_map: bool, only_network: bool = False) -> Iterator[tuple[str, str]]:
+    """Yield a sentence about the attributes that dsim does not know, for edges and for vertices.
+
+    Misspelt attributes have sentences of their own.
+    """
+    edges, vertices = [data for *_, data in graph.edges(data=True)], [data for _, data in graph.nodes(data=True)]
+    coordinates = [name for pair in COORDINATES for name in pair]
+    for noun, items, keys, others in (
+        ("edge", edges, EDGE_KEYS, [SPEED] if is_map else []),
+        ("vertex", vertices, (*VERTEX_KEYS, *MAP_KEYS), [HOST_BANDWIDTH, *coordinates]),
+    ):
+        misspelt = dict(misspellings(noun, (("", data) for data in items), keys))
+        yield from unread_attributes(noun, items, [*keys, *others, *misspelt], only_network=only_network)
 
 
 def _ignored_vertex_attributes(graph: nx.Graph) -> Iterator[tuple[str, str]]:

@@ -181,6 +181,7 @@ class SystemMethods(ABC):
         origin: str | None = None,
         hits: Number | str | None = None,
         provider: bool | str | None = None,
+        free_egress_within: str | None = None,
         stored: Number | str | None = None,
     ) -> str:
         """Add an entry to `services` (the services of the system), and return its name.
@@ -245,6 +246,7 @@ class SystemMethods(ABC):
             origin: the endpoint that it calls for the requests that miss; in YAML e.g. `media.get`
             hits: the share of requests that it answers without its `origin`; in YAML e.g. `95%`
             provider: whether someone else operates it, so that its instances cost nothing; in YAML e.g. `True`
+            free_egress_within: the name of its cloud; its responses to an `edge` service with the same name pay no `prices.egress`; in YAML e.g. `aws`
             stored: the data that it holds, for `prices.storage`; in YAML e.g. `200TB`
         """
         return self._add("services", given_keys(locals()))

@@ -3873,6 +3873,7 @@ ServiceFormPatchDict = TypedDict("ServiceFormPatchDict", {
     "edge": "bool | str | None",
     "endpoints": "Mapping[Any, EndpointPatch | None] | None",
     "fail": "Number | str | None",
+    "free_egress_within": "str | None",
     "hits": "Number | str | None",
     "instances": "Integer | str | Mapping[Any, Integer | str | None] | None",
     "io": "DistributionPatch | None",
@@ -4690,6 +4691,7 @@ UndoFormDict = TypedDict("UndoFormDict", {
 VertexForm: TypeAlias = "VertexFormDict"
 VertexFormDict = TypedDict("VertexFormDict", {
     "host": "bool | str",
+    "host_bandwidth": "str",
     "label": "str | Sequence[str]",
     "location": "str | Sequence[Number] | Array",
     "pos": "Sequence[Number] | Array",
@@ -4699,6 +4701,7 @@ VertexFormDict = TypedDict("VertexFormDict", {
 VertexFormPatch: TypeAlias = "VertexFormPatchDict"
 VertexFormPatchDict = TypedDict("VertexFormPatchDict", {
     "host": "bool | str | None",
+    "host_bandwidth": "str | None",
     "label": "str | Sequence[str] | None",
     "location": "str | Sequence[Number] | Array | None",
     "pos": "Sequence[Number] | Array | None",

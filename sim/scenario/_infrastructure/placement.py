@@ -353,7 +353,13 @@ class Placement:
         positions = [self.sites.host_position(zone) for zone in zones]
         hosts = [
             Node(
-                f"{name}-host-{i}", position.zone, cores, site=position.site, rack=position.rack, region=position.region
+                f"{name}-host-{i}",
+                position.zone,
+                cores,
+                site=position.site,
+                rack=position.rack,
+                region=position.region,
+                bandwidth_bps=position.bandwidth_bps,
             )
             for i, position in enumerate(positions, 1)
         ]
@@ -434,7 +440,7 @@ def pool_nodes(name: str, pool: PoolForm, sites: Sites) -> tuple[Node, ...]:
             position.region,
             *own,
             pool.reserve,
-            pool.bandwidth,
+            pool.bandwidth or position.bandwidth_bps,
         )
         for i, position in enumerate(sites.pool_positions(name, pool), 1)
     )

@@ -22,6 +22,7 @@ class NodePosition(NamedTuple):
     site: str
     rack: str | None = None
     region: str | None = None
+    bandwidth_bps: float | None = None
 
 
 class Sites(ABC):

@@ -63,7 +63,7 @@ class GraphSites(Sites):
             text = f"got zone {zone} for a node at {site}, which is in zone {vertex.zone} in the graph; remove zones"
             self.findings.add(self.form, ("nodes", str(name), "zones"), text, ("network",))
         zone = vertex.zone or zone
-        return NodePosition(zone, site, vertex.rack, self.region_of.get(zone))
+        return NodePosition(zone, site, vertex.rack, self.region_of.get(zone), vertex.host_bandwidth_bps)
 
     def _check_vertex(self, pool: str, form: PoolForm, vertex: str) -> bool:
         if vertex in self.topology.vertices:
@@ -103,6 +103,7 @@ class GraphSites(Sites):
                 break
         self._check_reachability(nodes, services, sources)
         self._check_locations()
+        self._check_client_bandwidths()
         for attribute, text in self.topology.ignored.items():
             self.findings.record_setting_effect(self.form, (*TOPOLOGY_PATH, "graph"), False, text, part=attribute)
         for name, pool in self.form.nodes.items():
@@ -111,6 +112,18 @@ class GraphSites(Sites):
                 text = f"{name} has only {number}; write count: {len(pool.at or ())}"
                 self.findings.record_setting_effect(
                     self.form, ("nodes", name, "at", i), i < pool.max_nodes, f"{text}, or remove it"
+                )
+
+    def _check_client_bandwidths(self) -> None:
+        """Note the clients at a vertex with a `host_bandwidth`. They run on no node, so it does not limit them."""
+        for name, source in self.form.traffic.items():
+            site = source.from_.vertex if source.from_ else None
+            vertex = self.topology.vertices.get(site or "")
+            if vertex and vertex.host_bandwidth_bps and source.bandwidth is None:
+                text = f"the host bandwidth of the vertex {site} limits nodes, and not the clients of {name}"
+                advice = f"write bandwidth in traffic.{name}"
+                self.findings.record_setting_effect(
+                    self.form, (*TOPOLOGY_PATH, "graph"), False, f"{text}; {advice}", part=name
                 )
 
     def _check_locations(self) -> None:

@@ -5,7 +5,7 @@ Each message completes "No effect, since …"; what follows the semicolon is adv
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from sim.core.traffic import Cron, Every, Ramp, Spike, Steps, Trace
@@ -13,7 +13,7 @@ from sim.core.traffic._once import OneJob
 from sim.core.traffic.varying import PiecewiseLinearRate
 from sim.core.units import format_duration
 from sim.core.words import listed
-from sim.model import CONNECT_TIMEOUT, CallPolicy, Fault, Ideal, Network, Service, Source, Tcp, Threads
+from sim.model import CONNECT_TIMEOUT, CallPolicy, Fault, Ideal, Network, Node, Service, Source, Tcp, Threads
 from sim.model.filters.clients import CLIENTS
 from sim.model.forms import CallPolicyForm
 from sim.model.limits import LIMITS
@@ -62,7 +62,7 @@ def check_unused_settings(
     _check_spares(form, findings)
     _check_starts(form, services, faults, placement, findings)
     _check_drains(form, faults, system, placement, findings)
-    _check_message_sizes(form, system.network, services, sources, findings)
+    _check_message_sizes(form, system.network, placement.nodes.values(), services, sources, findings)
     _check_timeouts(form, services, sources, findings)
     _check_connections(form, services, sources, findings)
 
@@ -159,13 +159,18 @@ def _check_drains(
 
 
 def _check_message_sizes(
-    form: ScenarioForm, network: Network, services: Sequence[Service], sources: Sequence[Source], findings: Findings
+    form: ScenarioForm,
+    network: Network,
+    nodes: Iterable[Node],
+    services: Sequence[Service],
+    sources: Sequence[Source],
+    findings: Findings,
 ) -> None:
     """Warn about message sizes that have no effect. Sizes matter only for bandwidth-limited or lossy links, real
     transports, caches sized in bytes, and prices of data."""
     policies = [policy for _, _, policy in iter_calls_with_policies(services, sources)]
     sizes_matter = any(link.bandwidth_bps is not None or link.loss > 0.0 for link in network.links.values())
-    limits_ends = any(pool.bandwidth for pool in form.nodes.values())
+    limits_ends = any(node.bandwidth_bps for node in nodes)
     limits_ends |= any(service.bandwidth for service in form.services.values())
     limits_ends |= any(policy.bandwidth_bps for policy in policies)
     limits_ends |= any(isinstance(p.transport, Ideal) and p.transport.receive_window_bytes for p in policies)

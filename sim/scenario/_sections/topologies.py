@@ -17,6 +17,7 @@ from sim.model.forms import Form, MistakeError, MistakesError, inside, show, sug
 from sim.model.forms.base import InputProblem, not_one_kind_message, validate_form
 from sim.model.forms.fields import (
     LABEL_SCHEMA,
+    BitRate,
     Flag,
     Identifier,
     Text,
@@ -37,9 +38,9 @@ from sim.model.network._maps import (
     distinct_names,
     location_attribute,
     with_labels_as_names,
-    with_parallel_cables_merged,
 )
-from sim.model.network.graphs import _ignored_vertex_attributes, check_simple, edges_of
+from sim.model.network._other_tools import HOST_BANDWIDTH
+from sim.model.network.graphs import _as_network, _ignored_vertex_attributes, _unread_attributes, edges_of
 from sim.scenario._sections.geography import Location, Position, read_place
 from sim.scenario._sections.links import EdgeForm, LinkForm, LinkKeys, merge_link_layers
 from sim.scenario._yaml.reader import parse_yaml_value
@@ -50,6 +51,8 @@ if TYPE_CHECKING:
 MAX_VERTICES = 2000
 MAX_LINKS = 250_000
 """Maximum number of links, counting each direction."""
+_SKIPPED = "dsim.skipped"
+"""The attribute of a file's graph that says what was left out when it was read."""
 MAX_PORTS = 16
 """Maximum number of switch ports in a fat tree, which gives 1,344 vertices."""
 
@@ -62,6 +65,7 @@ class VertexLocation(NamedTuple):
     host: bool | None = None
     place: Place | None = None
     pos: tuple[float, float] | None = None
+    host_bandwidth_bps: float | None = None
 
 
 @dataclass(frozen=True)
@@ -73,7 +77,7 @@ class Topology:
     hosts: tuple[str, ...] = ()
     links: dict[tuple[str, str], Link] = field(default_factory=dict)
     ignored: dict[str, str] = field(default_factory=dict)
-    """The attributes of a file's vertices that are misspelt or unusable, each with a sentence about it."""
+    """The parts of a file that are misspelt, unusable or not read, each with a sentence about it."""
 
     def sites(self, locations: Mapping[str, Place]) -> dict[str, Site]:
         """Return the vertices for the model. `locations` take precedence over their own coordinates."""
@@ -95,13 +99,16 @@ class VertexForm(Form):
     host: Flag | None = declare_optional(
         "whether nodes without `at` are placed here", True, left_out="true, unless another vertex has `host: true`"
     )
+    host_bandwidth: BitRate | None = declare_optional(
+        "the `bandwidth` of each node at this vertex that has none of its own", "1Gbps", left_out="unlimited"
+    )
     location: Location | None = declare_optional("a city, or [latitude, longitude] in degrees", "[50.1, 8.7]")
     label: Text | None = declare_optional("its name, if `links` are read as a geographic map", "Frankfurt")
     pos: Position | None = declare_optional("[x, y] in a plot, in any unit", "[0.5, 2]")
 
     def applied_to(self, vertex: VertexLocation) -> VertexLocation:
         """Return a vertex with these keys. The zone and the rack are replaced together."""
-        others = {"host": self.host, "place": self.location, "pos": self.pos}
+        others = {"host": self.host, "place": self.location, "pos": self.pos, "host_bandwidth_bps": self.host_bandwidth}
         given: dict[str, Any] = {key: value for key, value in others.items() if value is not None}
         if self.zone or self.rack or not given:
             given |= {"zone": self.zone, "rack": self.rack}
@@ -178,12 +185,13 @@ def _read_file(value: Any, info: ValidationInfo) -> nx.Graph:
         raise MistakeError(f"got {show(value)}; must be the path of a graph file, relative to the scenario file")
     path = resolve_allowed_file(value, scenario_folder(info))
     try:
-        graph = with_parallel_cables_merged(read_graph(path), EDGE_KEYS)
-        check_simple(graph)
+        graph, skipped = _as_network(read_graph(path))
     except GraphError as error:
         raise MistakeError(str(error)) from None
     if not graph.number_of_edges():
-        raise MistakeError(f"{value}: has no edges; must have at least one")
+        between = " between two vertices" if skipped else ""
+        raise MistakeError(f"{value}: has no edges{between}; must have at least one")
+    graph.graph[_SKIPPED] = skipped
     return graph
 
 
@@ -284,8 +292,13 @@ class GraphForm(LinkKeys):
             vertices[name] = form.applied_to(vertices[name])
         if len(links) > MAX_LINKS:
             raise MistakeError(f"has {len(links):,} links, each direction counted; must have at most {MAX_LINKS:,}")
-        ignored = dict(_ignored_vertex_attributes(self.file)) if self.file is not None else {}
-        return Topology(vertices, self._hosts(vertices, names), links, ignored)
+        return Topology(vertices, self._hosts(vertices, names), links, dict(self._ignored_parts(is_map)))
+
+    def _ignored_parts(self, is_map: bool) -> Iterator[tuple[str, str]]:
+        if self.file is not None:
+            yield from self.file.graph[_SKIPPED].items()
+            yield from _ignored_vertex_attributes(self.file)
+            yield from _unread_attributes(self.file, is_map=is_map)
 
     def _is_map(self) -> bool:
         """Return whether labels, coordinates and link speeds are used."""
@@ -351,7 +364,10 @@ class GraphForm(LinkKeys):
                     f"the latency of the edge {lacking[0]}{more} is missing; give each edge an attribute latency such"
                 )
                 default = "{file: …, geographic: true, latency: 1ms}" if edges.places else "{file: …, latency: 1ms}"
-                raise MistakeError(f"{text} as 1ms, or write {default} for those without")
+                unread = dict(_unread_attributes(graph, is_map=True)).get("edge")
+                raise MistakeError(
+                    f"{text} as 1ms, or write {default} for those without" + (f"; {unread}" if unread else "")
+                )
             for a, b, attributes in edges_of(graph):
                 link = self._link_for_edge(edges, a, b, attributes, graph.edges[a, b])
                 links |= dict.fromkeys([(a, b)] if graph.is_directed() else [(a, b), (b, a)], link)
@@ -389,11 +405,12 @@ def _attribute_value(given: Any) -> Any:
 def _vertex_location(name: str, data: Mapping[str, Any]) -> VertexLocation:
     try:
         read_vertex(name)
-        form = validate_form(VertexForm, {key: data[key] for key in ("zone", "rack") if key in data})
+        form = validate_form(VertexForm, {key: data[key] for key in ("zone", "rack", HOST_BANDWIDTH) if key in data})
     except MistakesError as error:
         where = ".".join(map(str, error.found[0].location))
         raise MistakeError(f"the vertex {show(name)}: {where}: {error.found[0].text}") from None
-    return VertexLocation(form.zone, form.rack, host_flag(data), place_of(data), number_pair(data.get("pos")))
+    pos = number_pair(data.get("pos"))
+    return VertexLocation(form.zone, form.rack, host_flag(data), place_of(data), pos, form.host_bandwidth)
 
 
 def _check_located(ends: tuple[str, str], places: Mapping[str, Place]) -> None:

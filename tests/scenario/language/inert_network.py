@@ -168,6 +168,7 @@ NETWORK = {
         as_is=False,
     ),
     "VertexForm.host": case(GRAPH, f"{TOPOLOGY}.graph.vertices.v1.host", "false"),
+    "VertexForm.host_bandwidth": case(GRAPH, f"{TOPOLOGY}.graph.vertices.v1.host_bandwidth", "1Mbps"),
     "VertexForm.location": case(MAP, f"{TOPOLOGY}.graph.vertices.v1.location", "[0, 5]"),
     "VertexForm.label": case(MAP, f"{TOPOLOGY}.graph.vertices.v4.label", "v5", shows="models"),
     "VertexForm.pos": case(GRAPH, f"{TOPOLOGY}.graph.vertices.v1.pos", "[0, 1]", shows="models"),
