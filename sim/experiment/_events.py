@@ -156,7 +156,7 @@ def _fault_labels(model: Model) -> Iterator[tuple[str, str]]:
         return "anywhere" if len(found) == len(instances) else listed(found + clients or ends)
 
     for fault in model.faults:
-        if isinstance(fault, Impairment):
+        if isinstance(fault, Impairment) and not fault.roles:
             sides = [(names(direction.senders), names(direction.receivers)) for direction in fault.ways]
             route = " → ".join(sides[0]) if len(sides) == 1 else " ↔ ".join(senders for senders, _ in sides)
             yield f"{fault.subject}: {fault.condition}", f"traffic {route}: {fault.condition}"

@@ -94,7 +94,10 @@ class Broker(Protocol):
 
 
 class ReplicatedLog(Protocol):
-    """A system whose servers copy the log of an elected leader. Its running component has the method `leader()`."""
+    """A system whose servers copy the log of an elected leader. Its running component has the method `leader()`.
+
+    If only some servers copy that leader, the component's `replica_set()` returns them, with the leader.
+    """
 
     @property
     def hosts(self) -> tuple[str, ...]:

@@ -11,7 +11,7 @@ from abc import ABC, abstractmethod
 from sim.scenario._builder.arguments import UNCHANGED, given_keys
 
 if TYPE_CHECKING:
-    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, DesignForm, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureErrorsDict, FailureOutageDict, FaultPatch, Filters, FromForm, Group, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MessageSize, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, ProfileForm, ProfileFormPatch, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RolloutReshardDict, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, Sharding, SloForm, Step, Stick, StorePatch, Strategy, Subset, SwitchForm, SystemOriginsEntryDict, SystemUnknownsEntryDict, Targets, TrafficFormPatch, Transport, UserCode, WorkersForm, Workload
+    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, DesignForm, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureErrorsDict, FailureReplicaLagDict, FaultPatch, Filters, FromForm, Group, GroupNodeDict, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MessageSize, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, ProfileForm, ProfileFormPatch, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RolloutReshardDict, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, Sharding, SloForm, Step, Stick, StorePatch, Strategy, Subset, SwitchForm, SystemOriginsEntryDict, SystemUnknownsEntryDict, TargetName, Targets, TargetsDict, TrafficFormPatch, Transport, UserCode, WorkersForm, Workload
 
 
 class SystemMethods(ABC):
@@ -345,7 +345,7 @@ class SystemMethods(ABC):
         by: Duration | None = None,
         slow: Targets | None = None,
         factor: Number | str | None = None,
-        errors: str | FailureErrorsDict | Sequence[str | FailureErrorsDict] | None = None,
+        errors: TargetName | TargetsDict | FailureErrorsDict | Sequence[TargetName | TargetsDict | FailureErrorsDict] | None = None,
         share: Number | str | None = None,
         intercept: str | Sequence[str] | None = None,
         from_: Group | None = None,
@@ -353,11 +353,11 @@ class SystemMethods(ABC):
         fate: Literal['drop', 'hold', 'repeat'] | None = None,
         reply: bool | str | None = None,
         skip: Integer | str | None = None,
-        dns_outage: str | Sequence[str] | None = None,
-        replica_lag: str | Sequence[str] | None = None,
+        replica_lag: str | FailureReplicaLagDict | Sequence[str | FailureReplicaLagDict] | None = None,
         clock_jump: Nodes | None = None,
         crash: Targets | None = None,
         keeps_unsynced: Number | str | None = None,
+        dns_outage: str | Sequence[str] | None = None,
         drain: str | Sequence[str] | None = None,
         at_once: Integer | str | None = None,
         force_after: Duration | None = None,
@@ -370,8 +370,8 @@ class SystemMethods(ABC):
         loss: Number | str | None = None,
         memory_pressure: Targets | None = None,
         bytes: Number | str | None = None,
-        outage: FailureOutageDict | Sequence[FailureOutageDict] | None = None,
-        partition: Sequence[Group] | OneWayForm | None = None,
+        outage: FailureErrorsDict | Sequence[FailureErrorsDict] | None = None,
+        partition: Sequence[Group] | OneWayForm | GroupNodeDict | None = None,
         pause: Targets | None = None,
         restart: Instances | None = None,
         graceful: bool | str | None = None,
@@ -405,11 +405,11 @@ class SystemMethods(ABC):
             fate: what happens to it; in YAML e.g. `hold`
             reply: whether it is the reply to such a call; in YAML e.g. `false`
             skip: how many such messages pass first; in YAML e.g. `1`
-            dns_outage: with `tcp`, DNS lookups for new connections fail; in YAML e.g. `db`
             replica_lag: the replicas of a database, or one of them, apply writes later; in YAML e.g. `db`
             clock_jump: the node's wall clock jumps, and jumps back at the end; in YAML e.g. `app-2`
             crash: the host, or the process, is dead; in YAML e.g. `app-2`
             keeps_unsynced: the share of a process's unsynced writes that survives, from the oldest on; in YAML e.g. `50%`
+            dns_outage: with `tcp`, DNS lookups for new connections fail; in YAML e.g. `db`
             drain: the nodes to drain, one by one; their instances move to other nodes; in YAML e.g. `app`
             at_once: nodes at one time; in YAML e.g. `1`
             force_after: the longest time that disruption budgets may block a node's drain; in YAML e.g. `1h`

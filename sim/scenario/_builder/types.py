@@ -1600,17 +1600,13 @@ FailFormDict = TypedDict("FailFormDict", {
     "fail": "Number | str",
 }, total=False)
 FailureErrorsDict = TypedDict("FailureErrorsDict", {
-    "instance": "str",
-    "leader": "str",
-    "node": "str",
     "rack": "str",
     "region": "str",
     "zone": "str",
 }, total=False)
-FailureOutageDict = TypedDict("FailureOutageDict", {
-    "rack": "str",
-    "region": "str",
-    "zone": "str",
+FailureReplicaLagDict = TypedDict("FailureReplicaLagDict", {
+    "follower": "str",
+    "followers": "str",
 }, total=False)
 FatTreeForm: TypeAlias = "FatTreeFormDict"
 FatTreeFormDict = TypedDict("FatTreeFormDict", {
@@ -1684,7 +1680,7 @@ FaultPatchDict = TypedDict("FaultPatchDict", {
     "dns_outage": "str | Sequence[str] | None",
     "drain": "str | Sequence[str] | None",
     "duplicate": "Number | str | None",
-    "errors": "str | FaultPatchErrorsDict | Sequence[str | FailureErrorsDict] | None",
+    "errors": "TargetNamePatch | TargetsPatchDict | FaultPatchErrorsDict | Sequence[TargetName | TargetsDict | FailureErrorsDict] | None",
     "every": "Duration | None",
     "factor": "Number | str | None",
     "fate": "Literal['drop', 'hold', 'repeat'] | None",
@@ -1702,11 +1698,11 @@ FaultPatchDict = TypedDict("FaultPatchDict", {
     "memory_pressure": "TargetsPatch | None",
     "mtbf": "DistributionPatch | None",
     "mttr": "DistributionPatch | None",
-    "outage": "FaultPatchOutageDict | Sequence[FailureOutageDict] | None",
-    "partition": "Sequence[Group] | OneWayFormPatch | None",
+    "outage": "FaultPatchErrorsDict | Sequence[FailureErrorsDict] | None",
+    "partition": "Sequence[Group] | OneWayFormPatch | NodesPatchNodeDict | None",
     "pause": "TargetsPatch | None",
     "reorder": "Number | str | None",
-    "replica_lag": "str | Sequence[str] | None",
+    "replica_lag": "str | FaultPatchReplicaLagDict | Sequence[str | FailureReplicaLagDict] | None",
     "reply": "bool | str | None",
     "restart": "InstancesPatch | None",
     "rolling_restart": "str | None",
@@ -1719,17 +1715,13 @@ FaultPatchDict = TypedDict("FaultPatchDict", {
     "within": "Duration | None",
 }, total=False)
 FaultPatchErrorsDict = TypedDict("FaultPatchErrorsDict", {
-    "instance": "str | None",
-    "leader": "str | None",
-    "node": "str | None",
     "rack": "str | None",
     "region": "str | None",
     "zone": "str | None",
 }, total=False)
-FaultPatchOutageDict = TypedDict("FaultPatchOutageDict", {
-    "rack": "str | None",
-    "region": "str | None",
-    "zone": "str | None",
+FaultPatchReplicaLagDict = TypedDict("FaultPatchReplicaLagDict", {
+    "follower": "str | None",
+    "followers": "str | None",
 }, total=False)
 Filters: TypeAlias = "Literal['none'] | Sequence[str | Mapping[Any, Any] | UserCode]"
 FiltersPatch: TypeAlias = "Literal['none'] | Sequence[str | Mapping[Any, Any] | UserCode]"
@@ -1797,20 +1789,35 @@ GraphFormMappingPatchDict = TypedDict("GraphFormMappingPatchDict", {
 GraphFormPatch: TypeAlias = "str | GraphFormMappingPatch"
 Group: TypeAlias = "GroupDict | Sequence[Group]"
 GroupDict = TypedDict("GroupDict", {
-    "node": "str | Sequence[str]",
-    "nodes": "str | Sequence[str]",
+    "follower": "str",
+    "followers": "str",
+    "instance": "str | Sequence[str]",
+    "leader": "str",
+    "node": "str | Sequence[str] | GroupNodeDict",
+    "nodes": "str | Sequence[str] | GroupNodeDict",
     "rack": "str | Sequence[str]",
     "region": "str | Sequence[str]",
+    "service": "str | Sequence[str]",
     "source": "str | Sequence[str]",
     "vertex": "str | Integer | Sequence[str | Integer]",
     "zone": "str | Sequence[str]",
 }, total=False)
+GroupNodeDict = TypedDict("GroupNodeDict", {
+    "follower": "str",
+    "followers": "str",
+    "leader": "str",
+}, total=False)
 GroupPatch: TypeAlias = "GroupPatchDict | Sequence[Group]"
 GroupPatchDict = TypedDict("GroupPatchDict", {
-    "node": "str | Sequence[str] | None",
-    "nodes": "str | Sequence[str] | None",
+    "follower": "str | None",
+    "followers": "str | None",
+    "instance": "str | Sequence[str] | None",
+    "leader": "str | None",
+    "node": "str | Sequence[str] | NodesPatchNodeDict | None",
+    "nodes": "str | Sequence[str] | NodesPatchNodeDict | None",
     "rack": "str | Sequence[str] | None",
     "region": "str | Sequence[str] | None",
+    "service": "str | Sequence[str] | None",
     "source": "str | Sequence[str] | None",
     "vertex": "str | Integer | Sequence[str | Integer] | None",
     "zone": "str | Sequence[str] | None",
@@ -1981,15 +1988,21 @@ IdempotentSettingsFormDict = TypedDict("IdempotentSettingsFormDict", {
     "table": "str",
     "ttl": "Duration",
 }, total=False)
-Instances: TypeAlias = "str | InstancesDict | Sequence[str | InstancesDict]"
+Instances: TypeAlias = "TargetName | InstancesDict | Sequence[TargetName | InstancesDict]"
 InstancesDict = TypedDict("InstancesDict", {
-    "instance": "str",
+    "follower": "str",
+    "followers": "str",
+    "instance": "TargetName",
     "leader": "str",
+    "service": "TargetName",
 }, total=False)
-InstancesPatch: TypeAlias = "str | InstancesPatchDict | Sequence[str | InstancesDict]"
+InstancesPatch: TypeAlias = "TargetNamePatch | InstancesPatchDict | Sequence[TargetName | InstancesDict]"
 InstancesPatchDict = TypedDict("InstancesPatchDict", {
-    "instance": "str | None",
+    "follower": "str | None",
+    "followers": "str | None",
+    "instance": "TargetNamePatch | None",
     "leader": "str | None",
+    "service": "TargetNamePatch | None",
 }, total=False)
 IoForm: TypeAlias = "IoFormDict"
 IoFormDict = TypedDict("IoFormDict", {
@@ -2784,7 +2797,7 @@ NetworkFormTopologyDict = TypedDict("NetworkFormTopologyDict", {
     "ring": "RingForm",
     "star": "StarForm",
 }, total=False)
-Nodes: TypeAlias = "str | NodesDict | Sequence[str | NodesDict]"
+Nodes: TypeAlias = "TargetName | NodesDict | Sequence[TargetName | NodesDict]"
 NodesAutoscaleDict = TypedDict("NodesAutoscaleDict", {
     "max": "Integer | str",
     "provision": "Distribution",
@@ -2796,8 +2809,12 @@ NodesClockDict = TypedDict("NodesClockDict", {
     "offset": "Duration",
 }, total=False)
 NodesDict = TypedDict("NodesDict", {
+    "follower": "str",
+    "followers": "str",
     "leader": "str",
-    "node": "str",
+    "node": "TargetName | GroupNodeDict",
+    "nodes": "TargetName | GroupNodeDict",
+    "service": "TargetName",
 }, total=False)
 NodesDiskDict = TypedDict("NodesDiskDict", {
     "access": "Distribution",
@@ -2805,10 +2822,19 @@ NodesDiskDict = TypedDict("NodesDiskDict", {
     "iops": "Number | str",
     "throughput": "str",
 }, total=False)
-NodesPatch: TypeAlias = "str | NodesPatchDict | Sequence[str | NodesDict]"
+NodesPatch: TypeAlias = "TargetNamePatch | NodesPatchDict | Sequence[TargetName | NodesDict]"
 NodesPatchDict = TypedDict("NodesPatchDict", {
+    "follower": "str | None",
+    "followers": "str | None",
     "leader": "str | None",
-    "node": "str | None",
+    "node": "TargetNamePatch | NodesPatchNodeDict | None",
+    "nodes": "TargetNamePatch | NodesPatchNodeDict | None",
+    "service": "TargetNamePatch | None",
+}, total=False)
+NodesPatchNodeDict = TypedDict("NodesPatchNodeDict", {
+    "follower": "str | None",
+    "followers": "str | None",
+    "leader": "str | None",
 }, total=False)
 OneWayForm: TypeAlias = "OneWayFormDict"
 OneWayFormDict = TypedDict("OneWayFormDict", {
@@ -4361,17 +4387,27 @@ SystemUnknownsEntryDict = TypedDict("SystemUnknownsEntryDict", {
     "optimistic": "Any",
     "pessimistic": "Any",
 }, total=False)
-Targets: TypeAlias = "str | TargetsDict | Sequence[str | TargetsDict]"
+TargetName: TypeAlias = "str"
+TargetNamePatch: TypeAlias = "str"
+Targets: TypeAlias = "TargetName | TargetsDict | Sequence[TargetName | TargetsDict]"
 TargetsDict = TypedDict("TargetsDict", {
-    "instance": "str",
+    "follower": "str",
+    "followers": "str",
+    "instance": "TargetName",
     "leader": "str",
-    "node": "str",
+    "node": "TargetName | GroupNodeDict",
+    "nodes": "TargetName | GroupNodeDict",
+    "service": "TargetName",
 }, total=False)
-TargetsPatch: TypeAlias = "str | TargetsPatchDict | Sequence[str | TargetsDict]"
+TargetsPatch: TypeAlias = "TargetNamePatch | TargetsPatchDict | Sequence[TargetName | TargetsDict]"
 TargetsPatchDict = TypedDict("TargetsPatchDict", {
-    "instance": "str | None",
+    "follower": "str | None",
+    "followers": "str | None",
+    "instance": "TargetNamePatch | None",
     "leader": "str | None",
-    "node": "str | None",
+    "node": "TargetNamePatch | NodesPatchNodeDict | None",
+    "nodes": "TargetNamePatch | NodesPatchNodeDict | None",
+    "service": "TargetNamePatch | None",
 }, total=False)
 Tcp: TypeAlias = "TcpDict"
 TcpDict = TypedDict("TcpDict", {

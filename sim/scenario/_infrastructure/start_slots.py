@@ -30,9 +30,10 @@ class StandbySlotPlanner:
 
     def __init__(self, form: ScenarioForm, pools: Mapping[str, Sequence[Node]]) -> None:
         self._form, self._pools = form, pools
-        self._drains = [
-            (failure, set(failure.hosts(pools))) for failure in form.failures.values() if isinstance(failure, DrainForm)
-        ]
+        # Nothing is placed yet, so the drain of a service may concern any node that the service can use.
+        groups = {**{name: self.nodes_of(service) for name, service in form.services.items()}, **pools}
+        drains = (failure for failure in form.failures.values() if isinstance(failure, DrainForm))
+        self._drains = [(drain, set(drain.hosts(groups))) for drain in drains]
         self.later = {node.name for name, pool in form.nodes.items() for node in pools[name][pool.count :]}
         """The nodes that an autoscaler may add later."""
 

@@ -18,10 +18,10 @@ from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.topologies import VertexLocation
 from sim.scenario._variants.shards import group_of
 from sim.scenario.findings import Findings
-from sim.systems.failures import FaultForm
+from sim.systems.failures import FaultForm, Together
 from sim.systems.failures.chaos import NO_TARGET, ChaosForm, GeneratedFault
 from sim.systems.failures.clock_jump import ClockJump
-from sim.systems.failures.form import ResolvedFault
+from sim.systems.failures.form import ResolvedFault, TargetsForm
 from sim.systems.failures.impairment import Impairment
 from sim.systems.failures.links import LinkFault
 from sim.systems.failures.overlaps import DowntimeSchedule, faults_hidden_by_overlap
@@ -144,6 +144,10 @@ def _resolve_failure(
         if findings.can_judge(*failure.needs):
             findings.add_error(failure, error)
         return []
+    if isinstance(failure, TargetsForm) and failure.common_cause is not None:
+        is_shared = any(isinstance(strike.fault, Together) for strike in strikes)
+        text = f"there is only one target; write {failure.kind}: as a list, or remove it"
+        findings.record_setting_effect(failure, ("common_cause",), is_shared, text)
     for strike in strikes:
         is_open = isinstance(strike.fault, Impairment | LinkFault | ClockJump) or any_custom([strike.fault])
         record = findings._record_visible_effect if is_open and strike.is_felt else findings.record_setting_effect

@@ -143,7 +143,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     network = sites.network()
     check_route_factor(form, network, findings)
     system = fault_targets(form, placement, everything, sources, network, added)
-    faults, chaos = resolve_faults(shards.with_shard_faults(placement.instances), run, system, findings)
+    faults, chaos = resolve_faults(form, run, system, findings)
     check_clients(form, services, sources, findings)
     check_auto_warmup(form, findings)
     check_closed_users(form, sources, findings)

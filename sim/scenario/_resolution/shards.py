@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -12,7 +12,7 @@ import numpy as np
 from sim.core.names import _ShardName
 from sim.core.units import format_duration
 from sim.engine.sampling.eligibility import _mean_rate_per_s
-from sim.model import Component, Instance, Service, Source
+from sim.model import Component, Service, Source
 from sim.model.forms import unknown
 from sim.model.forms._sharding import Sharding
 from sim.model.steps._effects.coordination import TwoPhaseCommit
@@ -28,8 +28,6 @@ from sim.systems._sharding.maps import RING_POSITIONS, ShardMap, request_shares
 from sim.systems._sharding.resharding import Resharding, Stage
 from sim.systems._sharding.router import ShardRouter
 from sim.systems._sharding.steps import Decision, FanOut, ShardedStep
-from sim.systems.failures.system import TargetName
-from sim.systems.failures.targets import MachinesForm
 
 MAX_MODULUS = 1 << 17
 
@@ -140,26 +138,6 @@ class ShardPlan:
             if name not in self.maps:
                 found[name] = entry
         return found
-
-    def with_shard_faults(self, instances: Mapping[str, Sequence[Instance]]) -> ScenarioForm:
-        """Return the form in which a fault that names a shard targets all its instances, or else their nodes."""
-        shards = {shard for shard_map in self.maps.values() for shard in shard_map.shards} & instances.keys()
-
-        def members(fault: MachinesForm) -> Iterator[Any]:
-            for target in fault.targets:
-                if not isinstance(target, TargetName) or target.name not in shards:
-                    yield target
-                elif "instance" in fault.target_kinds and target.kind != "node":
-                    yield from (TargetName("instance", instance.name) for instance in instances[target.name])
-                else:
-                    yield from dict.fromkeys(TargetName("node", instance.node) for instance in instances[target.name])
-
-        changed = {
-            label: fault.model_copy(update={fault.kind: tuple(members(fault))})
-            for label, fault in self.form.failures.items()
-            if shards and isinstance(fault, MachinesForm)
-        }
-        return self.form.model_copy(update={"failures": self.form.failures | changed})
 
     def with_copy_endpoints(self, services: Sequence[Service]) -> tuple[Service, ...]:
         moving = {shard: one for one in self.reshardings for shard in one.shard_map.shards}

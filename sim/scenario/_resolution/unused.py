@@ -32,6 +32,7 @@ from sim.scenario._sections.services import CONNECTION_KEYS, EVERY_CALLEE
 from sim.scenario._variants.shards import group_of
 from sim.scenario.findings import Findings
 from sim.systems.failures import Restart
+from sim.systems.failures.leader import AtLeader
 from sim.systems.failures.system import FaultTargetIndex
 
 AUTOSCALED = "autoscale: {kubernetes: {min: 2, max: 8, cpu: 60%}}"
@@ -147,7 +148,8 @@ def _check_drains(
     form: ScenarioForm, faults: Sequence[Fault], system: FaultTargetIndex, placement: Placement, findings: Findings
 ) -> None:
     """Warn about `drain` and `stop` in a service whose instances are never shut down."""
-    stopped = {system.service_of[f.target] for f in faults if isinstance(f, Restart) and f.drain_s is not None}
+    parts = (fault.part if isinstance(fault, AtLeader) else fault for fault in faults)
+    stopped = {system.service_of[f.target] for f in parts if isinstance(f, Restart) and f.drain_s is not None}
     for name, service in form.services.items():
         stops = (
             name in stopped or service.is_elastic or bool(service.probes) or placement.start_slots.is_drained(service)

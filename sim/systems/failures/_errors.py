@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Annotated
+from typing import TYPE_CHECKING, Annotated, Any
 
 from sim.core.units import plain_number
 from sim.model import Fault, TargetKind, Undo, all_of
@@ -18,6 +18,7 @@ from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Probability, custom_parser_metadata, declare_optional, require
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA
 from sim.model.forms.schemas import any_of, one_key_schema, one_or_list_schema
+from sim.systems.failures._target_names import target_schema
 from sim.systems.failures.slow import MachinesOrServicesForm
 from sim.systems.failures.system import AREAS, FaultTargetIndex, GroupName, LeaderName, TargetName
 from sim.systems.failures.targets import _read_machine_or_area, make_list_reader
@@ -27,7 +28,7 @@ if TYPE_CHECKING:
 
 Target = TargetName | LeaderName | GroupName
 _ONE_TARGET = any_of(
-    IDENTIFIER_SCHEMA, one_key_schema(dict.fromkeys(("node", "instance", "leader", *AREAS), IDENTIFIER_SCHEMA))
+    target_schema("node", "nodes", "instance"), one_key_schema(dict.fromkeys(AREAS, IDENTIFIER_SCHEMA))
 )
 Targets = Annotated[
     tuple[Target, ...],
@@ -70,6 +71,9 @@ class ErrorsForm(MachinesOrServicesForm):
         yield from super().problems()
         if self.share == 0.0:
             yield InputProblem(("share",), "no request fails at 0%; write e.g. share: 30%", is_idle=True)
+
+    def _parts(self, target: Target, system: FaultTargetIndex) -> list[Any]:
+        return [target] if isinstance(target, GroupName) else super()._parts(target, system)
 
     def fault(self, target: Target, system: FaultTargetIndex, cause: str) -> Fault:
         if not isinstance(target, GroupName):

@@ -8,19 +8,23 @@ they are far enough behind, and catch up at their normal speed when it ends.
 from __future__ import annotations
 
 from collections import deque
-from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Annotated, Any
 
 from sim.core.units import format_duration
 from sim.core.words import listed
 from sim.model import Fault, Service, Undo, all_of
 from sim.model.forms import MistakeError
 from sim.model.forms.base import unknown
-from sim.model.forms.fields import Duration, require
+from sim.model.forms.fields import Duration, custom_parser_metadata, read_identifier, require
+from sim.model.forms.parameters import IDENTIFIER_SCHEMA
+from sim.model.forms.schemas import any_of, one_key_schema, one_or_list_schema
 from sim.model.steps.step import calls_in
-from sim.systems.failures.dns_outage import Services
+from sim.systems.failures._target_names import names_role, read_role
 from sim.systems.failures.form import TargetsForm
-from sim.systems.failures.system import FaultTargetIndex
+from sim.systems.failures.leader import AtLeader
+from sim.systems.failures.system import FaultTargetIndex, LeaderName
+from sim.systems.failures.targets import make_list_reader
 
 if TYPE_CHECKING:
     from sim.engine._control.groups import LogPosition
@@ -86,9 +90,8 @@ class ReplicaLag(Fault):
         return f"{format_duration(self.by_s, 3)} behind"
 
     def start(self, cluster: Cluster) -> Undo:
-        replays = (
-            cluster.components.setdefault(f"replay of {name}", DelayedReplay(cluster, name)) for name in self.servers
-        )
+        servers = (self.target,) if self.target_kind == "instance" else self.servers
+        replays = (cluster.components.setdefault(f"replay of {name}", DelayedReplay(cluster, name)) for name in servers)
         return all_of(replay.delay(self.by_s) for replay in replays)
 
 
@@ -96,18 +99,41 @@ def _streams_log(service: Service) -> bool:
     return service.has_primary and len(service.instances) > 1
 
 
+def _read_replicas(value: Any) -> str | LeaderName:
+    if not names_role(value):
+        return read_identifier(value)
+    role = read_role(value)
+    if role.role == "leader" or role.is_node:
+        raise MistakeError(f"got {role}; must be a replica; write {{follower: {role.cluster}}}")
+    return role
+
+
+_ONE_TARGET = any_of(IDENTIFIER_SCHEMA, one_key_schema(dict.fromkeys(("follower", "followers"), IDENTIFIER_SCHEMA)))
+Replicas = Annotated[
+    tuple[str | LeaderName, ...],
+    *custom_parser_metadata(make_list_reader(_read_replicas, "service"), one_or_list_schema(_ONE_TARGET)),
+]
+
+
 class ReplicaLagForm(TargetsForm):
     kind = "replica_lag"
     example = "{at: 40s, replica_lag: db, by: 5s, for: 20s}"
     needs = (*TargetsForm.needs, ("traffic",))
 
-    replica_lag: Services = require("the replicas of a database, or one of them, apply writes later", "db")
+    replica_lag: Replicas = require("the replicas of a database, or one of them, apply writes later", "db")
     by: Duration = require("how much later", "5s")
 
-    def _parts(self, target: str, system: FaultTargetIndex) -> list[str]:
-        return system._shards_or_self(target)
+    def _parts(self, target: str | LeaderName, system: FaultTargetIndex) -> list[Any]:
+        return system.roles_by_shard(target) if isinstance(target, LeaderName) else system._shards_or_self(target)
 
-    def fault(self, target: str, system: FaultTargetIndex, cause: str) -> ReplicaLag:
+    def fault(self, target: str | LeaderName, system: FaultTargetIndex, cause: str) -> Fault:
+        if isinstance(target, str):
+            return self._lag(target, system, cause)
+        store = self._lag(target.cluster, system, cause)
+        part = replace(store, target_kind="instance", target=store.servers[0])
+        return AtLeader(cause, cause, "several", str(target), self.when, system.cluster(target)[0], part, target.role)
+
+    def _lag(self, target: str, system: FaultTargetIndex, cause: str) -> ReplicaLag:
         databases = [name for name, service in system.services.items() if _streams_log(service)]
         store = system.services.get(target if target in system.services else system.service_of.get(target, ""))
         if store is None:

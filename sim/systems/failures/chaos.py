@@ -21,7 +21,7 @@ from sim.model.forms.schemas import WEIGHT, any_of, choices_schema, shared_schem
 from sim.systems.failures.form import FAULT_FORMS, FaultForm, ResolvedFault
 from sim.systems.failures.overlaps import DowntimeSchedule
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource, sample_stream
-from sim.systems.failures.system import FaultTargetIndex, Group
+from sim.systems.failures.system import FaultTargetIndex, Group, LeaderName
 from sim.systems.failures.targets import GroupField
 
 MIXES: dict[str, dict[str, float]] = {
@@ -164,6 +164,8 @@ class ChaosForm(Form):
 
 def _target_nodes(group: Group, system: FaultTargetIndex) -> frozenset[str]:
     with inside("targets"):
+        if role := next((name for name in group if isinstance(name, LeaderName)), None):
+            raise MistakeError(f"got {role}, but chaos chooses its targets before the run; write it under failures")
         nodes = system.members(group) & frozenset(system.nodes)
         if not nodes & system.occupied:
             raise MistakeError("got locations where nothing runs; must have nodes with instances")

@@ -166,8 +166,9 @@ class DrainForm(FaultForm):
 
     def strikes(self, cause: str, system: FaultTargetIndex) -> list[ResolvedFault]:
         assert self.at is not None
-        self._check(system)
-        hosts, target = self.hosts(system.pools), listed(self.drain)
+        groups = {**_nodes_by_service(system), **system.pools}
+        self._check(groups, system)
+        hosts, target = self.hosts(groups), listed(self.drain)
         drain = Drain(cause, cause, "several", target, Once(self.at), hosts, self.at_once, self.for_, self.force_after)
         affected = [
             service for service in system.services.values() if any(i.node in hosts for i in service.all_instances)
@@ -181,11 +182,20 @@ class DrainForm(FaultForm):
             )
         ]
 
-    def _check(self, system: FaultTargetIndex) -> None:
-        known = {*system.pools, *(node.name for pool in system.pools.values() for node in pool)}
+    def _check(self, groups: Mapping[str, Sequence[Node]], system: FaultTargetIndex) -> None:
+        known = {*groups, *(node.name for group in groups.values() for node in group)}
         with inside(self.kind):
             for name in (name for name in self.drain if name not in known):
                 if not known or name in system.nodes or name in system.instances:
                     hint = "write e.g. nodes: {app: {count: 3}}, nodes: app in the service, and drain: app"
                     raise MistakeError(f"got {name}; must be a group of nodes, or nodes of one; {hint}")
                 raise MistakeError(unknown("node or group of nodes", name, known))
+
+
+def _nodes_by_service(system: FaultTargetIndex) -> dict[str, list[Node]]:
+    """Return the nodes on which each service starts, for the services whose instances can move to other nodes."""
+    found = {}
+    for service in system.services.values():
+        if service.standby is not None:
+            found[service.name] = [system.nodes[instance.node] for instance in service.instances]
+    return found

@@ -30,10 +30,11 @@ from sim.model.forms.fields import (
     require,
 )
 from sim.model.forms.schemas import Rules, any_of, at_least_one_key_rule, exactly_one_key_set_rule, shared_schema
+from sim.systems.failures._roles import missing_role_reason
 from sim.systems.failures.common_cause import split_common_cause
 from sim.systems.failures.leader import AtLeader
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource
-from sim.systems.failures.system import FaultTargetIndex
+from sim.systems.failures.system import FaultTargetIndex, LeaderName
 
 FAULT_FORMS: dict[str, type["FaultForm"]] = {}
 """The pydantic class that parses each kind of fault, by the scenario key that names the kind."""
@@ -165,51 +166,56 @@ class TargetsForm(RandomFaultForm):
                 "a fault scheduled with at: already affects all targets together; remove it, "
                 "or write mtbf and mttr instead"
             )
-        elif len(self.targets) < 2:
-            text = f"there is only one target; write {self.kind}: as a list, or remove it"
         if text:
             yield InputProblem(("common_cause",), text, is_idle=True)
 
     def strikes(self, cause: str, system: FaultTargetIndex) -> list[ResolvedFault]:
         """Return one fault per target. With several targets, each fault's name includes its target."""
-        targets = [(place, part) for place, target in enumerate(self.targets) for part in self._parts(target, system)]
-        several = len(targets) > 1
-        found: list[ResolvedFault] = []
-        errors: list[InputProblem] = []
-        seen: set[tuple[str, str]] = set()
-        for position, target in targets:
-            where = (self.kind, position) if len(self.targets) > 1 else (self.kind,)
-            try:
-                with inside(*where):
-                    fault = self.fault(target, system, cause)
-                    if (fault.target_kind, fault.target) in seen:
-                        label = fault.target if fault.target_kind in ("node", "instance") else fault.subject
-                        raise MistakeError(f"got {label} a second time; must be distinct targets; remove one")
-            except MistakesError as error:
-                errors += error.found
-                continue
-            seen.add((fault.target_kind, fault.target))
-            fault = replace(fault, name=f"{cause} ({fault.target})") if several else fault
-            found.append(self._resolve(where, fault, system))
-        if errors:
-            raise MistakesError(errors)
-        if self.common_cause is None:
+        faults = self._distinct_faults(cause, system)
+        if len(faults) > 1:
+            faults = [(where, replace(fault, name=f"{cause} ({fault.target})")) for where, fault in faults]
+        found = [self._resolve(where, fault, system) for where, fault in faults]
+        if self.common_cause is None or len(found) == 1:
             return found
         parts = split_common_cause([strike.fault for strike in found], cause, self.common_cause)
         return list(_with_locations(found, parts))
 
+    def _distinct_faults(self, cause: str, system: FaultTargetIndex) -> list[tuple[Location, Fault]]:
+        """Return the fault of each target with its location. Groups may share members, as two services share nodes, but
+        a target that is written twice is an error."""
+        faults: dict[tuple[str, str], tuple[Location, Fault]] = {}
+        written: set[tuple[str, str]] = set()
+        errors: list[InputProblem] = []
+        for position, target in enumerate(self.targets):
+            where = (self.kind, position) if len(self.targets) > 1 else (self.kind,)
+            try:
+                with inside(*where):
+                    for part in self._parts(target, system):
+                        fault = self.fault(part, system, cause)
+                        key = fault.target_kind, fault.target
+                        if part == target and key in written:
+                            label = fault.target if fault.target_kind in ("node", "instance") else fault.subject
+                            raise MistakeError(f"got {label} a second time; must be distinct targets; remove one")
+                        written |= {key} if part == target else set()
+                        faults.setdefault(key, (where, fault))
+            except MistakesError as error:
+                errors += error.found
+        if errors:
+            raise MistakesError(errors)
+        return list(faults.values())
+
     def _parts(self, target: Any, system: FaultTargetIndex) -> list[Any]:
-        """Return the targets for which a written target stands, such as the shards of a service."""
+        """Return the targets for which a written target stands, such as the instances or the shards of a service."""
         return [target]
 
     def _resolve(self, where: Location, fault: Fault, system: FaultTargetIndex) -> ResolvedFault:
         """Check whether the fault has any effect. A cluster's leader is checked like any of its members."""
         effective = fault
         if isinstance(fault, AtLeader):
-            if fault.part is None:
-                return ResolvedFault(
-                    where, fault, f"{fault.component} has no leader; remove it, or use a registry that has one"
-                )
+            members = () if fault.part is None else system.cluster(LeaderName(fault.component))[1]
+            if reason := missing_role_reason(fault.component, fault.role, members):
+                return ResolvedFault(where, fault, reason)
+            assert fault.part is not None
             effective = fault.part
         unfelt = self.unfelt(effective, system)
         return ResolvedFault(where, fault, unfelt or self.idle(effective, system), not unfelt)

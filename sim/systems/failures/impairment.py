@@ -7,9 +7,9 @@ network and are not affected.
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, ClassVar
+from typing import Any, ClassVar, NamedTuple
 
 from sim.core.words import listed
 from sim.model import Fault, TargetKind, Undo, all_of
@@ -17,8 +17,9 @@ from sim.model.forms import MistakeError, inside
 from sim.model.forms.base import InputProblem, Location
 from sim.model.forms.fields import declare_optional
 from sim.model.forms.schemas import Rules
+from sim.systems.failures._roles import TARGETED, NetworkRole, missing_role_reason
 from sim.systems.failures.form import ON_THE_NETWORK, RandomFaultForm, ResolvedFault
-from sim.systems.failures.system import FaultTargetIndex, Group
+from sim.systems.failures.system import FaultTargetIndex, Group, LeaderName
 from sim.systems.failures.targets import GroupField, GroupsField
 
 MAX_GROUPS_SHOWN = 4
@@ -30,6 +31,41 @@ class TrafficDirection:
 
     senders: tuple[str, ...]
     receivers: tuple[str, ...]
+
+    @property
+    def roles(self) -> tuple[NetworkRole, ...]:
+        return ()
+
+    def with_nodes(self, nodes_by_role: Mapping[NetworkRole, Iterable[str]]) -> TrafficDirection:
+        """Return the direction in which each role is replaced by the given nodes."""
+        return self
+
+
+@dataclass(frozen=True, slots=True)
+class _RoleDirection(TrafficDirection):
+    """A direction whose ends also include roles. With `are_apart`, a node that has a role leaves the other end."""
+
+    sender_roles: tuple[NetworkRole, ...]
+    receiver_roles: tuple[NetworkRole, ...]
+    are_apart: bool
+
+    @property
+    def roles(self) -> tuple[NetworkRole, ...]:
+        return (*self.sender_roles, *self.receiver_roles)
+
+    def with_nodes(self, nodes_by_role: Mapping[NetworkRole, Iterable[str]]) -> TrafficDirection:
+        sending = {node for role in self.sender_roles for node in nodes_by_role[role]}
+        receiving = {node for role in self.receiver_roles for node in nodes_by_role[role]}
+        taken = sending | receiving if self.are_apart else set()
+        senders, receivers = (set(self.senders) - taken) | sending, (set(self.receivers) - taken) | receiving
+        return TrafficDirection(tuple(sorted(senders)), tuple(sorted(receivers)))
+
+
+class _Side(NamedTuple):
+    """One end of a network fault: its fixed nodes and clients, and its roles."""
+
+    members: frozenset[str]
+    roles: tuple[NetworkRole, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,13 +84,30 @@ class Impairment(Fault):
     def harm(self) -> Mapping[str, Any]:
         """Return the keyword arguments for `Cluster.impair`."""
 
+    @property
+    def roles(self) -> tuple[NetworkRole, ...]:
+        return tuple(dict.fromkeys(role for direction in self.ways for role in direction.roles))
+
+    def has_target(self, cluster: Any) -> bool:
+        return all(role.current_nodes(cluster) for role in self.roles)
+
     def start(self, cluster: Any) -> Undo:
+        nodes_by_role = {role: role.current_nodes(cluster) for role in self.roles}
+        for role, nodes in nodes_by_role.items():
+            for node in nodes:
+                cluster.record("faults", TARGETED, node, role.label)
+        directions = (direction.with_nodes(nodes_by_role) for direction in self.ways)
         return all_of(
             cluster.impair(frozenset(direction.senders), frozenset(direction.receivers), **self.harm())
-            for direction in self.ways
+            for direction in directions
         )
 
     def idle(self, system: FaultTargetIndex) -> str:
+        for role in self.roles:
+            if reason := missing_role_reason(role.component, role.kind, role.members):
+                return reason
+        if self.roles:  # a leader exchanges messages with its followers, wherever it is
+            return ""
         crossed = any(
             system.exchange(frozenset(direction.senders), frozenset(direction.receivers)) for direction in self.ways
         )
@@ -66,18 +119,17 @@ def directions_between_groups(
 ) -> tuple[str, tuple[TrafficDirection, ...]]:
     """Return a label, and the traffic directions both ways between every pair of node groups. Raises MistakesError if
     the groups overlap."""
-    members = []
+    sides = []
     for position, group in enumerate(groups):
         with inside(key, position):
-            members.append(system.members(group))
-    for position, current in enumerate(members):
+            sides.append(_side(group, system))
+    for position, current in enumerate(sides):
         for earlier in range(position):
-            if shared := members[earlier] & current:
-                with inside(key, position):
-                    raise MistakeError(_overlap_message(shared, groups[earlier]))
+            with inside(key, position):
+                _check_apart(sides[earlier], current, groups[earlier])
     ways = tuple(
-        _traffic_direction(current, frozenset[str]().union(*(others for others in members if others is not current)))
-        for current in members
+        _traffic_direction(current, _union([other for other in sides if other is not current]), are_apart=True)
+        for current in sides
     )
     names = [_group_label(group) for group in groups]
     if len(names) > MAX_GROUPS_SHOWN:
@@ -95,18 +147,49 @@ def one_way_direction(
     ends = []
     for key, group in (("from", senders), ("to", receivers)):
         with inside(*at, key):
-            ends.append(system.everywhere if group is None else system.members(group))
-    if apart and (shared := ends[0] & ends[1]):
+            ends.append(_Side(system.everywhere) if group is None else _side(group, system))
+    if apart:
         with inside(*at, "to"):
-            raise MistakeError(_overlap_message(shared, senders or ()))
+            _check_apart(ends[0], ends[1], senders or ())
     parts = [
         f"{key} {_group_label(group)}" for key, group in (("from", senders), ("to", receivers)) if group is not None
     ]
-    return " ".join(parts) or "everywhere", (_traffic_direction(*ends),)
+    return " ".join(parts) or "everywhere", (_traffic_direction(ends[0], ends[1], are_apart=apart),)
 
 
-def _traffic_direction(senders: frozenset[str], receivers: frozenset[str]) -> TrafficDirection:
-    return TrafficDirection(tuple(sorted(senders)), tuple(sorted(receivers)))
+def isolating_directions(role: LeaderName, system: FaultTargetIndex) -> tuple[str, tuple[TrafficDirection, ...]]:
+    """Return a label, and both directions between the nodes that have a role and all other nodes and clients."""
+    alone, rest = _side((role,), system), _Side(system.everywhere)
+    ways = _traffic_direction(alone, rest, are_apart=True), _traffic_direction(rest, alone, are_apart=True)
+    return f"between {role} and everything else", ways
+
+
+def _side(group: Group, system: FaultTargetIndex) -> _Side:
+    names = (one for name in group if isinstance(name, LeaderName) for one in system.roles_by_shard(name))
+    roles = []
+    for name in names:
+        component, members = system.cluster(name)
+        roles.append(NetworkRole(component, name.role, str(name), members))
+    return _Side(system.members(group), tuple(roles))
+
+
+def _union(sides: Sequence[_Side]) -> _Side:
+    members = frozenset[str]().union(*(side.members for side in sides))
+    return _Side(members, tuple(role for side in sides for role in side.roles))
+
+
+def _check_apart(first: _Side, second: _Side, first_group: Group) -> None:
+    """Raise MistakeError if two sides have a node, a client or a role in common."""
+    shared_roles = (role.label for role in second.roles if any(role.overlaps(other) for other in first.roles))
+    if shared := first.members & second.members or frozenset(shared_roles):
+        raise MistakeError(_overlap_message(shared, first_group))
+
+
+def _traffic_direction(senders: _Side, receivers: _Side, *, are_apart: bool) -> TrafficDirection:
+    ends = tuple(sorted(senders.members)), tuple(sorted(receivers.members))
+    if senders.roles or receivers.roles:
+        return _RoleDirection(*ends, senders.roles, receivers.roles, are_apart)
+    return TrafficDirection(*ends)
 
 
 def _group_label(group: Group) -> str:

@@ -1,4 +1,4 @@
-"""Faults that target the current leader of a cluster: `crash: {leader: registry}`.
+"""Faults that target the current leader of a cluster, or its followers: `crash: {leader: registry}`.
 
 One scenario can then inject the same fault under every kind of registry, without guessing which member will lead. A
 peer-to-peer or serverless registry has no leader, nor does a cluster during an election: then no fault is injected, and
@@ -10,26 +10,24 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
-from sim.model import Fault, Undo
-from sim.systems.failures.system import REGISTRY
+from sim.model import Fault, Undo, all_of
+from sim.systems.failures._roles import RoleKind, instances_in_role, nodes_of
+from sim.systems.failures.system import REGISTRY, LeaderName
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 
-def _leader_description(cluster: str) -> str:
-    return f"the leader of {cluster}"
-
-
 @dataclass(frozen=True, slots=True)
 class AtLeader(Fault):
-    """Injects `part` into the current leader of `component`.
+    """Injects `part` into the members of `component` that have `role` when the fault starts, or into their nodes.
 
     The target of `part` is a placeholder member. `part` is None if the component has no members.
     """
 
     component: str
     part: Fault | None
+    role: RoleKind = "leader"
 
     @property
     def subject(self) -> str:
@@ -39,7 +37,7 @@ class AtLeader(Fault):
     def _services(self) -> tuple[str, ...]:
         """`{leader: registry}` names no service. Callers go on with their last view while the registry elects another
         leader, so in `Why` that election would only displace the fault that harmed them."""
-        return () if self.target == _leader_description(REGISTRY) else (self.component,)
+        return () if self.target == str(LeaderName(REGISTRY, self.role)) else (self.component,)
 
     @property
     def kills(self) -> bool:
@@ -50,10 +48,10 @@ class AtLeader(Fault):
         return "nobody, so that nothing is struck," if self.part is None else self.part.condition
 
     def has_target(self, cluster: Cluster) -> bool:
-        return self.part is not None and cluster.component(self.component).leader() is not None
+        return self.part is not None and bool(instances_in_role(cluster, self.component, self.role))
 
     def start(self, cluster: Cluster) -> Undo:
         assert self.part is not None
-        leader = cluster.component(self.component).leader()
-        name = cluster.node_of(leader) if self.part.target_kind == "node" else leader
-        return replace(self.part, name=self.name, target=name).start(cluster)
+        instances = instances_in_role(cluster, self.component, self.role)
+        names = nodes_of(cluster, instances) if self.part.target_kind == "node" else instances
+        return all_of(replace(self.part, name=self.name, target=name).start(cluster) for name in names)

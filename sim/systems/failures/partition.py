@@ -13,14 +13,20 @@ from typing import Annotated, Any
 
 from pydantic import ValidationInfo
 
-from sim.model.forms import Form, MistakeError, show
+from sim.model.forms import Form, MistakeError, inside, show
 from sim.model.forms.base import validate_form
 from sim.model.forms.fields import custom_parser_metadata, require
-from sim.model.forms.schemas import any_of
+from sim.model.forms.schemas import any_of, one_key_schema
+from sim.systems.failures._target_names import names_role, read_role, role_schemas
 from sim.systems.failures.form import ON_THE_NETWORK, RandomFaultForm, ResolvedFault
-from sim.systems.failures.impairment import Impairment, directions_between_groups, one_way_direction
+from sim.systems.failures.impairment import (
+    Impairment,
+    directions_between_groups,
+    isolating_directions,
+    one_way_direction,
+)
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource
-from sim.systems.failures.system import FaultTargetIndex, Group
+from sim.systems.failures.system import FaultTargetIndex, Group, LeaderName
 from sim.systems.failures.targets import GROUPS_SCHEMA, GroupField, read_groups
 
 
@@ -43,7 +49,9 @@ class OneWayForm(Form):
     to: GroupField = require("who does not get them", "{zone: b}")
 
 
-def _read_parts(value: Any, info: ValidationInfo) -> tuple[Group, ...] | OneWayForm:
+def _read_parts(value: Any, info: ValidationInfo) -> tuple[Group, ...] | OneWayForm | LeaderName:
+    if names_role(value):
+        return read_role(value)._replace(is_node=False)
     if isinstance(value, list):
         return read_groups(value)
     if isinstance(value, Mapping) and ("from" in value or "to" in value):
@@ -53,8 +61,10 @@ def _read_parts(value: Any, info: ValidationInfo) -> tuple[Group, ...] | OneWayF
 
 
 Parts = Annotated[
-    tuple[Group, ...] | OneWayForm,
-    *custom_parser_metadata(_read_parts, any_of(GROUPS_SCHEMA, OneWayForm.schema_part())),
+    tuple[Group, ...] | OneWayForm | LeaderName,
+    *custom_parser_metadata(
+        _read_parts, any_of(GROUPS_SCHEMA, OneWayForm.schema_part(), one_key_schema(role_schemas()))
+    ),
 ]
 
 
@@ -77,6 +87,9 @@ class PartitionForm(RandomFaultForm):
         if isinstance(self.partition, OneWayForm):
             ends = self.partition
             text, ways = one_way_direction(ends.from_, ends.to, system, (self.kind,), apart=True)
+        elif isinstance(self.partition, LeaderName):
+            with inside(self.kind):
+                text, ways = isolating_directions(self.partition, system)
         else:
             text, ways = directions_between_groups(self.partition, system, self.kind)
         fault = Partition(cause, cause, "traffic", text, self.when, ways)

@@ -30,14 +30,20 @@ class MachinesOrServicesForm(MachinesForm):
     """Form of a fault that targets nodes, instances or whole services."""
 
     def _parts(self, target: TargetName | LeaderName, system: FaultTargetIndex) -> list[Any]:
-        if isinstance(target, TargetName) and target.kind is None and not _is_node(target.name, system):
-            return [TargetName(None, name) for name in system._shards_or_self(target.name)]
-        return [target]
+        """A service stays one target, but a shard stands for its instances."""
+        if not isinstance(target, TargetName) or target.kind not in (None, "service"):
+            return super()._parts(target, system)
+        if target.kind is None and _is_node(target.name, system):
+            return [target]
+        shards = system._shards_or_self(target.name)
+        if shards[0] in system.instances and not system.is_shard(target.name):
+            return [target._replace(name=name) for name in shards]
+        return super()._parts(target, system)
 
     def fault(self, target: TargetName | LeaderName, system: FaultTargetIndex, cause: str) -> Fault:
         """Resolve a target. A bare name such as `db` means the only node of that group, or else the service."""
-        if isinstance(target, TargetName) and target.kind is None:
-            if _is_node(target.name, system):
+        if isinstance(target, TargetName) and target.kind in (None, "service"):
+            if target.kind is None and _is_node(target.name, system):
                 return super().fault(target._replace(kind="node"), system, cause)
             if target.name in system.instances:
                 return self.made("service", target.name, system, cause)

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import Literal, NamedTuple
+from typing import Literal, NamedTuple, get_args
 
 from sim.core.words import listed
 from sim.model import Instance, Network, Node, Service, Source, TargetKind
 from sim.model.forms import MistakeError, inside
 from sim.model.forms.base import unknown
+from sim.model.steps.leads import Leads
+from sim.model.steps.step import walk_steps
+from sim.systems.failures._roles import RoleKind
 
-GroupKind = Literal["zone", "rack", "region", "vertex", "node", "nodes", "source"]
-GROUP_KINDS: tuple[GroupKind, ...] = ("zone", "rack", "region", "vertex", "node", "nodes", "source")
+GroupKind = Literal["zone", "rack", "region", "vertex", "node", "nodes", "source", "service", "instance"]
+GROUP_KINDS: tuple[GroupKind, ...] = get_args(GroupKind)
 AREAS: tuple[TargetKind, ...] = ("zone", "rack", "region")
 """Kinds of failure domains: groups that share power, cooling or a control plane."""
 
@@ -26,16 +29,23 @@ AREA_HINTS = {
 
 
 class TargetName(NamedTuple):
-    """The name of a fault's target. If `kind` is None, it may be a node or an instance."""
+    """The name of a fault's target. If `kind` is None, it may be a node, an instance, a group or a service."""
 
     kind: TargetKind | None
     name: str
 
 
 class LeaderName(NamedTuple):
-    """Refers to the leader of a cluster: `registry`, a kind of registry, or a store."""
+    """Refers to the leader or the followers of `registry`, a kind of registry, a store, or a service that elects a
+    leader. With `is_node`, it refers to their nodes."""
 
     cluster: str
+    role: RoleKind = "leader"
+    is_node: bool = False
+
+    def __str__(self) -> str:
+        members = f"{'a' if self.role == 'follower' else 'the'} {self.role} of {self.cluster}"
+        return f"the node{'s' if self.role == 'followers' else ''} of {members}" if self.is_node else members
 
 
 class GroupName(NamedTuple):
@@ -48,7 +58,7 @@ class GroupName(NamedTuple):
         return f"{self.kind} {self.name}"
 
 
-Group = tuple[GroupName, ...]
+Group = tuple[GroupName | LeaderName, ...]
 """A group of nodes and clients in a network fault: the union of several named sets, such as zones."""
 
 
@@ -113,13 +123,7 @@ class FaultTargetIndex:
         kinds = allowed if target.kind is None else (target.kind,)
         if not set(kinds) <= set(allowed):
             raise MistakeError(f"got {{{target.kind}: {target.name}}}; must be a {' or '.join(allowed)}; remove it")
-        exact = [(kind, target.name) for kind in kinds if target.name in self._names[kind]]
-        found = exact or [
-            (kind, group[0].name)
-            for kind in kinds
-            for group in [self._groups[kind].get(target.name, ())]
-            if len(group) == 1
-        ]
+        found = self.matches(target.name, kinds)
         with inside(*([target.kind] if target.kind else [])):
             if len(found) > 1:
                 choices = listed([f"{{{kind}: {name}}}" for kind, name in found], "or")
@@ -128,27 +132,46 @@ class FaultTargetIndex:
                 raise MistakeError(self._unknown_target_message(target, kinds))
         return found[0]
 
+    def matches(self, name: str, kinds: tuple[TargetKind, ...]) -> list[tuple[TargetKind, str]]:
+        """Return the nodes or instances that have a name, or else the only members of the groups that have it."""
+        exact = [(kind, name) for kind in kinds if name in self._names[kind]]
+        groups = ((kind, self._groups[kind].get(name, ())) for kind in kinds)
+        return exact or [(kind, group[0].name) for kind, group in groups if len(group) == 1]
+
+    def instances_of(self, name: str) -> list[str]:
+        """Return the instances of a service, a store or the registry, including those that may be started later."""
+        if name == REGISTRY and name not in self.instances:
+            name = next(iter(self._clusters), name)
+        return [instance.name for shard in self._shards_or_self(name) for instance in self.instances.get(shard, ())]
+
+    def is_shard(self, name: str) -> bool:
+        return self._group_of.get(name, name) != name
+
+    def roles_by_shard(self, role: LeaderName) -> list[LeaderName]:
+        """Return a role once for each shard of its cluster, because each shard has a leader."""
+        return [role._replace(cluster=shard) for shard in self._shards_or_self(role.cluster)]
+
     def _shards_or_self(self, name: str) -> list[str]:
         """Return the shards of a sharded service or store. Any other name stands for itself."""
         shards = [one for one in self.services if self._group_of.get(one) == name]
         return shards if shards and name not in self.services else [name]
 
     def cluster(self, leader: LeaderName) -> tuple[str, tuple[str, ...]]:
-        """Return the name of a registry or store and its members that can lead. Raises MistakesError."""
+        """Return the name of a registry, store or service, and its members that can lead. Raises MistakesError."""
         if leader.cluster == REGISTRY:
             return next(iter(self._clusters.items()))
-        if leader.cluster not in self._clusters:
-            names = [REGISTRY, *(name for name in self._clusters if name != next(iter(self._clusters)))]
-            with inside("leader"):
-                raise MistakeError(unknown("cluster", leader.cluster, names))
-        return leader.cluster, self._clusters[leader.cluster]
+        if leader.cluster in self._clusters:
+            return leader.cluster, self._clusters[leader.cluster]
+        electing = [name for name, service in self.services.items() if _elects_leader(service)]
+        if leader.cluster in electing:
+            return leader.cluster, tuple(self.instances_of(leader.cluster))
+        with inside(*(["node"] if leader.is_node else []), leader.role):
+            if leader.cluster in self.services:
+                advice = f"give it leader_elected, or name an instance such as {leader.cluster}-1"
+                raise MistakeError(f"got {leader.cluster}, which elects no leader; {advice}")
+            raise MistakeError(unknown("cluster", leader.cluster, [REGISTRY, *list(self._clusters)[1:], *electing]))
 
     def _unknown_target_message(self, target: TargetName, kinds: tuple[TargetKind, ...]) -> str:
-        for kind in kinds:
-            group = self._groups[kind].get(target.name, ())
-            if len(group) > 1:
-                choices = f"{group[0].name} to {group[-1].name}"
-                return f"got {target.name}, which has {len(group)} {kind}s; must be one of {choices}, or a list of them"
         names = set().union(*(self._names[kind] for kind in kinds))
         cluster = target.name.partition("-")[0]
         if cluster in self._registry_kinds and (members := self.instances.get(cluster)):
@@ -163,12 +186,19 @@ class FaultTargetIndex:
 
     def members(self, group: Group) -> frozenset[str]:
         """Return the names of a group's nodes, and of its clients as `source:NAME`. Raises MistakeError or
-        MistakesError."""
-        return frozenset[str]().union(*(self._members(name) for name in group))
+        MistakesError.
+
+        Roles add nothing, because their nodes are known only when a fault starts.
+        """
+        return frozenset[str]().union(*(self._members(name) for name in group if isinstance(name, GroupName)))
 
     def _members(self, group: GroupName) -> frozenset[str]:
         with inside(group.kind):
             match group.kind:
+                case "service" | "instance":
+                    return frozenset(self.node_of[instance] for instance in self._named_instances(group))
+                case "node" if group.name in self.pools and group.name not in self.nodes:
+                    return frozenset(node.name for node in self.pools[group.name])
                 case "node":
                     return frozenset({self.find(TargetName(None, group.name), ("node",))[1]})
                 case "nodes":
@@ -179,6 +209,13 @@ class FaultTargetIndex:
                     return self._client_group_names_of(group.name)
                 case area:
                     return self._in_area(area, group.name)
+
+    def _named_instances(self, group: GroupName) -> list[str]:
+        if group.kind == "instance" and group.name in self.node_of:
+            return [group.name]
+        if instances := self.instances_of(group.name):
+            return instances
+        raise MistakeError(unknown(group.kind, group.name, self.instances if group.kind == "service" else self.node_of))
 
     def _client_group_names_of(self, name: str) -> frozenset[str]:
         if name not in self.sources:
@@ -265,6 +302,10 @@ class FaultTargetIndex:
         """Return whether any request or response crosses the network from one of `senders` to one of `receivers`."""
         choices = [flow for ends in self._flows for flow in (ends, ends[::-1])]
         return any(_crosses_network(start & senders, end & receivers) for start, end in choices)
+
+
+def _elects_leader(service: Service) -> bool:
+    return any(isinstance(step, Leads) for step in walk_steps(service.steps))
 
 
 def _crosses_network(starts: frozenset[str], ends: frozenset[str]) -> bool:

@@ -1,4 +1,4 @@
-"""Parses the targets of faults: nodes, instances, failure domains and groups of network endpoints."""
+"""Parses the targets of faults: nodes, instances, services, roles, failure domains and groups of network endpoints."""
 
 from __future__ import annotations
 
@@ -14,11 +14,15 @@ from sim.model.forms.fields import custom_parser_metadata, read_identifier
 from sim.model.forms.names import VERTEX_SCHEMA, read_vertex
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA
 from sim.model.forms.schemas import Schema, any_of, list_schema, one_key_schema, one_or_list_schema, shared_schema
+from sim.systems.failures._members import expand_target
+from sim.systems.failures._roles import ROLE_KINDS
+from sim.systems.failures._target_names import names_role, read_name, read_role, role_schemas, target_schema
 from sim.systems.failures.form import TargetsForm
-from sim.systems.failures.leader import AtLeader, _leader_description
+from sim.systems.failures.leader import AtLeader
 from sim.systems.failures.system import AREAS, GROUP_KINDS, FaultTargetIndex, Group, GroupName, LeaderName, TargetName
 
 MAX_GROUPS = 32
+_KIND_BY_KEY: Mapping[str, TargetKind] = {"node": "node", "nodes": "node", "instance": "instance", "service": "service"}
 
 
 def make_list_reader(read: Callable[[Any], Any], noun: str) -> Callable[[Any], tuple[Any, ...]]:
@@ -35,16 +39,19 @@ def make_list_reader(read: Callable[[Any], Any], noun: str) -> Callable[[Any], t
 
 
 def _read_target(value: Any) -> TargetName | LeaderName:
+    if names_role(value):
+        return read_role(value)
     if isinstance(value, Mapping):
-        if len(value) != 1 or next(iter(value)) not in ("node", "instance", "leader"):
+        if len(value) != 1 or next(iter(value)) not in _KIND_BY_KEY:
             hint = f"outage: {{zone: {value['zone']}}} for a whole zone" if "zone" in value else "e.g. {node: app-2}"
-            raise MistakeError(not_one_kind_message(value, f"a node, an instance or a leader; write {hint}"))
-        [(kind, name)] = value.items()
-        with inside(kind):
-            return LeaderName(read_identifier(name)) if kind == "leader" else TargetName(kind, read_identifier(name))
+            allowed = "a node, an instance, a service, a leader or a follower"
+            raise MistakeError(not_one_kind_message(value, f"{allowed}; write {hint}"))
+        [(key, name)] = value.items()
+        with inside(key):
+            return TargetName(_KIND_BY_KEY[key], read_name(name))
     if not isinstance(value, str):
         raise MistakeError(f"got {show(value)}; must name a node or an instance, or list some")
-    return TargetName(None, read_identifier(value))
+    return TargetName(None, read_name(value))
 
 
 def _read_area(value: Any) -> GroupName:
@@ -71,10 +78,11 @@ def read_group(value: Any) -> Group:
     """Parse one or more sets of network endpoints into a single group."""
     if isinstance(value, list) and value:
         return tuple(name for group in read_each(value, read_group) for name in group)
+    if names_role(value):
+        return (read_role(value)._replace(is_node=False),)  # a network fault always affects whole nodes
     if not isinstance(value, Mapping) or len(value) != 1 or next(iter(value)) not in GROUP_KINDS:
-        raise MistakeError(
-            not_one_kind_message(value, f"a group of places: {listed(GROUP_KINDS, 'or')}; write e.g. {{zone: a}}")
-        )
+        kinds = listed([*GROUP_KINDS, *ROLE_KINDS], "or")
+        raise MistakeError(not_one_kind_message(value, f"a group of places: {kinds}; write e.g. {{zone: a}}"))
     [(kind, names)] = value.items()
     read = read_vertex if kind == "vertex" else read_identifier
     with inside(kind):
@@ -98,25 +106,24 @@ def read_groups(value: Any) -> tuple[Group, ...]:
     return tuple(read_each(value, read_group))
 
 
-def _targets_field(name: str, *kinds: str) -> Any:
-    one = any_of(IDENTIFIER_SCHEMA, one_key_schema(dict.fromkeys((*kinds, "leader"), IDENTIFIER_SCHEMA)))
-    return custom_parser_metadata(
-        make_list_reader(_read_target, "node or instance"), shared_schema(name, lambda: one_or_list_schema(one))
-    )
+def _targets_field(name: str, *keys: str) -> Any:
+    schema = shared_schema(name, lambda: one_or_list_schema(target_schema(*keys)))
+    return custom_parser_metadata(make_list_reader(_read_target, "node or instance"), schema)
 
 
 def _group_schema() -> Schema:
     names = {
         str(kind): one_or_list_schema(VERTEX_SCHEMA if kind == "vertex" else IDENTIFIER_SCHEMA) for kind in GROUP_KINDS
     }
-    return any_of(one_key_schema(names), list_schema(_GROUP))
+    names |= {key: any_of(names[key], one_key_schema(role_schemas())) for key in ("node", "nodes")}
+    return any_of(one_key_schema(names | role_schemas()), list_schema(_GROUP))
 
 
 _GROUP = shared_schema("Group", _group_schema)
 _AREAS = one_or_list_schema(one_key_schema(dict.fromkeys(AREAS, IDENTIFIER_SCHEMA)))
 GROUPS_SCHEMA = list_schema(_GROUP, minItems=2, maxItems=MAX_GROUPS)
-TargetsField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Targets", "node", "instance")]
-NodesField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Nodes", "node")]
+TargetsField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Targets", "node", "nodes", "instance")]
+NodesField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Nodes", "node", "nodes")]
 InstancesField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Instances", "instance")]
 AreasField = Annotated[tuple[GroupName, ...], *custom_parser_metadata(_read_areas, _AREAS)]
 GroupField = Annotated[Group, *custom_parser_metadata(read_group, _GROUP)]
@@ -129,17 +136,24 @@ class MachinesForm(TargetsForm):
     target_kinds: ClassVar[tuple[TargetKind, ...]] = ("node", "instance")
     whom = TargetsField
 
+    def _parts(self, target: TargetName | LeaderName, system: FaultTargetIndex) -> list[Any]:
+        if isinstance(target, LeaderName):
+            return system.roles_by_shard(target)
+        return expand_target(target, self.target_kinds, system)
+
     def fault(self, target: TargetName | LeaderName, system: FaultTargetIndex, cause: str) -> Fault:
         if isinstance(target, TargetName):
             return self.made(*system.find(target, self.target_kinds), system, cause)
+        if target.is_node and "node" not in self.target_kinds:
+            raise MistakeError(f"got {target}; must be an instance; write {{{target.role}: {target.cluster}}}")
         component, members = system.cluster(target)
         part = None
         if members:
-            kind: TargetKind = "instance" if "instance" in self.target_kinds else "node"
+            kind: TargetKind = "instance" if "instance" in self.target_kinds and not target.is_node else "node"
             member = members[0] if kind == "instance" else system.node_of[members[0]]
             part = self.made(kind, member, system, cause)
         when = self.when if part is None else part.when
-        return AtLeader(cause, cause, "several", _leader_description(target.cluster), when, component, part)
+        return AtLeader(cause, cause, "several", str(target), when, component, part, target.role)
 
     @abstractmethod
     def made(self, target_kind: TargetKind, target: str, system: FaultTargetIndex, cause: str) -> Fault:

@@ -9,6 +9,7 @@ from sim.model import Component
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
+    from sim.systems.registries.candidate import ElectionCandidate
 
 
 @dataclass(frozen=True)
@@ -24,4 +25,15 @@ class Election(Component):
         from sim.systems.registries.candidate import ElectionCandidate
 
         instances = cluster.instances_of(self.service)
-        cluster.components[self.name] = {host: ElectionCandidate(cluster, host, self) for host in instances}
+        cluster.components[self.name] = _Candidates(
+            (host, ElectionCandidate(cluster, host, self)) for host in instances
+        )
+
+
+class _Candidates(dict[str, "ElectionCandidate"]):
+    """The running candidates of an election, by instance."""
+
+    def leader(self) -> str | None:
+        """Return the live instance that holds the lock, or None. If two believe that they do, the later one wins."""
+        tokens = {host: one.holding.order for host, one in self.items() if one.is_up and one.holding is not None}
+        return max(tokens, key=tokens.__getitem__) if tokens else None

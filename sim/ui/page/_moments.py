@@ -13,6 +13,7 @@ from sim.engine.observed._processes import RAISED
 from sim.engine.observed._workloads import check_outcomes
 from sim.engine.observed.run import Run
 from sim.model import Model
+from sim.systems.failures._roles import TARGETED
 from sim.systems.failures.impairment import Impairment
 from sim.ui.page._inside import DECIMALS
 from sim.ui.page.incidents import DECISIONS, INSTANCE_EVENTS
@@ -93,12 +94,19 @@ def network_faults(run: Run, model: Model) -> list[dict[str, Any]]:
     def places(ends: tuple[str, ...]) -> list[str]:
         return [place for end in ends for place in hosted.get(end, [end])]
 
-    return [
-        {
+    def entry(fault: Impairment, periods: list[tuple[float, float]]) -> dict[str, Any]:
+        logged = [line for line in run.logged(TARGETED) if periods and line.time_s == periods[0][0]]
+        nodes_by_role = {role: [line.subject for line in logged if line.detail == role.label] for role in fault.roles}
+        directions = (direction.with_nodes(nodes_by_role) for direction in fault.ways)
+        return {
             "condition": fault.condition,
-            "periods": [(start_s, min(end_s, run.end_s)) for name, start_s, end_s in run.faults if name == fault.name],
-            "directions": [(places(direction.senders), places(direction.receivers)) for direction in fault.ways],
+            "periods": periods,
+            "directions": [(places(direction.senders), places(direction.receivers)) for direction in directions],
         }
-        for fault in model.faults
-        if isinstance(fault, Impairment)
-    ]
+
+    entries = []
+    for fault in (fault for fault in model.faults if isinstance(fault, Impairment)):
+        periods = [(start_s, min(end_s, run.end_s)) for name, start_s, end_s in run.faults if name == fault.name]
+        # A role may belong to another node in each period.
+        entries += [entry(fault, [period]) for period in periods] if fault.roles else [entry(fault, periods)]
+    return entries

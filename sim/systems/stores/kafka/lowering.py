@@ -190,6 +190,12 @@ class LeaderFinder:
             return None
         return self._cluster.instances_of(self._name)[int(K.replica[K.partition[0].serving].broker)]
 
+    def replica_set(self) -> list[str]:
+        """Return the instances that have a replica of that partition."""
+        K, brokers = self._cluster.env.tables.broker_tables[self._name], self._cluster.instances_of(self._name)
+        first, count = int(K.partition[0].first_replica), int(K.partition[0].replicas)
+        return [brokers[int(K.replica[row].broker)] for row in range(first, first + count)]
+
 
 def _set_fields(row: Any, **fields: Any) -> None:
     for name, value in fields.items():

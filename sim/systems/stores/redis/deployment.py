@@ -77,10 +77,14 @@ class RedisStoreDeployment:
         elif not any(server.data.role["was_full"] for server in self.servers.values()):
             notes.ruled_out.add((name, "store_full"))
 
+    def replica_set(self) -> tuple[str, ...]:
+        """Return the servers of the first shard."""
+        return self.settings.hosts[:: self.settings.shards]
+
     def leader(self) -> str | None:
         """Return the first shard's live primary, or None. If there are two, prefer the one that has lost fewer
         writes."""
-        hosts = self.settings.hosts[:: self.settings.shards]
+        hosts = self.replica_set()
         if not self.servers:
             return hosts[0] if self.cluster.is_up(hosts[0]) else None
         alive = [server for server in map(self.servers.__getitem__, hosts) if server.is_up and server.is_primary]
