@@ -34,7 +34,13 @@ def merge_replicas(source: SystemFacts, same: Mapping[str, str], measured: Conta
             merged.notes.append(f"Their images or settings differ; those of {first.name} were used.")
         gone = {merged.parts.pop(part.name).name for part in others}
         names = {name: first.name if target in gone else target for name, target in names.items()}
-    merged.links = [replace(link, caller=names[link.caller], callee=names[link.callee]) for link in source.links]
+    # Replicas are called with the settings of the first, and not with a mixture of everyone's.
+    kept = {(link.caller, link.callee) for link in source.links if link.pool}
+    merged.links = [
+        replace(link, caller=names[link.caller], callee=names[link.callee])
+        for link in source.links
+        if names[link.callee] == link.callee or not link.pool or (link.caller, names[link.callee]) not in kept
+    ]
     for name, part in merged.parts.items():
         weights = dict[str, float]()
         for target, weight in part.weights.items():

@@ -17,10 +17,10 @@ from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests._calls.calls import HostResolver, parse_manifest_duration
 from sim.importers.manifests._proxies.nginx import _fact_values, _with_variables
 from sim.importers.manifests._roles.containers import Container
+from sim.importers.manifests._syntax.haproxy_syntax import parse_sections
 from sim.importers.manifests._syntax.nginx_syntax import Directive
 from sim.model._default_health import HEALTH
 
-_SECTION = re.compile("global|defaults|frontend|backend|listen|resolvers|peers|userlist|cache|mailers|program|ring")
 _PROXY_SECTION = re.compile(r"^[ \t]*(frontend|backend|listen)[ \t]+[\w.:-]+[ \t]*(from \S+|#.*)?$", re.MULTILINE)
 _WITHOUT_EFFECT = re.compile(
     r"bind|mode|log.*|stats|daemon|user|group|chroot|pidfile|default_backend|acl|errorfile|ssl-.*|timeout client"
@@ -51,21 +51,22 @@ _TURNAROUND_S = 1.0
 
 def haproxy_links(part: SystemPart, container: Container, hosts: HostResolver, notes: list[str]) -> list[ServiceLink]:
     """Return a link for each server of each backend. Whatever is not used is added to `notes`."""
-    sections, links, defaults = list(_sections(container)), dict[str, ServiceLink](), list[Directive]()
+    links, unread, aborts = dict[str, ServiceLink](), dict[str, str](), list[Fact | None]()
+    sections = list(_sections(container, unread))
     lines = (line for one in sections if one.name not in ("resolvers", "userlist") for line in one.block)
-    unread = {line.where: line.name for line in lines if not _WITHOUT_EFFECT.fullmatch(line.name)}
-    for section in sections:
-        if "from" in section.arguments:
-            unread[section.where] = "from"
-        if section.name == "defaults":
-            defaults = section.block
-        elif section.name in ("backend", "listen"):
-            backend = _Backend([*defaults, *section.block], unread)
-            if aborts := backend.setting("option abortonclose", str):
-                part.keys["when_caller_leaves"] = Fact("stop", aborts.why)
-            for link in backend.links(part.name, section, hosts):
-                if _fact_values((first := links.setdefault(link.callee, link)).keys) != _fact_values(link.keys):
-                    notes.append(f"{link.why} has other settings for {link.callee}; those of {first.why} were used.")
+    unread |= {line.where: line.name for line in lines if not _WITHOUT_EFFECT.fullmatch(line.name)}
+    for section, backend in _backends(sections, unread):
+        if not (found := list(backend.links(part.name, section, hosts))):
+            continue
+        aborts.append(backend.setting("option abortonclose", str))
+        for link in found:
+            if _fact_values((first := links.setdefault(link.callee, link)).keys) != _fact_values(link.keys):
+                notes.append(f"{link.why} has other settings for {link.callee}; those of {first.why} were used.")
+        if differing := backend.differing_options():
+            notes.append(f"The servers of the backend at {section.where} differ in {listed(differing)}.")
+    if abort := next(filter(None, aborts), None):
+        part.keys["when_caller_leaves"] = Fact("stop", abort.why)
+        notes += [f"{abort.why} holds only for some backends, but was used for all."] if None in aborts else []
     if places := [f"{name} at {where}" for where, name in unread.items()]:
         notes.append(f"These HAProxy settings were not read: {listed(truncate_names(places, 20))}.")
     return list(links.values())
@@ -78,19 +79,28 @@ def is_haproxy_file(file: Path, head: str) -> bool:
     return file.name == "haproxy.cfg" or bool(_PROXY_SECTION.search(head.replace("\r", "\n")))
 
 
-def _sections(container: Container) -> Iterator[Directive]:
-    """Yield the sections of all files. A line's name is its keyword, such as `timeout server`."""
+def _sections(container: Container, unread: dict[str, str]) -> Iterator[Directive]:
+    """Yield the sections of all files."""
     for text, place in container.files:
         key = re.fullmatch(r"(.*):([0-9]+)", place)  # The text of a ConfigMap starts below its key.
-        file, first, block = key[1] if key else place, int(key[2]) + 1 if key else 1, list[Directive]()
-        for number, line in enumerate(_with_variables(text, container).splitlines(), first):
-            if found := re.match(r"\s*((?:no\s+)?(?:(?:timeout|option)\s+)?[a-z.-]+)(?!\S)([^#]*)", line):
-                item = Directive(" ".join(found[1].split()), found[2].replace('"', "").split(), f"{file}:{number}", [])
-                if _SECTION.fullmatch(item.name):
-                    block = item.block
-                    yield item
-                else:
-                    block.append(item)
+        file, first = (key[1], int(key[2]) + 1) if key else (place, 1)
+        yield from parse_sections(_with_variables(text, container), file, first, container.variables, unread)
+
+
+def _backends(sections: list[Directive], unread: dict[str, str]) -> Iterator[tuple[Directive, _Backend]]:
+    """Yield each backend with the lines of its defaults: the section that `from` names, or else the last one."""
+    last, named = list[Directive](), dict[str, list[Directive]]()
+    for section in sections:
+        inherited = [] if section.name == "defaults" else last
+        if "from" in section.arguments:
+            inherited = named.get(section.arguments[-1], [])
+            if section.arguments[-1] not in named:
+                unread[section.where] = "from"
+        if section.name == "defaults":
+            last = [*inherited, *section.block]
+            named |= dict.fromkeys(section.arguments[:1], last)
+        elif section.name in ("backend", "listen"):
+            yield section, _Backend([*inherited, *section.block], unread)
 
 
 class _Backend:
@@ -98,6 +108,7 @@ class _Backend:
 
     def __init__(self, lines: list[Directive], unread: dict[str, str]) -> None:
         self.lines, self.unread = lines, unread
+        self._server_options: list[dict[str, str]] = []
 
     def links(self, caller: str, section: Directive, hosts: HostResolver) -> Iterator[ServiceLink]:
         shared = list[str]()
@@ -116,18 +127,27 @@ class _Backend:
                 if skipped := ["an unknown host"] if is_unknown else list(filter(_SERVER_OPTIONS.fullmatch, options)):
                     self.unread[line.where] = "/".join(skipped)
                 if callee and is_active:
-                    keys = self._policy() | self._server_policy(dict(pairwise([*options, ""])), line.where)
+                    self._server_options.append(values := dict(pairwise([*options, ""])))
+                    keys = self._policy() | self._server_policy(values, line.where)
                     yield ServiceLink(
                         caller, callee, f"{line.where} server", Basis.CONFIGURED, keys, pool=section.where
                     )
+
+    def differing_options(self) -> list[str]:
+        """Return the options that are read, and that are not the same for all servers. Call `links` first."""
+        servers = self._server_options
+        names = ["check"] if len({_has_check(options) for options in servers}) > 1 else []
+        valued = ("maxconn", "fall", "rise", *_CHECK_TIMES)
+        return names + [name for name in valued if len({options.get(name) for options in servers}) > 1]
 
     def setting(self, name: str, parse: Callable[[str], Any]) -> Fact | None:
         """Return the value of the last line with a keyword. A line that `parse` returns None for stays unread."""
         lines = [line for line in self.lines if line.name in (name, f"no {name}")]
         if not lines or (value := parse(" ".join(lines[-1].arguments))) is None:
             return None
-        for line in lines:
-            self.unread.pop(line.where, None)
+        for line in lines:  # another backend may still depend on an unreadable line of the defaults
+            if parse(" ".join(line.arguments)) is not None:
+                self.unread.pop(line.where, None)
         return Fact(value, f"{lines[-1].where} {name}") if lines[-1].name == name else None
 
     def _policy(self) -> Keys:
@@ -156,7 +176,7 @@ class _Backend:
     def _server_policy(self, options: Mapping[str, str], where: str) -> Keys:
         """Return the health check and the limit. Invalid values are passed on, so that the scenario reports them."""
         keys = Keys()
-        if "check" in options and "no-check" not in options:
+        if _has_check(options):
             check: dict[str, Any] = {key: _count(options[key]) or 0 for key in ("fall", "rise") if key in options}
             check |= {key: _time(options[name]) or "0s" for name, key in _CHECK_TIMES.items() if name in options}
             check |= {"timeout": limit.value} if (limit := self.setting("timeout check", _time)) else {}
@@ -166,6 +186,10 @@ class _Backend:
             wait = {"wait": queue.value} if (queue := self.setting("timeout queue", _time)) else {}
             keys["limit"] = Fact({"haproxy": {"maxconn": _count(options["maxconn"]) or 0} | wait}, f"{where} maxconn")
         return keys
+
+
+def _has_check(options: Mapping[str, str]) -> bool:
+    return "check" in options and "no-check" not in options
 
 
 def _retried_outcomes(text: str) -> list[str] | None:

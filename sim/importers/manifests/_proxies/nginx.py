@@ -16,12 +16,11 @@ from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests._calls.calls import HostResolver, address_stem
 from sim.importers.manifests._proxies.nginx_cache import merged_validity_directives, parse_cache
 from sim.importers.manifests._proxies.nginx_policy import Addresses, Settings, call_policy, unread_directives
+from sim.importers.manifests._proxies.nginx_unread import unread_notes
 from sim.importers.manifests._roles.containers import Container
 from sim.importers.manifests._syntax.nginx_syntax import Directive, expand_includes, is_nginx, parse
 
 PASSES = ("proxy_pass", "fastcgi_pass", "uwsgi_pass", "grpc_pass")
-NOT_READ = ("limit_req", "limit_conn", "hash", "ip_hash")
-"""Directives that change how requests are served, and that the scenario does not get."""
 _OPEN_HOST = re.compile(r"(?:\$\{?([A-Z_]+)\}?|host\.docker\.internal):([0-9]+)")
 
 
@@ -37,8 +36,6 @@ def nginx_links(
     upstreams = _upstreams(root)
     links: dict[str, ServiceLink] = {}
     zones = [item for item in root.walk() if item.name.endswith("_cache_path")]
-    unread += [item for item in root.walk() if item.name in NOT_READ and item.arguments != ["off"]]
-    unread += [item for item in root.walk() if "_by_lua" in item.name]
     passes = sorted(_proxy_directives(root, {}), key=lambda found: not _is_root_location(found[1]))
     _add_client_abort(part, passes, unread)
     for directive, settings in passes:
@@ -64,9 +61,7 @@ def nginx_links(
                 notes.append(f"{link.why} caches {callee} differently; the settings of {first.why} were used.")
             if callee != part.name and _fact_values(links.setdefault(callee, link).keys) != _fact_values(keys):
                 notes.append(f"{link.why} has other settings for {callee}; those of {links[callee].why} were used.")
-    if unread:
-        places = dict.fromkeys(f"{item.name} at {item.where}" for item in unread)
-        notes.append(f"These nginx directives were not read: {', '.join(list(places)[:6])}.")
+    notes += unread_notes(root, unread)
     return list(links.values())
 
 
@@ -184,6 +179,8 @@ def _servers(upstream: Directive, hosts: HostResolver, unread: list[Directive]) 
             found.append(callee)
             if any(re.match(r"(weight|max_conns)=", argument) for argument in server.arguments):
                 unread.append(Directive("weight or max_conns", [], server.where))
+            if any(argument.startswith("slow_start=") for argument in server.arguments):
+                unread.append(Directive("slow_start", [], server.where))
     return found
 
 

@@ -28,6 +28,14 @@ _LUA_TOKEN = re.compile(
     r"""[{}]|(?:--)?\[(=*)\[.*?(?:\]\1\]|\Z)|--[^\n]*|"(?:[^"\\\n]|\\.)*+"?|'(?:[^'\\\n]|\\.)*+'?""", re.DOTALL
 )
 """Matches a brace of Lua, or a string or comment that may hide one."""
+_SETTING = re.compile(
+    r"(?:proxy|fastcgi|uwsgi|grpc)_(?:pass|\w+_timeout|next_upstream\w*|http_version|ignore_client_abort)"
+)
+"""Matches the names of directives that are read, and that are never an argument."""
+_STARTS_DIRECTIVE = re.compile(
+    r"(?:proxy|fastcgi|uwsgi|grpc)_cache\w*|server|location|upstream|include|least_conn|ip_hash|keepalive\w*|limit_req"
+)
+"""Matches further names, which begin a directive if they begin a line."""
 _IS_NGINX = re.compile(
     r"(?:^|[{;\r])[^\S\n]*(?:(?:proxy|fastcgi|uwsgi|grpc)_pass\s+[^\s;]+\s*;|(?:upstream\s+\S+|http|server|events)\s*\{)",
     re.MULTILINE,
@@ -42,6 +50,7 @@ class Directive:
     arguments: list[str]
     where: str
     block: list[Directive] = field(default_factory=list)
+    lacks_semicolon: bool = False
 
     def walk(self) -> Iterator[Directive]:
         """Yield all directives inside this one, at any depth."""
@@ -70,7 +79,11 @@ def is_nginx_file(file: Path, head: str) -> bool:
 
 
 def parse(text: str, file: str, first_line: int = 1) -> list[Directive]:
-    """Return the top-level directives. Raises: DsimError where braces or semicolons do not match."""
+    """Return the top-level directives. A semicolon that is missing before a well-known directive is added.
+
+    Raises: DsimError where braces or other semicolons do not match.
+    """
+    last_word_line = first_line
     stack, words, line, where = [Directive("", [], file)], list[str](), first_line, file
     text, position = text.strip("\ufeff\x1a\0").replace("\r\n", "\n").replace("\r", "\n"), 0
     while token := _TOKEN.search(text, position):
@@ -89,6 +102,10 @@ def parse(text: str, file: str, first_line: int = 1) -> list[Directive]:
             if len(stack) > MAX_DEPTH:
                 raise _syntax_error(where, "blocks are nested too deeply")
         elif not token["space"]:
+            if words and _is_next_directive(token["word"] or "", words, starts_line=line > last_word_line):
+                stack[-1].block.append(Directive(words[0], words[1:], where, lacks_semicolon=True))
+                words = []
+            last_word_line = line
             where = where if words else f"{file}:{line}"
             words.append(token["word"] or token["double"] or token["single"] or "")
         line += text.count("\n", token.start(), position)
@@ -97,6 +114,13 @@ def parse(text: str, file: str, first_line: int = 1) -> list[Directive]:
             where if words else stack[-1].where, "a ; is missing" if words else "this block is not closed"
         )
     return stack[0].block
+
+
+def _is_next_directive(word: str, words: list[str], *, starts_line: bool) -> bool:
+    """Return whether a word begins a directive, although the one with `words` has not ended."""
+    if starts_line or (word == words[0] == "server" and len(words) > 1):
+        return bool(_SETTING.fullmatch(word) or _STARTS_DIRECTIVE.fullmatch(word))
+    return len(words) > 1 and bool(_SETTING.fullmatch(word))
 
 
 def _end_of_lua(text: str, start: int) -> int:
