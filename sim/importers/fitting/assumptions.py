@@ -4,20 +4,23 @@ from __future__ import annotations
 
 import math
 from collections.abc import Container, Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from difflib import SequenceMatcher
 
 from sim.core.numbers import format_configured_duration
+from sim.core.words import listed, truncate_names
 from sim.importers.fitting._cpu.cpu_plan import CpuPlan
 from sim.importers.fitting._cpu.cpu_range import format_percentage
 from sim.importers.fitting._limits.capacities import ObservedCapacity, ObservedLimits
 from sim.importers.fitting._limits.policies import InferredPolicy
 from sim.importers.fitting._spans.traffic import TracedTraffic
 from sim.importers.fitting._writing.yaml_text import Path
-from sim.importers.known import Basis, Fact, UncertainRange
+from sim.importers.known import Basis, Fact, SystemPart, UncertainRange
+from sim.scenario._profiles.catalog import written_client_keys
 
 SMALLEST_STORE_POOL = 5
 """The fewest connections that a database is assumed to have."""
+_NO_TIMEOUT = "No timeout was assumed"
 MAX_QUESTIONS = 5
 """Number of questions that are printed, and whose keys are prepared in the scenario file."""
 
@@ -37,6 +40,8 @@ class Assumption:
     line: int = 0
     flag: str = ""
     """An example of the option of `dsim fit` that answers the question, if there is one."""
+    keys: tuple[str, ...] = field(default=(), kw_only=True)
+    """The dotted keys of the scenario that `assumed` describes, if it is about several services or traffic classes."""
 
 
 def insert_by_load(assumptions: list[Assumption], new: Assumption) -> None:
@@ -62,6 +67,7 @@ def assumptions_after_calibration(
 ) -> list[Assumption]:
     """Return the questions about the fitted scenario that remain open after these keys were changed, with their line
     numbers in the new text."""
+    keys = list(keys)
     settled = {key.rsplit(".", depth)[0] for key in keys for depth in range(key.count("."))}
     matcher = SequenceMatcher(None, old.splitlines(), new.splitlines(), autojunk=False)
     moved = {
@@ -70,10 +76,35 @@ def assumptions_after_calibration(
         for before in range(start, end)
     }
     return [
-        replace(question, line=moved[question.line])
+        replace(question, line=moved[question.line], assumed=question.assumed + _changes_since(question, keys))
         for question in assumptions
         if ".".join(map(str, (*question.path, question.write.partition(":")[0]))) not in settled
     ]
+
+
+def _changes_since(assumption: Assumption, changed: Iterable[str]) -> str:
+    """Return a sentence that names the changed keys of which an assumption is no longer true, or nothing."""
+    described = tuple(f"{key}." for key in assumption.keys)
+    outdated = list(dict.fromkeys(key for key in changed if f"{key}.".startswith(described)))
+    return f" A correction or a load test then set {listed(truncate_names(outdated, 3))}." if outdated else ""
+
+
+def with_timeouts_of_profiles(
+    assumptions: Iterable[Assumption], services: Mapping[str, SystemPart]
+) -> list[Assumption]:
+    """Return the assumptions, corrected for the calls to which a profile gives a timeout that the traces lack."""
+
+    def corrected(assumption: Assumption) -> Assumption:
+        match assumption.path:
+            case ("services", str(caller), "calls", str(callee)) if caller in services:
+                profile, policy = services[caller].keys.get("profile"), services[caller].calls.get(callee, {})
+                timeout = profile and "timeout" not in policy and written_client_keys(profile.value, {}).get("timeout")
+                if profile and timeout:
+                    text = f"The default of {profile.value}, {timeout}, was assumed"
+                    return replace(assumption, assumed=assumption.assumed.replace(_NO_TIMEOUT, text))
+        return assumption
+
+    return list(map(corrected, assumptions))
 
 
 def saturation_factor(capacity: ObservedCapacity, scale: float) -> float:
@@ -185,7 +216,7 @@ def _call_policy_question(caller: str, callee: str, policy: InferredPolicy, load
             load, f"Does {caller} retry calls to {callee}?", "No retry was seen.", "retry: {attempts: 2}", path
         )
     question = f"How long does {caller} wait for {callee}" + (", and does it retry?" if policy.retry is None else "?")
-    assumed = f"No timeout was assumed; the slowest response took {format_configured_duration(policy.slowest_s)}."
+    assumed = f"{_NO_TIMEOUT}; the slowest response took {format_configured_duration(policy.slowest_s)}."
     return Assumption(
         load, question, assumed, "timeout: 1s" + (", retry: {attempts: 2}" if policy.retry is None else ""), path
     )

@@ -50,7 +50,7 @@ from sim.importers.fitting._spans.untagged_stores import with_store_calls
 from sim.importers.fitting._writing.writer import ScenarioWriter, ServiceSummaryRow, WrittenScenario
 from sim.importers.fitting._writing.yaml_text import count_with_noun
 from sim.importers.fitting.agreement import entry_latency_shares_within_spans
-from sim.importers.fitting.assumptions import Assumption
+from sim.importers.fitting.assumptions import Assumption, with_timeouts_of_profiles
 from sim.importers.fitting.merging import SettingsMerger
 from sim.importers.known import Basis, Fact, RequestTimes, SystemFacts, SystemPart
 from sim.importers.loadtests.stage import Stage
@@ -96,6 +96,7 @@ class SystemDescription:
 
     def __post_init__(self) -> None:
         settings = SettingsMerger(self.system, self.known).settings
+        self.assumptions = with_timeouts_of_profiles(self.assumptions, self.system.parts)
         self.assumptions[:0] = add_database_connections(self.system, self.known, self.max_queries)
         self.writer = ScenarioWriter(self.name, self.system, settings)
 

@@ -5,6 +5,7 @@
 - `graph`: Build the call graph from observed or inferred links, for a system without traces.
 - `graph_questions`: Ask the user about the parts of a call graph that the manifests leave open, instead of inventing
   them.
+- `assumed_work`: The work that is assumed for a service without measured times, and the question about it.
 - `entry_points`: Decide where users enter a system of which no traces exist.
 - `queues`: Decide which services consume a queue, which store holds it, and which services publish to it.
 - `flows`: Compute the request rate of every service and call, from the measured rates and the call graph.

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from sim.core.words import listed, truncate_names
 from sim.importers.fitting._from_metrics.graph import CallGraph
-from sim.importers.fitting._writing.yaml_text import count_with_noun
+from sim.importers.fitting._writing.yaml_text import count_with_noun, without_comments
 from sim.importers.fitting.assumptions import Assumption
-from sim.importers.known import Basis, ServiceLink
+from sim.importers.known import Basis, ServiceLink, SystemPart
 
 
 def entry_and_caller_questions(graph: CallGraph) -> Iterator[Assumption]:
@@ -43,12 +43,60 @@ def entry_and_caller_questions(graph: CallGraph) -> Iterator[Assumption]:
         )
 
 
-def call_questions(graph: CallGraph) -> Iterator[Assumption]:
-    """Yield the questions about guessed calls, possible calls, workers and schedulers."""
+def split_questions(graph: CallGraph, guessed_splits: Mapping[str, list[str]]) -> Iterator[Assumption]:
+    """Yield one question about the services that forward their requests to several callees in unknown shares."""
+    if not (names := [name for name in graph.order if name in guessed_splits]):
+        return
+    first, callees = names[0], guessed_splits[names[0]]
+    named = listed(truncate_names(callees, 4))
+    if set(callees) == graph.alternative_callees(first):
+        question, assumed = f"How does {first} split its requests among {named}?", "Equal shares were assumed"
+    else:
+        question, assumed = f"What share of its requests does {first} send to {named}?", "That share was guessed"
+    assumed += f", and likewise for {listed(truncate_names(names[1:], 3))}" if names[1:] else ""
+    other = min(graph.alternative_callees(first) - {callees[0]})
+    options = f"{{weight: 9, steps: [{{call: {callees[0]}}}]}}, {{weight: 1, steps: [{{call: {other}}}]}}"
+    example = f"steps: [{{choose: [{options}]}}]"
+    yield Assumption(0.0, question, f"{assumed}; give traces or metrics.", example, ("services", first))
+
+
+def _how_calls_are_made(graph: CallGraph, callers: list[SystemPart]) -> str:
+    """Return a clause about the number and the order of the calls in the steps that were written for some services."""
+    choosing, fitted, sequential = list[str](), list[str](), list[str]()
+    for part in callers:
+        steps = [step for handler in part.handlers.values() for step in without_comments(handler.steps)]
+        blocks = {key for step in steps if _makes_call(step) for key in step}
+        if "choose" in blocks and len(graph.alternative_callees(part.name)) > 1:
+            choosing.append(part.name)
+        else:
+            (fitted if blocks & {"choose", "repeat", "parallel"} else sequential).append(part.name)
+    if not choosing and not fitted:
+        return "a request makes each once, sequentially"
+    clauses = (
+        ("a request to {} goes on to one backend", choosing),
+        ("a request to {} makes its calls as the measurements suggest", fitted),
+        ("a request to {} calls all its dependencies in turn", sequential),
+    )
+    return "; ".join(text.format(listed(truncate_names(names, 3), "or")) for text, names in clauses if names)
+
+
+def _makes_call(step: object) -> bool:
+    """Return whether a step, or anything inside it, calls or publishes."""
+    if isinstance(step, dict):
+        return "call" in step or "publish" in step or any(map(_makes_call, step.values()))
+    return isinstance(step, list) and any(map(_makes_call, step))
+
+
+def call_questions(graph: CallGraph, written: Mapping[str, SystemPart]) -> Iterator[Assumption]:
+    """Yield the questions about guessed calls, possible calls, workers and schedulers.
+
+    `written` has the services as the scenario describes them.
+    """
     links = [link for name in graph.order for link in graph.calls[name]]
     if guessed := [link for link in links if link.basis < Basis.CONFIGURED]:
-        how = "one of them" if graph.is_wide else "each once, sequentially"
-        assumed = f"The files suggest {count_with_noun(len(guessed), 'call')}; a request makes {how}."
+        callers = dict.fromkeys(link.caller for link in guessed if link.caller in written)
+        how = _how_calls_are_made(graph, [written[name] for name in callers])
+        assumed = f"The files suggest {count_with_noun(len(guessed), 'call')}; {how}."
         path = "services", guessed[0].caller
         yield Assumption(0.0, "Which services call which?", assumed, "steps: [{call: stock}]", path)
     idle, made = set(graph.idle), {(link.caller, link.callee) for link in links}

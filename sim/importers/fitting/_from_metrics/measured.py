@@ -12,6 +12,7 @@ import numpy as np
 
 from sim.core.names import unique_name
 from sim.core.units import plain_number
+from sim.core.words import listed, truncate_names
 from sim.importers.fitting._cpu.cpu_metrics import measured_cpu
 from sim.importers.fitting._cpu.cpu_plan import CpuPlan
 from sim.importers.fitting._cpu.load_dependence import runs_in_parallel
@@ -78,6 +79,8 @@ class MetricsHandlerFitter:
         """The self times and the steps that make calls, by service and route."""
         self.self_time_s: dict[str, float] = {}
         """Mean self time of each service whose latency was measured."""
+        self.guessed_splits: dict[str, list[str]] = {}
+        """The callees that are assumed to get equal shares of a service's requests, by that service."""
         for name in reversed(self.graph.order):
             self._fit_service(self.graph.parts[name])
 
@@ -258,10 +261,19 @@ class MetricsHandlerFitter:
 
     def _choose_one_call_steps(self, part: SystemPart, calls: list[MeasuredCall]) -> list[Any]:
         """Return a step that chooses one call, by the counted calls or else by the weights in the manifest."""
-        if len(calls) > 1 and not any(self.flows.is_counted(call.link) for call in calls):
-            return [
-                {"choose": [{"weight": part.weights.get(call.link.callee, 1), "steps": call.steps} for call in calls]}
-            ]
+        unknown = [call.link.callee for call in calls if not self.flows.is_counted(call.link)]
+        if len(calls) == len(unknown) > 1:
+            weights = [{"weight": part.weights.get(call.link.callee, 1), "steps": call.steps} for call in calls]
+            steps: list[Any] = [{"choose": weights}]
+        else:
+            steps = self._counted_choice_steps(calls)
+        if len(calls) == 1 or not (guessed := [callee for callee in unknown if callee not in part.weights]):
+            return steps
+        self.guessed_splits[part.name] = guessed
+        shares = "an even split" if len(guessed) == len(calls) else f"the share of {listed(truncate_names(guessed, 4))}"
+        return [CommentedValue(steps[0], f"assumed: {shares}", is_block=True)]
+
+    def _counted_choice_steps(self, calls: list[MeasuredCall]) -> list[Any]:
         shares, branches = [call.each for call in calls], [call.steps for call in calls]
         if sum(shares) < 1.0 - ROUNDING_TOLERANCE / 4.0 and all(
             call.link.load for call in calls

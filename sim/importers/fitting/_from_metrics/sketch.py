@@ -17,10 +17,15 @@ from sim.importers.fitting._cpu.cpu_plan import CpuPlan, ServiceWorkload
 from sim.importers.fitting._cpu.cpu_range import format_percentage
 from sim.importers.fitting._cpu.self_time import assumed_cores, sample_distribution
 from sim.importers.fitting._from_metrics.arrivals import TrafficBuilder
+from sim.importers.fitting._from_metrics.assumed_work import WORK, assumed_step, self_time_questions
 from sim.importers.fitting._from_metrics.database_times import infer_database_times
 from sim.importers.fitting._from_metrics.flows import DEFAULT_PER_S, RequestFlows
 from sim.importers.fitting._from_metrics.graph import CallGraph
-from sim.importers.fitting._from_metrics.graph_questions import call_questions, entry_and_caller_questions
+from sim.importers.fitting._from_metrics.graph_questions import (
+    call_questions,
+    entry_and_caller_questions,
+    split_questions,
+)
 from sim.importers.fitting._from_metrics.measured import MetricsHandlerFitter
 from sim.importers.fitting._from_metrics.stalls import stalling_services
 from sim.importers.fitting._from_metrics.upstream_times import infer_upstream_times
@@ -45,14 +50,6 @@ from sim.importers.monitoring.loads import rate_or_count
 from sim.model.messaging import MOST_PREFETCH
 from sim.systems.stores import STORES, BrokerStore, Store, usual
 
-WORK = {
-    "service": {"cpu": "exponential(1ms)"},
-    "proxy": {"cpu": "100us"},
-    "split": {"io": "1us"},
-    "database": {"io": "exponential(1ms)"},
-    "broker": {"io": "exponential(1ms)"},
-}
-"""The assumed work of a request, by role."""
 WORK_RANGE = 30.0, 0.2
 """The pessimistic and the optimistic factor on the assumed CPU time of a service whose latency was not measured."""
 
@@ -85,7 +82,7 @@ class MetricsScenarioBuilder:
         self.described, self.inferred = SystemFacts(), infer_database_times(self.graph, stalling)
         self.stores = {name: store for name, part in self.parts.items() if (store := self._store_entry(part))}
         self.flows = RequestFlows(self.graph, per_s)
-        self.measured = MetricsHandlerFitter(self.flows, self._call_steps, _assumed_step, stalling)
+        self.measured = MetricsHandlerFitter(self.flows, self._call_steps, assumed_step, stalling)
         self.arrivals = TrafficBuilder(name, self.measured, per_s is not None)
         workloads = (self._service_workload(part) for part in self.parts.values() if part.name not in self.stores)
         self.workloads = {workload.part.name: workload for workload in workloads if workload}
@@ -200,7 +197,7 @@ class MetricsScenarioBuilder:
         consumers = [(name, "main") for name, queue in self.graph.queue_of.items() if queue.closes_cycle]
         for name, endpoint in (*consumers, *((link.callee, "callback") for link in self.graph.callbacks)):
             stores = [link for link in self.graph.calls[name] if self.parts[link.callee].role == "database"]
-            steps = [_assumed_step(self.parts[name]), *(step for link in stores for step in self._call_steps(link))]
+            steps = [assumed_step(self.parts[name]), *(step for link in stores for step in self._call_steps(link))]
             self.described.parts[name].handlers[endpoint] = FittedHandler(
                 steps, Basis.ASSUMED, "assumed: it calls no other service"
             )
@@ -321,32 +318,12 @@ class MetricsScenarioBuilder:
     def _list_assumptions(self) -> Iterator[Assumption]:
         yield from entry_and_caller_questions(self.graph)
         yield from self._rate_assumptions()
-        if untimed := [
-            service for service in self.parts if service not in self.measured.self_time_s and service not in self.stores
-        ]:
-            if not self.measured.self_time_s:
-                taken = (
-                    "Only CPU time is known, and no waiting" if self.workloads else "1 ms of CPU was assumed for all"
-                )
-                assumed = f"{taken}; give traces, metrics, or a log with times."
-                yield Assumption(
-                    0.0,
-                    "What is the self time of each service?",
-                    assumed,
-                    "steps: [{cpu: 5ms}]",
-                    ("services", untimed[0]),
-                )
-            elif working := [
-                service
-                for service in untimed
-                if self.parts[service].role not in ("proxy", "split") and service not in self.workloads
-            ]:
-                question, assumed = (
-                    f"What is the self time of {listed(truncate_names(working, 4))}?",
-                    "1 ms was assumed.",
-                )
-                yield Assumption(0.0, question, assumed, "steps: [{cpu: 5ms}]", ("services", working[0]))
-        yield from call_questions(self.graph)
+        untimed = [name for name in self.parts if name not in self.measured.self_time_s and name not in self.stores]
+        yield from self_time_questions(
+            self.graph, untimed, self.workloads, is_any_timed=bool(self.measured.self_time_s)
+        )
+        yield from split_questions(self.graph, self.measured.guessed_splits)
+        yield from call_questions(self.graph, self.described.parts)
         yield from self._measured_service_assumptions()
         measured = [entry.name for entry in self.graph.entry_points[1:] if not entry.is_guess]
         if alone := [name for name in measured if not self.parts[name].is_entry and self.parts[name].routes]:
@@ -365,8 +342,11 @@ class MetricsScenarioBuilder:
             )
             hint = hint if self.flows.served else "give --rate, metrics or an access log"
             path = "traffic", next(iter(sources.values()))
-            assumed = f"{format_rate(DEFAULT_PER_S)} were assumed; {hint}."
-            yield Assumption(0.0, "What is the request rate?", assumed, "arrivals: poisson(200/s)", path)
+            # Counts without a time range divide one such rate among the entry points.
+            scope = "" if len(sources) == 1 else " in total" if self.flows.basis else " for each entry point"
+            assumed = f"{format_rate(DEFAULT_PER_S)} were assumed{scope}; {hint}."
+            keys = tuple(f"traffic.{source}.arrivals" for source in sources.values())
+            yield Assumption(0.0, "What is the request rate?", assumed, "arrivals: poisson(200/s)", path, keys=keys)
         elif self.flows.basis and unknown:
             question = f"What is the request rate of {listed(truncate_names(unknown, 4))}?"
             assumed, path = "No rate was measured there; a low one was assumed.", ("traffic", sources[unknown[0]])
@@ -397,7 +377,3 @@ class MetricsScenarioBuilder:
                 yield Assumption(0.0, question, "No limit was assumed.", example, path)
             for cpu in cpu_question(name, self.plans.get(name, CpuPlan())):
                 yield replace(cpu, from_load=0.0)
-
-
-def _assumed_step(part: SystemPart) -> CommentedValue:
-    return CommentedValue(WORK[part.role], "only a name" if part.role == "split" else "assumed")
