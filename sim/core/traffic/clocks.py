@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from sim.core.distributions.cells import header_unit
-from sim.core.distributions.files import cell_error, read_numbers, read_quantities
+from sim.core.distributions.files import cell_error, read_quantities
 from sim.core.errors import DsimError
 from sim.core.traffic._tables.time_columns import DAY_S, compact_dates, named_unit_s, names_calendar
 
@@ -29,6 +29,8 @@ _LAST_EPOCH = 4.1
 """Ratio of the largest accepted Unix time (the year 2099) to the smallest."""
 _SERIAL_DAYS = (36_526, 73_051)
 """Spreadsheet serial day numbers (days since 1900) of the years 2000 to 2099."""
+_HAS_UNIT = r"[A-DF-Za-df-zµμ:]"
+"""Matches a cell that is more than a number, such as `12 ms` or `0:00:12`."""
 _MINUTE_S = 60.0
 
 
@@ -40,11 +42,11 @@ def read_timestamps(frame: pd.DataFrame, path: Path, column: str, scale: float |
         _check_counted_from_zero(path, column, from_zero)
         return _seconds_since_first_date(frame, path, column)
     unit_s = scale or _stated_unit_s(path, column)
-    if given.dtype.kind in "OTSU":
+    if given.dtype.kind in "OTSU" and given.astype(str).str.contains(_HAS_UNIT).any():
         read = read_quantities(frame, path, column, unit_s, at_least=lowest)
-        times: np.ndarray = read - read[0] if from_zero else read
-        return times
-    times = read_numbers(frame, path, column, lowest)
+        elapsed_s: np.ndarray = read - read[0] if from_zero else read
+        return elapsed_s
+    times = read_quantities(frame, path, column, 1.0, at_least=lowest)
     # A column named `hour` or `day` often holds the date or the Unix time at which each hour or day starts.
     may_be_absolute = unit_s is None or unit_s >= _MINUTE_S
     if may_be_absolute and (dates := compact_dates(times, column)) is not None:

@@ -34,6 +34,7 @@ def read(folder: Path, table: str, arrivals: str = "rate_table: {file: load.csv,
         ("hour", "1768176000 1768179600 1768183200", HOUR_S),
         ("hour", "2026011223 2026011300 2026011301", HOUR_S),
         *((name, "20260130 20260131 20260201", DAY_S) for name in ("date", "day", "time", "Datum")),
+        ("date", "20260130,0 20260131,0 20260201,0", DAY_S),
         ("time", "202601122359 202601130000 202601130001", 60),
         ("timestamp", "20260112235950 20260113000000 20260113000010", 10),
         ("date", "46034 46035 46036", DAY_S),
@@ -101,3 +102,9 @@ def test_durations_have_the_unit_of_their_header(tmp_path: Path, header: str, un
 def test_the_end_of_a_word_is_not_a_unit(tmp_path: Path, header: str) -> None:
     (tmp_path / "jobs.csv").write_text(f"{header}\n2\n3\n", "utf-8")
     assert list(load_column(tmp_path / "jobs.csv")) == [2, 3]
+
+
+def test_dates_may_be_strings_in_json(tmp_path: Path) -> None:
+    rows = (f'{{"date": "{date}", "requests": 86400}}\n' for date in (20260131, 20260201))
+    (tmp_path / "load.jsonl").write_text("".join(rows), "utf-8")
+    assert read(tmp_path, "", "rate_table: {file: load.jsonl, counts: requests}").rates_per_s[0] == 1

@@ -55,7 +55,7 @@ def test_traces_are_compared_by_contents(path: Path) -> None:
     given: dict[str, Any] = {"file": path, "column": "ms"}
     assert Trace.build(**given) == Trace.build(**given)
     assert hash(Trace.build(**given)) == hash(Trace.build(**given))
-    variants = [{"unit": 0.001}, {"from_zero": False}, {"endpoint": "call"}, {"key": "user"}, {"size": "bytes"}]
+    variants = [{"unit": 1.0}, {"from_zero": False}, {"endpoint": "call"}, {"key": "user"}, {"size": "bytes"}]
     different = [Trace.build(**given), *(Trace.build(**given, **variant) for variant in variants)]
     assert len(set(different)) == len(different), "every key changes the model"
 
