@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import ast
 import csv
+import re
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from sim.core.distributions.cells import header_unit
 from sim.core.encodings import _decode
 from sim.model.network._other_tools import has_time_unit
 
@@ -15,15 +17,19 @@ if TYPE_CHECKING:
 
 _ENDS = frozenset((("from", "to"), ("source", "target"), ("src", "dst"), ("source", "destination")))
 """Accepted pairs of names for the first two columns (the two ends of an edge) of an edge list."""
+_COMMENT = re.compile(r"(?<![,;|])#.*")
+"""A `#` at the start of a cell is not a comment, but a value such as a spreadsheet's `#DIV/0!`."""
+_NUMBER = re.compile(r"[-+]?[0-9.,]+(?:[eE][-+]?[0-9]+)?")
+_TIME_COLUMN = re.compile(r"(latency|delay|jitter)[\s_(\[].*", re.IGNORECASE)
 
 
 def read_edge_list(path: Path) -> nx.Graph:
     """Return the undirected graph of an edge list. Raises: ValueError, which names the line."""
     import networkx as nx
 
-    stripped = (line.partition("#")[0].strip() for line in _decode(path.read_bytes())[0].splitlines())
+    stripped = (_COMMENT.sub("", line).strip() for line in _decode(path.read_bytes())[0].splitlines())
     lines = {number: line for number, line in enumerate(stripped, 1) if line.strip(",;|\t ")}
-    separator = next((sign for sign in ",;|\t" if all(_is_separator(sign, line) for line in lines.values())), None)
+    separator = _find_separator(list(lines.values()))
     rows = {number: _split(line, separator) for number, line in lines.items()}
     header = rows.pop(min(rows))[2:] if _has_header(list(rows.values())) else []
     graph = nx.Graph()
@@ -38,6 +44,14 @@ def read_edge_list(path: Path) -> nx.Graph:
             raise ValueError(f"line {number}: got {lines[number]}; {error}") from None
         graph.add_edges_from([(cells[0], cells[1], attributes)])
     return graph
+
+
+def _find_separator(lines: list[str]) -> str | None:
+    """Return the sign between the cells, or None for white space."""
+    for sign in ",;|\t" if lines else ():
+        if _has_header([_split(line, sign) for line in lines[:2]]) or all(_is_separator(sign, line) for line in lines):
+            return sign
+    return None
 
 
 def _is_separator(sign: str, line: str) -> bool:
@@ -73,13 +87,22 @@ def _attributes(cells: list[str], header: list[str]) -> dict[str, object]:
     if any(header):
         if any(cells[len(header) :]):
             raise ValueError("has more cells than the header")
-        return {name.lower(): cell for name, cell in zip(header, cells, strict=False) if cell}
+        return dict(_named_value(name, cell) for name, cell in zip(header, cells, strict=False) if cell)
     if cells and cells[0].startswith("{"):
         try:
             return dict(ast.literal_eval(cells[0]))
         except (SyntaxError, TypeError, ValueError):
             raise ValueError("its attributes must be a mapping such as {'latency': '1ms'}") from None
     value = " ".join(filter(None, cells))
-    if len(value.split()) > 1 and not has_time_unit(value):
-        raise ValueError("has several values; name them in a first line, such as: from to latency bandwidth")
+    if value and not has_time_unit(value) and not _NUMBER.fullmatch(value):
+        advice = "name other columns in a first line, such as: from to latency bandwidth"
+        raise ValueError(f"must have a latency or a weight after the two ends; {advice}")
     return {"latency" if has_time_unit(value) else "weight": value} if value else {}
+
+
+def _named_value(column: str, cell: str) -> tuple[str, str]:
+    """Return the attribute in a cell. A number in a column such as `latency_ms` gets the unit of that header."""
+    found = _TIME_COLUMN.fullmatch(column)
+    if found and _NUMBER.fullmatch(cell) and "," not in cell and (unit_s := header_unit(column, "duration")):
+        return found[1].lower(), f"{float(cell) * unit_s:.15g}s"
+    return column.lower(), cell

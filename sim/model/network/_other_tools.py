@@ -54,13 +54,13 @@ def translated(graph: nx.Graph) -> tuple[nx.Graph, Skipped]:
     graph, skipped = graph.copy(), {}
     if looped := [str(vertex) for vertex in nx.nodes_with_selfloops(graph)]:
         graph.remove_edges_from(list(nx.selfloop_edges(graph)))
-        text = f"the edge from {first_of('vertex', looped)} to itself is not read"
-        skipped[SELF_LOOPS] = f"{text}, because messages within a vertex cross no link"
+        text = f"the edge from a vertex to itself is not read at {first_of('vertex', looped)}"
+        skipped[SELF_LOOPS] = f"{text}: messages within a vertex cross no link"
     for *_, attributes in graph.edges(data=True):
         _translate_edge(attributes)
     if asymmetric := [str(name) for name, attributes in graph.nodes(data=True) if _translate_vertex(attributes)]:
-        text = f"the hosts of {first_of('vertex', asymmetric)} have different bandwidths up and down"
-        skipped["asymmetric"] = f"{text}, and the higher one is not read; a node has the lower one in both directions"
+        text = f"host_bandwidth_up and host_bandwidth_down differ at {first_of('vertex', asymmetric)}"
+        skipped[HOST_BANDWIDTH] = f"{text}, and its nodes have the lower one in both directions"
     return graph, skipped
 
 
@@ -131,6 +131,6 @@ def unread_attributes(
     if names:
         shown = names[:_MOST_NAMED] + ([f"{len(names) - _MOST_NAMED:,} more"] if names[_MOST_NAMED:] else [])
         yield (
-            noun,
+            f"{noun}_attributes",
             f"the {noun} attribute{'s' if names[1:] else ''} {listed(shown)} {'are' if names[1:] else 'is'} not read",
         )

@@ -120,10 +120,10 @@ class GraphSites(Sites):
             site = source.from_.vertex if source.from_ else None
             vertex = self.topology.vertices.get(site or "")
             if vertex and vertex.host_bandwidth_bps and source.bandwidth is None:
-                text = f"the host bandwidth of the vertex {site} limits nodes, and not the clients of {name}"
+                text = f"the host_bandwidth of the vertex {site} limits only nodes, and not the clients of {name}"
                 advice = f"write bandwidth in traffic.{name}"
                 self.findings.record_setting_effect(
-                    self.form, (*TOPOLOGY_PATH, "graph"), False, f"{text}; {advice}", part=name
+                    self.form, (*TOPOLOGY_PATH, "graph"), False, f"{text}; {advice}", part=f"clients.{name}"
                 )
 
     def _check_locations(self) -> None:

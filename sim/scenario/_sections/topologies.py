@@ -364,7 +364,7 @@ class GraphForm(LinkKeys):
                     f"the latency of the edge {lacking[0]}{more} is missing; give each edge an attribute latency such"
                 )
                 default = "{file: …, geographic: true, latency: 1ms}" if edges.places else "{file: …, latency: 1ms}"
-                unread = dict(_unread_attributes(graph, is_map=True)).get("edge")
+                unread = dict(_unread_attributes(graph, is_map=True)).get("edge_attributes")
                 raise MistakeError(
                     f"{text} as 1ms, or write {default} for those without" + (f"; {unread}" if unread else "")
                 )

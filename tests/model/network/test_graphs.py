@@ -59,7 +59,7 @@ def test_a_generator_can_be_changed_before_it_is_used() -> None:
 def test_parallel_edges_are_refused_and_loops_are_left_out() -> None:
     with pytest.raises(GraphError, match="from a to b appears 2 times; keep one"):
         from_graph(nx.MultiGraph([("a", "b"), ("a", "b")]))
-    with pytest.warns(UserWarning, match="from the vertex a to itself is not read"):
+    with pytest.warns(UserWarning, match="to itself is not read at the vertex a"):
         assert len(from_graph(nx.Graph([("a", "b"), ("a", "a")]))["graph"]["links"]) == 1
     assert len(from_graph(nx.MultiGraph([("a", "b")]))["graph"]["links"]) == 1
 

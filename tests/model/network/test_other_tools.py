@@ -49,7 +49,7 @@ def test_loss_is_applied_and_the_rest_is_named(tmp_path: Path, name: str) -> Non
         ("a", "b"): (0.04, 0.2),
         ("b", "a"): (0.04, 0.2),
     }
-    assert "the vertex a and 1 more to itself is not read" in notes(scenario)
+    assert "to itself is not read at the vertex a and 1 more" in notes(scenario)
     assert "attributes weight and mtu are not read" in notes(scenario) and "packet_loss" not in notes(scenario)
 
 
@@ -57,7 +57,7 @@ def test_loss_is_applied_and_the_rest_is_named(tmp_path: Path, name: str) -> Non
 def test_the_nodes_of_a_vertex_have_its_host_bandwidth(tmp_path: Path, up: str, expected_bps: float) -> None:
     scenario = saved(tmp_path, shadow_graph(up))
     assert [node.bandwidth_bps for node in scenario.resolve("baseline").nodes] == [expected_bps, 1e9]
-    assert ("different bandwidths up and down" in notes(scenario)) == (up != "10 Mbit")
+    assert ("the lower one in both directions" in notes(scenario)) == (up != "10 Mbit")
 
 
 def test_bandwidths_that_cannot_be_applied_are_named(tmp_path: Path) -> None:
@@ -90,6 +90,7 @@ def test_the_defaults_of_graphml_apply(tmp_path: Path) -> None:
         "a b 5ms",
         "a b 5 ms",
         "a,b,5 ms",
+        "from,to,Latency (ms)\na,b,5",
         "from,to,delay,loss\na,b,5ms,",
         'src;dst;"latency"\n;;\na;b;"5ms"',
         "a b 5ms\nb a 5ms",
@@ -109,7 +110,9 @@ def test_the_weights_of_an_edge_list_are_named(tmp_path: Path) -> None:
     "text, message",
     [
         ("a b 3.5", "latency of the edge a – b is missing.* weight is not read"),
-        ("a b 5ms 1Gbps", "line 1: .* name them in a first line"),
+        ("a b 5ms 1Gbps", "line 1: .* name other columns in a first line"),
+        ("u,v,cost\na,b,3", "line 1: .* name other columns in a first line"),
+        ("from,to,latency,packet_loss\na,b,5ms,#DIV/0!", "got #DIV/0!"),
         ("a b 5ms\nb a 9ms", "line 2: .* an earlier line gives this edge other values"),
         ("a b {'latency': 5ms}", "line 1: .* must be a mapping"),
     ],
