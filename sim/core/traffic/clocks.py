@@ -11,7 +11,7 @@ import numpy as np
 from sim.core.distributions.cells import header_unit
 from sim.core.distributions.files import cell_error, read_quantities
 from sim.core.errors import DsimError
-from sim.core.traffic._tables.time_columns import DAY_S, compact_dates, named_unit_s, names_calendar
+from sim.core.traffic._time_columns import DAY_S, compact_dates, named_unit_s, names_calendar
 
 if TYPE_CHECKING:
     import pandas as pd

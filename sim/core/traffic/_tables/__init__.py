@@ -2,7 +2,6 @@
 
 - `exports`: Read the exports of CloudWatch, Grafana and Prometheus as a table with one column for each series.
 - `columns`: Find the columns with the times and the load, and parse their numbers.
-- `time_columns`: Find the unit that the header of a column of times names, and dates without separators.
 - `rows`: Find the order and the period of a file's rows.
 - `reader`: Convert the rows into a rate over time.
 - `rate_table`: The arrival process.

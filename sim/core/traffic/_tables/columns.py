@@ -15,7 +15,7 @@ from sim.core.distributions.files import pick_column
 from sim.core.distributions.layouts import is_value
 from sim.core.errors import DsimError
 from sim.core.traffic._tables.exports import value_error
-from sim.core.traffic._tables.time_columns import DAY_S, named_unit_s
+from sim.core.traffic._time_columns import DAY_S, named_unit_s
 
 if TYPE_CHECKING:
     import pandas as pd
