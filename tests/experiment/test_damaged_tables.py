@@ -45,8 +45,8 @@ def test_one_flipped_bit_in_any_table_is_refused(folder: Path) -> None:
 
 def test_a_damaged_point_of_a_sweep_is_refused(tmp_path: Path) -> None:
     sim.sweep(sim.load_text(SCENARIO, "s.yaml"), {"services.web.instances": [2, 3]}, workers=1).save(tmp_path / "sweep")
-    flip_bit(tmp_path / "sweep/points/1/metrics.parquet", 0.3)
-    with pytest.raises(sim.DsimError, match=r"metrics\.parquet:? is damaged"):
+    shutil.copy(tmp_path / "sweep/points/0/metrics.parquet", tmp_path / "sweep/points/1")  # still a valid table
+    with pytest.raises(sim.DsimError, match=r"metrics\.parquet is damaged, or was changed"):
         sim.load_sweep(tmp_path / "sweep")
 
 
