@@ -90,6 +90,8 @@ class Source:
     """Whether a request's key is the number of the client, among those of `over`, whose connection carries it."""
     _fields: tuple[tuple[str, DrawnField], ...] = ()
     """The drawn fields of each request. A trace may bring others."""
+    _names_backend: bool = False
+    """Whether the scenario says where its long-lived connections end."""
 
     @property
     def _has_keys(self) -> bool:

@@ -137,6 +137,7 @@ class ClientRecorder:
         row = self._classes[number]
         return {
             "backend": self._tables.model.services[row["services"][row["hops"] - 1]].name,
+            **({"is_backend_named": True} if self._tables.model.sources[number]._names_backend else {}),
             "clients": int(self._tables.state["source"]["users"][number]),
             "disconnected": float(after - before) / (span[1] - span[0]),
             **{key: int(row[key]) for key in ("most_disconnected", "broken")},

@@ -65,9 +65,11 @@ class Disconnected(ClientShare):
     def sentence(self, of: Estimate, seen: MeasureInput) -> str:
         clients, most, broken = (f"{self.mean(seen, key):,.0f}" for key in ("clients", "most_disconnected", "broken"))
         text = f"{self.text(of)} of {clients} clients on average, {most} at the peak; {broken} connections broke"
-        backends = sorted({counts["backend"] for counts in client_counts(seen.runs[0], self.event, seen.names)})
-        if backends and not self.mean(seen, "broken"):
-            text += f". They end at {listed(backends)}; to pass them through a proxy, set `long_lived.backend`"
+        classes = client_counts(seen.runs[0], self.event, seen.names)
+        if classes and not self.mean(seen, "broken"):
+            text += f". They end at {listed(sorted({counts['backend'] for counts in classes}))}"
+            if not all(counts.get("is_backend_named") for counts in classes):
+                text += "; to pass them through a proxy, set `long_lived.backend`"
         return text
 
 

@@ -11,7 +11,8 @@ from sim.engine.observed.run import Run
 TENANTS, CONNECTED = "tenant_counts", "connection_counts"
 """Events that are logged for a traffic class when a run ends, first for the measured interval and then for each span
 that a claim names. The JSON has `span`, and `active`, `affected` and `down` tenants; or `clients`, the mean and
-the most `disconnected`, the connections `broken`, and their `backend`."""
+the most `disconnected`, the connections `broken`, and their `backend`, with `is_backend_named` if the scenario
+names it."""
 GATHERED = "answer_counts"
 """Logged likewise, with the `answers` that `scatter` and `broadcast` steps gathered, and how many were `incomplete`."""
 AFFECTED_BELOW, DOWN_BELOW = 0.99, 0.1

@@ -41,7 +41,8 @@ def with_upstreams(form: ScenarioForm, services: Sequence[Service], source: Sour
             text = unknown("service", settings.backend, holders)
         findings.add(form, ("traffic", source.name, "long_lived", "backend"), text, ("services",))
         return source
-    return replace(source, long_lived=source.long_lived._replace(upstreams=found[0][1:]))
+    long_lived = source.long_lived._replace(upstreams=found[0][1:])
+    return replace(source, long_lived=long_lived, _names_backend=settings.backend is not None)
 
 
 def _is_function(form: ScenarioForm, service: str) -> bool:

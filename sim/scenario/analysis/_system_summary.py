@@ -60,6 +60,10 @@ class UserSummary:
     """The mean round-trip time from each of these locations to the instances that it calls."""
     keys: dict[str, int]
     """The number of different keys of its requests, by the name of the key. That of the key `key` is `key`."""
+    connection_route: tuple[str, ...] = ()
+    """The services along its long-lived connections: any proxies, and then the one that holds them."""
+    balanced_callees: tuple[str, ...] = ()
+    """The services that the holder of these connections calls. A connection does not tie it to their instances."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -171,6 +175,25 @@ class QueueSummary:
 
 
 @dataclass(frozen=True, slots=True)
+class ProbeSummary:
+    """A probe of the instances of a service."""
+
+    service: str
+    kind: str
+    """`readiness`, `liveness` or `startup`; or `consul` or `dns` for the health check of that registry."""
+    origin: str
+    """The key that sets it, such as `readiness_probe` or `registry`; empty if it is the registry's default."""
+    endpoint: str | None
+    """The endpoint that it requests; None if it sends no request."""
+    has_default_handler: bool
+    """Whether the service lacks that endpoint, so that the probe runs none of its steps."""
+    period_s: float
+    timeout_s: float
+    failures: int
+    """The number of failures in a row after which the instance is taken out or restarted."""
+
+
+@dataclass(frozen=True, slots=True)
 class SystemSummary:
     """The system as dsim has understood it."""
 
@@ -187,3 +210,4 @@ class SystemSummary:
     calls: tuple[CallLimits, ...]
     """The calls that traffic can reach, callers before their callees."""
     queues: tuple[QueueSummary, ...]
+    probes: tuple[ProbeSummary, ...] = ()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import TypeVar
 
 from rich.console import Console
@@ -20,6 +21,7 @@ from sim.scenario.analysis._system_summary import (
     CallLimits,
     LockSummary,
     PartSummary,
+    ProbeSummary,
     QueueSummary,
     SystemSummary,
     UserSummary,
@@ -66,6 +68,7 @@ def print_system(system: SystemSummary, console: Console) -> None:
     limited = _limit_table(system.calls)
     print_table(limited)
     print_lines("" if limited.rows else "Timeouts and retries", _unlimited_sentences(system.calls))
+    print_table(_probe_table(system.probes))
 
 
 def _grouped(items: Iterable[Item], key: Callable[[Item], Hashable]) -> list[list[Item]]:
@@ -202,6 +205,16 @@ def _user_sentences(users: Sequence[UserSummary]) -> Iterator[str]:
     ]
     if keyed:
         yield f"{_names(keyed)}."
+    yield from (_connection_sentence(user) for user in users if user.connection_route)
+
+
+def _connection_sentence(user: UserSummary) -> str:
+    *proxies, holder = user.connection_route
+    through = f"pass through {listed(proxies)}, and " if proxies else ""
+    text = f"The long-lived connections of {user.source} {through}end at {holder}."
+    if user.balanced_callees:
+        text += f" Its calls to {_names(user.balanced_callees)} do not follow these connections."
+    return text
 
 
 def _crossing_table(system: SystemSummary) -> TextTable:
@@ -371,3 +384,27 @@ def _unlimited_sentences(calls: Sequence[CallLimits]) -> Iterator[str]:
     parts = [f"{_service(group[0].caller)} → {_names(call.callee for call in group)}" for group in by_caller]
     if parts:
         yield f"No timeout and no retries (dsim's default): {'; '.join(truncate_names(parts, MOST_ROWS))}."
+
+
+# Probes
+
+REGISTRY_CHECKS = {"consul": "Consul's health check", "dns": "DNS health check"}
+
+
+def _probe_table(probes: Sequence[ProbeSummary]) -> TextTable:
+    def runs(probe: ProbeSummary) -> str:
+        if probe.endpoint is None:
+            return "no request"
+        return "none of its steps (default)" if probe.has_default_handler else f"endpoint {probe.endpoint}"
+
+    columns: dict[str, Callable[[list[ProbeSummary]], str]] = {
+        "service": lambda group: _names((probe.service for probe in group), 3),
+        "probe": lambda group: REGISTRY_CHECKS.get(group[0].kind, group[0].kind),
+        "set by": lambda group: group[0].origin or "dsim's default",
+        "runs": lambda group: runs(group[0]),
+        "every": lambda group: duration(group[0].period_s),
+        "timeout": lambda group: duration(group[0].timeout_s),
+        "acts after": lambda group: _counted(group[0].failures, "failure"),
+    }
+    groups = _grouped(probes, lambda probe: replace(probe, service=""))
+    return TextTable.of("Probes", groups, columns, names=4, most=MOST_ROWS, more=MORE)

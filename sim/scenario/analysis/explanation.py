@@ -181,6 +181,8 @@ class FaultSummary:
     """The state of the target during the fault."""
     when: str
     """The fault's schedule in words."""
+    cause: str = ""
+    """The entry of `failures` that it comes from."""
 
 
 @equal_nan

@@ -160,7 +160,7 @@ class OperationalAnalysis:
             routed=model.network.routed,
             convergence_s=model.network.convergence_s,
             faults=tuple(
-                FaultSummary(f.name, f.subject, f.condition, words.describe_schedule(f.when))
+                FaultSummary(f.name, f.subject, f.condition, words.describe_schedule(f.when), f.cause)
                 for f in model.faults
                 if f.name not in drawn
             ),

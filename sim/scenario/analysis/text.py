@@ -21,10 +21,11 @@ from sim.scenario.analysis import words
 from sim.scenario.analysis._system_text import print_system
 
 if TYPE_CHECKING:
-    from sim.scenario.analysis.explanation import Explanation, InstancePlacement, LinkSummary, StationLoad
+    from sim.scenario.analysis.explanation import Explanation, FaultSummary, InstancePlacement, LinkSummary, StationLoad
 
 
 WIDTH = 120
+MOST_TARGETS_LISTED = 4
 ROWS_SHOWN = 16
 """Maximum number of rows per table. The rest are counted below it."""
 
@@ -67,7 +68,7 @@ def print_explanation(found: Explanation, console: Console) -> None:
         _print_lines(console, found.directories)
     if found.faults:
         console.print("\nFaults, not analysed", highlight=False, style="italic")
-        _print_lines(console, (f"{f.name}: {f.target} is {f.condition} {f.when}." for f in found.faults))
+        _print_lines(console, _fault_sentences(found.faults))
     if found.chaos_seed is not None:
         console.print(f"\nDrawn by chaos with seed {found.chaos_seed}, as failures", highlight=False, style="italic")
         for name, entry in found.drawn:
@@ -301,3 +302,14 @@ def _link_properties(link: LinkSummary) -> LinkProperties:
     return LinkProperties(
         link.latency_s, link.bandwidth_bps, link.loss, link.estimated_range_s, link.sharing, link.buffer_bytes
     )
+
+
+def _fault_sentences(faults: Sequence[FaultSummary]) -> Iterator[str]:
+    """Yield a sentence for each fault, but only one for an entry with many targets, such as a whole service."""
+    for (cause, condition, when), group in groupby(faults, lambda fault: (fault.cause, fault.condition, fault.when)):
+        alike = list(group)
+        if len(alike) > MOST_TARGETS_LISTED:
+            targets = f"{len(alike):,} targets, from {alike[0].target} to {alike[-1].target}"
+            yield f"{cause}: each of {targets}, is {condition} {when}."
+        else:
+            yield from (f"{fault.name}: {fault.target} is {condition} {when}." for fault in alike)

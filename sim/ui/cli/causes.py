@@ -91,7 +91,15 @@ class CauseTests:
             _flush(console)
             return self.run()
 
-        print_summary(self.results, console, full=full, why=self.is_shown, pending=self.variants, test_causes=run)
+        print_summary(
+            self.results,
+            console,
+            full=full,
+            why=self.is_shown,
+            pending=self.variants,
+            test_causes=run,
+            file_notes=False,
+        )
 
     def run_and_print(self, *, full: bool = False) -> None:
         from sim.ui.report.summary import print_causes

@@ -22,10 +22,10 @@ from sim.ui.cli.simulate import (
     _simulated,
     exit_for_results,
     load_saved_results,
+    print_doubts,
     print_hints,
     print_output_paths,
     simulate,
-    warn_of_overload,
 )
 
 if TYPE_CHECKING:
@@ -108,7 +108,7 @@ def compare(
             scenario, variants = _scenario_and_variants(selection, given)
             if during is not None:
                 _during.check_period(during, scenario, variants)
-            warn_of_overload(scenario, variants, given)
+            print_doubts(scenario, variants, given, is_for_tools=as_json or as_markdown)
             if until_known:
                 given, confidence = _plan_until_known(scenario, variants, stage, given, share, budget, during)
             results, save = stack.enter_context(_simulated(scenario, variants, stage, given, out))
@@ -346,7 +346,7 @@ def _print_comparison_output(causes: CauseTests, comparison: Comparison, plots: 
     with suppress(BrokenPipeError):  # the files are written even if the reader has gone
         print_rich(
             lambda console: print_comparison(
-                results, comparison, console, full=full, why=causes.is_shown, pending=causes.variants
+                results, comparison, console, full=full, why=causes.is_shown, pending=causes.variants, file_notes=False
             )
         )
         sys.stdout.flush()

@@ -17,7 +17,7 @@ from sim.ui.cli.causes import CauseTests, rerun_permission
 from sim.ui.cli.compare import PLOTS
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_answer, print_json, print_rich
-from sim.ui.cli.simulate import _simulated, exit_for_results, print_hints, print_output_paths, warn_of_overload
+from sim.ui.cli.simulate import _simulated, exit_for_results, print_doubts, print_hints, print_output_paths
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -51,7 +51,7 @@ def run(
         scenario = given.load_scenario(file, variant)
         if change:
             scenario = scenario.changed(change, variant and [scenario.resolve(name).variant for name in variant])
-        warn_of_overload(scenario, variant, given)
+        print_doubts(scenario, variant, given, is_for_tools=as_json)
         results, save = stack.enter_context(_simulated(scenario, variant, stage, given, out))
         causes = CauseTests(results, reruns, stage, given, save, why, is_implied=full or as_json)
         if as_json or (given.quiet and out):

@@ -18,7 +18,7 @@ from sim.core.startup import enable_garbage_collector
 from sim.ui.cli.errors import CommandStage, ExitStatus
 from sim.ui.cli.interrupt import InterruptGuard
 from sim.ui.cli.options import RunOptions
-from sim.ui.cli.output import escape_control_characters
+from sim.ui.cli.output import escape_control_characters, print_answer
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -50,6 +50,23 @@ def progress_and_executor(
         ProgressBar(enabled=not given.quiet) as bar,
     ):
         yield progress, executor
+
+
+def print_doubts(scenario: Scenario, variants: Sequence[str] | None, given: RunOptions, *, is_for_tools: bool) -> None:
+    """Print what is doubtful about a scenario before it is simulated, so that nobody waits for a result of the wrong
+    system. The notes open the output, or go to stderr if stdout is for tools."""
+    if given.quiet:
+        return
+    from sim.scenario.diagnostics import scenario_notes
+    from sim.scenario.notes import summarize_notes
+
+    assert scenario.file is not None
+    lines = summarize_notes(scenario_notes(scenario, variants or ()), scenario.file.name)
+    if lines and is_for_tools:
+        print(escape_control_characters("\n".join(lines)), file=sys.stderr, flush=True)
+    elif lines:
+        print_answer([*lines, ""])
+    warn_of_overload(scenario, variants, given)
 
 
 def warn_of_overload(scenario: Scenario, variants: Sequence[str] | None, given: RunOptions) -> None:

@@ -65,11 +65,12 @@ def print_comparison(
     full: bool = False,
     why: bool = False,
     pending: Collection[str] = (),
+    file_notes: bool = True,
 ) -> None:
     """Print the verdicts, then the values. With many variants, the values come first, with the verdicts as a column.
 
     Causes follow with `why` or `full`, or if they have been tested. Those of the `pending` variants are left to a later
-    `print_causes`.
+    `print_causes`. `file_notes` is as in `print_summary`.
     """
     found = answers(results, most_services=0)
     causes = known_causes(results, found, pending, with_untested=why or full)
@@ -116,7 +117,7 @@ def print_comparison(
     if not many:
         EventChains(results, found, without=[*causes, *pending]).print(console)
     print_first_lines(simplified_lines(found), console)
-    print_notes(results, console)
+    print_notes(results, console, file_notes=file_notes)
     print_claims(results, console)
     if full:
         from sim.ui.report.evidence import full_details

@@ -47,11 +47,13 @@ def print_summary(
     why: bool = False,
     pending: Collection[str] = (),
     test_causes: Callable[[], Mapping[str, RootCause]] = dict,
+    file_notes: bool = True,
 ) -> None:
     """Print the outcome of each variant, its figures, the tables, the events and the claims.
 
     Causes follow with `why` or `full`, or if they have been tested. `test_causes` makes the reruns for the `pending`
-    variants, once the measurements are on the screen.
+    variants, once the measurements are on the screen. `file_notes=False` leaves out the notes on the scenario itself,
+    for a caller that has printed them before simulating.
     """
     found = answers(results, None if full else 0)
     causes = known_causes(results, found, pending, with_untested=why or full)
@@ -69,7 +71,7 @@ def print_summary(
     print_tables(console, () if found[1:] else outcome_grids(results, found[0].variant))
     chains.print(console)
     print_first_lines(simplified_lines(found), console)
-    print_notes(results, console)
+    print_notes(results, console, file_notes=file_notes)
     print_claims(results, console)
     print_parts(console, dict.fromkeys(note for answer in found for note in answer.all_traffic.notes))
     print_causes(results, {**causes, **test_causes()}, console, full=full)
@@ -174,12 +176,12 @@ def _print_fixes(results: Results, causes: Mapping[str, RootCause], console: Con
         print_paragraph(console, prefix + line, Text("  Fix", "dim"), indent=LABEL_WIDTH)
 
 
-def print_notes(results: Results, console: Console) -> None:
-    """Print one line for each scenario setting that has no effect."""
-    if results.notes:
+def print_notes(results: Results, console: Console, *, file_notes: bool = True) -> None:
+    """Print the warnings that arose in the runs and, with `file_notes`, those about the scenario's settings."""
+    if notes := results.notes if file_notes or results._fresh_scenario is None else results._warnings():
         console.print()
         assert results._fresh_scenario is not None and results._fresh_scenario.file is not None
-        for line in summarize_notes(results.notes, results._fresh_scenario.file.name):
+        for line in summarize_notes(notes, results._fresh_scenario.file.name):
             print_paragraph(console, line, style="dim")
 
 

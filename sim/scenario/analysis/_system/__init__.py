@@ -7,5 +7,6 @@
 - `crossings`: the calls that cross regions.
 - `scopes`: what one lock excludes, and who shares a cache.
 - `limits`: the timeouts and retries of calls and queues, with their `origins`.
+- `probes`: the probes of each service, and which of them are defaults.
 - `describe`: all of these together.
 """

@@ -8,6 +8,7 @@ from sim.scenario.analysis._system.context import Variant
 from sim.scenario.analysis._system.crossings import describe_crossings
 from sim.scenario.analysis._system.limits import describe_calls, describe_queues
 from sim.scenario.analysis._system.parts import describe_parts, describe_users, unplaced_round_trip_s, zones_by_region
+from sim.scenario.analysis._system.probes import describe_probes
 from sim.scenario.analysis._system.scopes import describe_caches, describe_locks
 from sim.scenario.analysis._system_summary import SystemSummary
 from sim.scenario.analysis.operational import OperationalAnalysis
@@ -25,4 +26,5 @@ def describe_system(model: Model, form: ScenarioForm, analysis: OperationalAnaly
         caches=tuple(describe_caches(variant)),
         calls=tuple(describe_calls(variant)),
         queues=tuple(describe_queues(variant)),
+        probes=tuple(describe_probes(variant)),
     )

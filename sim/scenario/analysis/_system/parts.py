@@ -117,7 +117,18 @@ def describe_users(variant: Variant) -> Iterator[UserSummary]:
             shares,
             dict(zip(shares, np.atleast_1d(trips_s).tolist(), strict=False)),
             {name: distribution.keys for name, distribution in keys.items()},
+            *_connection_ends(variant, source),
         )
+
+
+def _connection_ends(variant: Variant, source: Source) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    """Return the services along the long-lived connections of some users, and those that the last of them calls."""
+    if source.long_lived is None:
+        return (), ()
+    route = (source.targets[0].service, *source.long_lived.upstreams)
+    called = (call.service for call in calls_in(variant.services[route[-1]].steps))
+    callees = (variant.written_name(name) for name in called if name in variant.form.services and name not in route)
+    return tuple(map(variant.written_name, route)), tuple(dict.fromkeys(callees))
 
 
 def _round_trips_s(variant: Variant, source: Source, target: EndpointName) -> np.ndarray:
