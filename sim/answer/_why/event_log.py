@@ -14,6 +14,7 @@ from sim.engine.observed.recovery import OUT_OF_MEMORY
 from sim.engine.observed.run import Run
 from sim.model import Fault, Model
 from sim.systems._sharding.router import shard_maps
+from sim.systems.failures.impairment import Impairment
 from sim.systems.registries.election import Election
 
 SEVERE = ("down", "paused", "cut", "drained", "restarted", "gracefully restarted")
@@ -75,6 +76,9 @@ class CausalLog:
         self.elections = {(one.store, one.service) for one in model.components if isinstance(one, Election)}
         """The store and the service of each leader election."""
         self._caching = {cache.store or cache.client for cache in outline.caches}
+        self._spare_changes = defaultdict[str, list[JournalEntry]](list)
+        for line in (*run.logged("off"), *run.logged("starting")):
+            self._spare_changes[line.subject].append(line)
         self.events = sorted([*self._episodes(), *self._state_changes()], key=lambda event: event.time_s)
         self._link()
         for event in self.events:
@@ -91,7 +95,8 @@ class CausalLog:
         if event.fault is None or event.fault.target_kind not in ("traffic", "link"):
             return not event.hosts.isdisjoint(hosts)
         near, far = ({self._nodes.get(name, name) for name in names} for names in (hosts, peers or self._nodes))
-        ways = [(set(way.senders), set(way.receivers)) for way in getattr(event.fault, "ways", ())]
+        directions = event.fault.directions_in(self.run, event.time_s) if isinstance(event.fault, Impairment) else []
+        ways = [(set(way.senders), set(way.receivers)) for way in directions]
         return not ways or any((a & near and b & far) or (a & far and b & near) for a, b in ways)
 
     def _episodes(self) -> Iterator[Event]:
@@ -100,13 +105,22 @@ class CausalLog:
         hosts = {name: self._targets(fault) for name, fault in faults.items()}
         for name, start_s, end_s in self.run.faults:
             if fault := faults.get(name):
-                yield Event(start_s, FAULT, name, hosts[name], fault.cause, fault=fault, until_s=end_s)
+                if not self._is_unused_member(fault, start_s):
+                    yield Event(start_s, FAULT, name, hosts[name], fault.cause, fault=fault, until_s=end_s)
             elif (instance := name.removesuffix(OUT_OF_MEMORY)) != name:
                 own, service = frozenset([instance]), self.owner[instance]
                 yield Event(start_s, "out_of_memory", instance, own, service=service, until_s=end_s)
             else:
                 service = released.get(name, "")
                 yield Event(start_s, FAULT, name, self.members.get(service, frozenset()), name, service, until_s=end_s)
+
+    def _is_unused_member(self, fault: Fault, time_s: float) -> bool:
+        """Return whether a fault is one of several in its entry, and targets a spare instance that is off."""
+        if fault.target_kind != "instance" or fault.name == fault.cause:
+            return False
+        changes = (line for line in self._spare_changes.get(fault.target, ()) if line.time_s <= time_s)
+        last = max(changes, key=lambda line: (line.time_s, line.event == "starting"), default=None)
+        return last is not None and last.event == "off"
 
     def _targets(self, fault: Fault) -> frozenset[str]:
         nodes = {*fault.nodes, *fault._drained_nodes, *(name for kind, name in fault.takes_down if kind == "node")}

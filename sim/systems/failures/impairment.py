@@ -9,7 +9,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, ClassVar, NamedTuple
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from sim.core.words import listed
 from sim.model import Fault, TargetKind, Undo, all_of
@@ -21,6 +21,9 @@ from sim.systems.failures._roles import TARGETED, NetworkRole, missing_role_reas
 from sim.systems.failures.form import ON_THE_NETWORK, RandomFaultForm, ResolvedFault
 from sim.systems.failures.system import FaultTargetIndex, Group, LeaderName
 from sim.systems.failures.targets import GroupField, GroupsField
+
+if TYPE_CHECKING:
+    from sim.engine.observed.run import Run
 
 MAX_GROUPS_SHOWN = 4
 
@@ -101,6 +104,12 @@ class Impairment(Fault):
             cluster.impair(frozenset(direction.senders), frozenset(direction.receivers), **self.harm())
             for direction in directions
         )
+
+    def directions_in(self, run: Run, start_s: float) -> list[TrafficDirection]:
+        """Return the directions of the episode that began at `start_s`, with the nodes that had each role then."""
+        logged = [line for line in run.logged(TARGETED) if line.time_s == start_s]
+        nodes_by_role = {role: [line.subject for line in logged if line.detail == role.label] for role in self.roles}
+        return [direction.with_nodes(nodes_by_role) for direction in self.ways]
 
     def idle(self, system: FaultTargetIndex) -> str:
         for role in self.roles:

@@ -44,8 +44,8 @@ class LeaderName(NamedTuple):
     is_node: bool = False
 
     def __str__(self) -> str:
-        members = f"{'a' if self.role == 'follower' else 'the'} {self.role} of {self.cluster}"
-        return f"the node{'s' if self.role == 'followers' else ''} of {members}" if self.is_node else members
+        members = {"leader": "the leader", "follower": "a follower", "followers": "every follower"}[self.role]
+        return f"{'the node of ' if self.is_node else ''}{members} of {self.cluster}"
 
 
 class GroupName(NamedTuple):

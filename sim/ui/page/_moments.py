@@ -13,7 +13,6 @@ from sim.engine.observed._processes import RAISED
 from sim.engine.observed._workloads import check_outcomes
 from sim.engine.observed.run import Run
 from sim.model import Model
-from sim.systems.failures._roles import TARGETED
 from sim.systems.failures.impairment import Impairment
 from sim.ui.page._inside import DECIMALS
 from sim.ui.page.incidents import DECISIONS, INSTANCE_EVENTS
@@ -95,9 +94,7 @@ def network_faults(run: Run, model: Model) -> list[dict[str, Any]]:
         return [place for end in ends for place in hosted.get(end, [end])]
 
     def entry(fault: Impairment, periods: list[tuple[float, float]]) -> dict[str, Any]:
-        logged = [line for line in run.logged(TARGETED) if periods and line.time_s == periods[0][0]]
-        nodes_by_role = {role: [line.subject for line in logged if line.detail == role.label] for role in fault.roles}
-        directions = (direction.with_nodes(nodes_by_role) for direction in fault.ways)
+        directions = fault.directions_in(run, periods[0][0]) if periods else fault.ways
         return {
             "condition": fault.condition,
             "periods": periods,

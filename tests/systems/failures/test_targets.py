@@ -138,6 +138,12 @@ def test_a_service_includes_the_instances_that_its_autoscaler_adds(fault: str) -
     assert served[9] > 0 and served[11] == 0 and served[14] > 0
 
 
+def test_the_events_name_only_instances_that_were_running() -> None:
+    scaled = "services.api={nodes: app, cores: 1, cpu: 1ms, autoscale: {kubernetes: {min: 2, max: 9, cpu: 50%}}}"
+    results = sim.run(load(entry("crash", "api"), scaled, "traffic.users.to=api"), replications=1, workers=1)
+    assert "api-1 and api-2 crash" in str(results)
+
+
 def test_a_sharded_store_means_all_shards() -> None:
     sharded = "stores.db={postgres: {shards: 2, replicas: 1}}", "services.api={steps: [{call: db.read}]}"
     sharded += ("traffic.users.key=uniform(10)",)
