@@ -27,6 +27,7 @@ The terminal, the web page, notebooks and JSON all show the same `Answer` (see `
 - `long_runs`: Sentences about long runs, such as a day of traffic: whether the worst period holds, and what was
   sampled.
 - `metrics`: Backward-compatible metric helpers.
+- `_slow_start`: Say when a verdict rests on the slow start of idle paths, which only one variant simulates.
 - `_outcome`: The outcome of a variant in one line: the harm on the list of concerns, and the objectives that it
   misses.
 - `outlier_groups`: Sentences about traffic classes and endpoints that perform much worse than the total.

@@ -9,6 +9,7 @@ from contextlib import suppress
 from dataclasses import replace
 
 from sim.answer._breakdown_tables import rows_table
+from sim.answer._slow_start import slow_start_note
 from sim.core.errors import DsimError
 from sim.core.grid import TextTable
 from sim.core.names import _FlowName, _RegionalUsers
@@ -85,7 +86,9 @@ def _cell_table(source: PathSource, comparison: Comparison, variant: str, cell: 
     else:
         level = PERCENTILE.search(cell.metric)
         rows = subject.times(read_cohort("", f"p{level[1]}.{level[2]}".rstrip(".") if level else "successful"))
-    return rows_table(subject, rows, "in the whole run" if cell.span else "", MOST_ROWS, NEGLIGIBLE)
+    table = rows_table(subject, rows, "in the whole run" if cell.span else "", MOST_ROWS, NEGLIGIBLE)
+    note = slow_start_note(source.results, subject, rows.cohort or Cohort("all"))
+    return replace(table, caption="\n".join(filter(None, [table.caption, note])))
 
 
 def _compared_parts(source: PathSource, variants: tuple[str, str], cell: Cell) -> list[Part]:

@@ -33,7 +33,7 @@ class Ideal(Settings):
         "the maximum bytes of a message in flight",
         None,
         example="64KiB",
-        left_out="`6MiB` on paths with a bandwidth, otherwise unlimited",
+        left_out="unlimited",
         at_least=SEGMENT_BYTES,
         at_most=SIZE["at_most"],
     )

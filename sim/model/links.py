@@ -45,6 +45,13 @@ class Link:
     """The two zones whose single link this is, if its sites are racks. Links with the same value share a bandwidth."""
     buffer_bytes: float | None = None
     """The size of the queue of a `fair` link; None for the default, which depends on the bandwidth."""
+    trunk: tuple[str, str] | None = None
+    """The two regions whose bandwidth this is, if several pairs of their zones share it. It is then a resource of its
+    own, beside that of the pair."""
+
+    def _gauges(self, sites: tuple[str, str]) -> list[str]:
+        """Return the names of the gauges that measure this link between two sites: its own, and that of its trunk."""
+        return [" → ".join(ends) for ends in (self.shared_as or sites, self.trunk) if ends]
 
 
 def _latency_text(latency_s: float, estimated_range_s: tuple[float, float] | None) -> str:

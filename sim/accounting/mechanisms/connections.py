@@ -25,7 +25,6 @@ from sim.accounting.resource import (
 from sim.accounting.settings import Edge, with_parameters
 from sim.core.units import ascii_duration, format_size
 from sim.model import CallPolicy, Ideal, Tcp
-from sim.model._bandwidths import bandwidths_bps
 from sim.scenario._resolution.discovery import declared_registries
 
 _BACKOFF_CAPS_S = 10.0, 1.0
@@ -200,13 +199,12 @@ def windows(account: Account) -> Iterator[Resource]:
 
 
 def _ideal_windows(account: Account) -> Iterator[Resource]:
-    """Yield the receive windows of the default transport. Unless it is given, that applies only with a bandwidth."""
-    default_bytes = Tcp().receive_window_bytes if bandwidths_bps(account.model) else math.inf
+    """Yield the receive windows of the default transport. It has none unless one is given."""
 
     def window_bytes(policy: CallPolicy) -> float:
         if not isinstance(policy.transport, Ideal):
             return math.inf
-        return policy.transport.receive_window_bytes or default_bytes
+        return policy.transport.receive_window_bytes or math.inf
 
     for name, edges in account.edges_by_callee(lambda policy: window_bytes(policy) < math.inf):
         endpoints = account.services[name].endpoints if name in account.services else ()

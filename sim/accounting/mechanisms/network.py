@@ -60,7 +60,8 @@ def _delayed_services(account: Account) -> tuple[str, ...]:
 @mechanism(
     "network bandwidth",
     stations=["link"],
-    keys="link.bandwidth link.sharing link.buffer node.bandwidth service.bandwidth service.request service.response",
+    keys="link.bandwidth link.sharing link.buffer node.bandwidth service.bandwidth service.request service.response "
+    "service.forwards_sizes",
 )
 def bandwidth(account: Account) -> Iterator[Resource]:
     busy = {one.name: account.during_harm("link", [one.name]) for one in account.runs[0].gauges if one.kind == "link"}
@@ -85,7 +86,7 @@ def bandwidth(account: Account) -> Iterator[Resource]:
 def _links_behind(account: Account, gauges: Collection[str]) -> list[tuple[str, Mapping[str, Any]]]:
     """Return the declared links that have the bandwidth of one of these gauges."""
     links = account.model.network.links.items()
-    rates_bps = {link.bandwidth_bps for pair, link in links if " → ".join(link.shared_as or pair) in gauges}
+    rates_bps = {link.bandwidth_bps for pair, link in links if any(name in gauges for name in link._gauges(pair))}
     return [one for one in _links_with(account, "bandwidth") if parse_bandwidth(one[1]["bandwidth"]) in rates_bps]
 
 

@@ -12,7 +12,7 @@ from sim.core.distributions import Distribution
 from sim.core.errors import DsimError
 from sim.engine._tables.network import LinkChange, LinkTables, _has_random_delays
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.tables import CAPACITY
+from sim.kernel.state.tables import CAPACITY, annex
 from sim.kernel.transport.packets import RECEIVES, SENDS
 from sim.model import Undo
 
@@ -125,16 +125,25 @@ class NetworkFaults:
         return bool(link.down) != was_down or float(link.slowness) != slowness
 
     def _recompute_bandwidth(self, links: LinkTables, pair: tuple[str, str]) -> None:
-        """Set the rate of a link. If racks share it, it has the lowest that any pair of them has been slowed to."""
+        """Set the rate of a link. If racks share it, it has the lowest that any pair of them has been slowed to.
+
+        A trunk is as fast as the fastest pair of zones on it. So a fault of two regions slows their trunk, and a fault
+        of two zones slows only their own traffic.
+        """
         S = self._tables.state
-        link, factors = S.link[links.rows[pair]], {pair: 1.0}
-        for change in (one for one in links.changes if S.link[links.rows[one.link]].resource == link.resource):
-            factors[change.link] = factors.get(change.link, 1.0) * change.bandwidth_factor
-        bytes_per_s = (self._tables.model.network.links[pair].bandwidth_bps or 0.0) / 8.0 * min(factors.values())
+        link, factors = S.link[links.rows[pair]], _bandwidth_factors(links)
+        bytes_per_s = (self._tables.model.network.links[pair].bandwidth_bps or 0.0) / 8.0
+        rows = S["link"][: len(links.rows)]
+        on_trunk = [link.resource] if link.trunk == NONE else rows["resource"][rows["trunk"] == link.trunk]
+        own_factors = {int(resource): factors.get(int(resource), 1.0) for resource in on_trunk}
+        fastest = max(own_factors.values())
+        for resource, factor in own_factors.items() if link.trunk != NONE else ():
+            annex(S)["resource"]["is_passive"][resource] = factor == fastest
+            self._set_capacity(resource, bytes_per_s * factor)
         if link.station == NONE:
-            self._set_capacity(int(link.resource), bytes_per_s)
+            self._set_capacity(int(link.resource if link.trunk == NONE else link.trunk), bytes_per_s * fastest)
         else:
-            self._set_speed(int(S.instance[link.station].node), bytes_per_s)
+            self._set_speed(int(S.instance[link.station].node), bytes_per_s * fastest)
 
     def _begin_fault(self) -> LinkTables:
         """Count a newly active network fault. At the first one, switch from latency-only delivery to simulated links.
@@ -146,3 +155,15 @@ class NetworkFaults:
         self._in_force += by
         self.changes += 1
         self.is_constant = self._is_steady and self._in_force == 0
+
+
+def _bandwidth_factors(links: LinkTables) -> dict[int, float]:
+    """Return the factor on the bandwidth of each resource that a fault has changed."""
+    by_pair: dict[tuple[str, str], float] = {}
+    for change in links.changes:
+        by_pair[change.link] = by_pair.get(change.link, 1.0) * change.bandwidth_factor
+    by_resource: dict[int, float] = {}
+    for pair, factor in by_pair.items():
+        resource = int(links.state.link[links.rows[pair]].resource)
+        by_resource[resource] = min(by_resource.get(resource, factor), factor)
+    return by_resource

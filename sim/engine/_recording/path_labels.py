@@ -32,6 +32,7 @@ WAITS = {
     kinds.WINDOW: Wait(_waits.BATCH, "window"),
     kinds.NETWORK: Wait(_waits.NETWORK),
     kinds.BANDWIDTH: Wait(_waits.NETWORK, "bandwidth"),
+    kinds.SLOW_START: Wait(_waits.NETWORK, _waits.SLOW_START),
     kinds.NO_RESPONSE: Wait(_waits.NO_RESPONSE),
     kinds.CONNECTION: Wait(_waits.CONNECTION),
     kinds.BACKOFF: Wait(_waits.BACKOFF),
@@ -42,7 +43,7 @@ WAITS = {
     kinds.QUEUE: Wait(_waits.QUEUE),
     kinds.RETRY_DELAY: Wait(_waits.BACKOFF),
 }
-WITH_CALLER = (kinds.NETWORK, kinds.BANDWIDTH, kinds.CONNECTION, kinds.CLIENT_LIMIT)
+WITH_CALLER = (kinds.NETWORK, kinds.BANDWIDTH, kinds.SLOW_START, kinds.CONNECTION, kinds.CLIENT_LIMIT)
 """These waits belong to a pair of services. Their place is the one that is called."""
 INTERRUPTIONS = {
     "timeout": "timed out",

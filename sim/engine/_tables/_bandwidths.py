@@ -46,6 +46,13 @@ class Bandwidths:
         S["network"]["has_transfers"] |= sharing != "first_come"
         return row
 
+    def add_passive(self, ends: LinkEnds, bandwidth_bps: float, buffer_bytes: float | None) -> int:
+        """Return the row of a pair of zones whose bytes all cross a trunk. It limits them only while a fault makes it
+        slower than that."""
+        row = self.add(ends, bandwidth_bps, "fair", buffer_bytes)
+        annex(self._state)["resource"]["is_passive"][row] = 1
+        return row
+
     def add_interfaces(self, model: Model) -> None:
         """Add the interfaces of nodes and instances, whose rows are in the order of the model."""
         nodes = {node.name: node.bandwidth_bps for node in model.nodes}

@@ -62,7 +62,7 @@ def add_transport(S: Any, row: int, transport: Transport) -> None:
     to.initial, to.window = Tcp().initial_window, Tcp().receive_window_bytes
     match transport:
         case Ideal():
-            to.kind, to.segment = IDEAL, Tcp().segment_bytes
+            to.kind, to.segment, to.window = IDEAL, Tcp().segment_bytes, np.inf
             to.resend_least, to.resend_most = transport.resend_s, transport.resend_max_s
             if transport.receive_window_bytes is not None:
                 to.window, to.has_window = np.floor(transport.receive_window_bytes), 1
@@ -138,14 +138,18 @@ class LinkTables:
         for (sender, receiver), link in self.model.network.links.items():
             row = self.rows[sender, receiver] = len(self.rows)
             to = S.link[row]
-            to.receiver, to.station, to.resource = self.sites[receiver], NONE, NONE
+            to.receiver, to.station, to.resource, to.trunk = self.sites[receiver], NONE, NONE, NONE
             to.latency, to.jitter = self.distributions.add(link.latency), self.distributions.add(link.jitter)
             to.loss = to.kept_loss = link.loss
             to.slowness, to.mean_latency = 1.0, _typical_latency_s(link)
             if link.bandwidth_bps is not None:
                 ends = link.shared_as or (sender, receiver)
-                to.resource = bandwidths.add(ends, link.bandwidth_bps, link.sharing, link.buffer_bytes)
-                to.station = bandwidths.stations[ends] if link.sharing == "first_come" else NONE
+                if link.trunk is None:
+                    to.resource = bandwidths.add(ends, link.bandwidth_bps, link.sharing, link.buffer_bytes)
+                else:
+                    to.trunk = bandwidths.add(link.trunk, link.bandwidth_bps, link.sharing, link.buffer_bytes)
+                    to.resource = bandwidths.add_passive(ends, link.bandwidth_bps, link.buffer_bytes)
+                to.station = bandwidths.stations[link.trunk or ends] if link.sharing == "first_come" else NONE
         bandwidths.add_interfaces(self.model)
         self.stations = bandwidths.stations
         add_listeners(S, self.model)

@@ -105,7 +105,7 @@ def _link_attributes(link: Plain) -> dict[str, Any]:
         "loss": link.get("loss", 0.0),
         "bandwidth_bps": link.get("bandwidth_bps") or math.inf,
         **dict.fromkeys(("carried_bps", *LOADS), math.nan),
-        **({"shared_as": tuple(link["shared_as"])} if link.get("shared_as") else {}),
+        **({"shared_as": tuple(shared)} if (shared := link.get("trunk") or link.get("shared_as")) else {}),
     }
 
 

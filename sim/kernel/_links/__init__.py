@@ -13,7 +13,9 @@ throttled until it is gone. So small messages take their share of the capacity, 
 - `timers`: the next event of each transfer.
 - `sharing`: max-min fair rates.
 - `transfers`: the path, window and progress of a transfer.
+- `windows`: the congestion windows of paths without connections.
 - `messages`: start and end the transfers of packets.
+- `backlogs`: whether a large message of TCP is sent as packets or as a transfer.
 - `streams`: replication streams, each of which has at most one transfer at a time.
 - `entry`: the entry points of this compilation unit, which a run without a bandwidth does not load.
 """

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, kernel, void
-from sim.kernel._links import messages, resources, sharing, streams, timers, transfers
+from sim.kernel._links import backlogs, messages, resources, sharing, streams, timers, transfers
 from sim.kernel.state import _link_tables, _payloads, codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import HOOK, state_at
@@ -51,7 +51,7 @@ def handle_link_operation(address, row, key, value, amount, operation):
     """Handle an event or an operation.
 
     - SEND: the packet `row` leaves its sender. The result is 0 if it may depart at once.
-    - START_STREAM: the packet `row` is a large message in a TCP backlog. The result is 1 if it has become a transfer.
+    - START_STREAM: the packet `row` is a large message in a TCP backlog. The result says how it goes on.
     - APPEND: the parcel `row` belongs to the stream `value`. The result has the bits of its wait in seconds.
     - ABORT: the caller of the attempt `row` has stopped waiting for it.
     - SET_CAPACITY: the resource `row` now sends `amount` bytes per second.
@@ -69,7 +69,7 @@ def handle_link_operation(address, row, key, value, amount, operation):
     elif operation == codes._STREAM_FREE:
         streams.resume_stream(S, row)
     elif operation == _link_tables.START_STREAM:
-        result = 1 if messages.start_stream(S, row) else 0
+        result = backlogs.offer_message(S, row)
     elif operation == _link_tables.APPEND:
         result = np.float64(streams.append_to_stream(S, row, value)).view(np.int64)
     elif operation == _link_tables.ABORT:

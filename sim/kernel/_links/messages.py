@@ -7,7 +7,7 @@ import numpy as np
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.core.distributions import sample
-from sim.kernel._links import resources, transfers, usage
+from sim.kernel._links import resources, transfers, usage, windows
 from sim.kernel.replication.messages import peer_row
 from sim.kernel.rpc.latency import network_site
 from sim.kernel.state import _path_codes, codes
@@ -98,22 +98,28 @@ def schedule_departure(S, p, stage, time):
 # Transfers ------------------------------------------------------------------------------------------------------------
 
 
-@kernel(void, STATE, i8)
-def measure_round_trip(S, t):
-    """Set the round-trip time and the loss of a transfer, given its traced path. This traces the way back."""
-    transfer = annex(S).transfer[t]
-    packet, survival, time_s = S.packet[transfer.packet], S.path.survival, S.path.latency_s
-    _routes.trace_path(S, packet.receiver, packet.sender, NONE, NONE, _routes.connection_key(S, transfer.packet))
+@kernel(f8, STATE, i8)
+def path_loss(S, p):
+    """Return the share of segments that a packet's traced path loses, with the faults in force."""
+    packet, survival = S.packet[p], S.path.survival
+    for slot in range(S.impairments if packet.sender != packet.receiver else 0):
+        if packets.impairment_applies(S, slot, packet.sender, packet.receiver):
+            survival *= 1.0 - S.impairment[slot].loss
+    return 1.0 - survival
+
+
+@kernel(f8, STATE, i8)
+def measure_round_trip(S, p):
+    """Return the round-trip time of a packet's traced path, in seconds. This traces the way back."""
+    packet, time_s = S.packet[p], S.path.latency_s
+    _routes.trace_path(S, packet.receiver, packet.sender, NONE, NONE, _routes.connection_key(S, p))
     time_s += S.path.latency_s
     for slot in range(S.impairments if packet.sender != packet.receiver else 0):
         fault, is_outward = S.impairment[slot], packets.impairment_applies(S, slot, packet.sender, packet.receiver)
         directions = int(is_outward) + int(packets.impairment_applies(S, slot, packet.receiver, packet.sender))
-        if is_outward:
-            survival *= 1.0 - fault.loss
         if fault.latency != NONE:
             time_s += directions * sample(S.distribution[fault.latency], distribution_data(S), packet.key, packet.index)
-    transfer.round_trip = 0.0 if S.transport[packet.transport].kind == codes.UDP else time_s
-    transfer.loss = 1.0 - survival
+    return 0.0 if S.transport[packet.transport].kind == codes.UDP else time_s
 
 
 @kernel(i8, STATE, i8, inline=True)
@@ -145,8 +151,8 @@ def route_transfer(S, t):
         if not annex(S).resource[annex(S).path_resource[position]].is_first_come:
             transfers.attach(S, t, annex(S).path_resource[position])
     transfer.capacity, transfer.forwarding = S.path.capacity, _routes.forwarding_time(S, np.inf)
-    transfer.max_window = S.transport[packet.transport].window
-    measure_round_trip(S, t)
+    transfer.max_window, transfer.loss = S.transport[packet.transport].window, path_loss(S, transfer.packet)
+    transfer.round_trip = measure_round_trip(S, transfer.packet)
     is_multiplexed = annex(S).envelope[transfer.packet].is_stream != 0 and S.transport[packet.transport].streams > 1
     if is_multiplexed and transfer.round_trip > 0.0:
         share_connection_window(S, t)
@@ -180,11 +186,16 @@ def end_transfer(S, t):
     transfer = annex(S).transfer[t]
     packet = S.packet[transfer.packet]
     passed_s = max(S.now + transfers.detach(S, t) + transfer.forwarding, transfer.earliest)
+    passed_s, sent_bytes = max(passed_s, transfer.unshared_end), packet.bytes - transfer.left
+    if transfer.path != NONE:
+        window = max(annex(S).path_window[transfer.path].window, transfers.final_window(S, t, sent_bytes))
+        timeout_s = transfer.round_trip + S.transport[packet.transport].resend_least
+        windows.leave_path(S, transfer.path, min(window, transfers.steady_window(S, t)), timeout_s)
     if packet.task != NONE and annex(S).task_transfer[packet.task] == t + 1:
         annex(S).task_transfer[packet.task] = 0
     if annex(S).envelope[transfer.packet].is_stream:
         flow = annex(S).connection[packet.connection].flow[direction_of(S, transfer.packet)]
-        window = min(transfer.window, transfers.steady_window(S, t)) / transfers.segment_bytes(S, t)
+        window = transfers.final_window(S, t, sent_bytes) / transfers.segment_bytes(S, t)
         flow.window, flow.busy = max(window, 1.0), S.now
         if flow.window_resource and annex(S).resource[flow.window_resource - 1].count == 0:
             free_row(S.resources, annex(S).resource, flow.window_resource - 1)
@@ -199,9 +210,9 @@ def end_transfer(S, t):
 def complete_transfer(S, t):
     p = annex(S).transfer[t].packet
     passed_s = end_transfer(S, t)
-    schedule_departure(
-        S, p, TRANSFERRED, S.now if annex(S).envelope[p].is_stream else passed_s
-    )  # its rest waits itself
+    packets._trace_wait(S, p, _path_codes.BANDWIDTH)
+    # The last window of a stream waits in the buffers as packets.
+    schedule_departure(S, p, TRANSFERRED, S.now if annex(S).envelope[p].is_stream else passed_s)
 
 
 @kernel(void, STATE, i8)
@@ -273,6 +284,59 @@ def is_crowded_out(S, p, first_bytes):
     return max(first_bytes, rules.segment) * resources.crowded_byte_s(S) > rules.resend_least * windows * windows
 
 
+@kernel(f8, STATE, i8, f8)
+def pacing_s(S, p, size_bytes):
+    """Return the seconds until the rate limit of a packet's call has let these bytes pass. The packets into which TCP
+    has split a message pass one after the other."""
+    packet, max_rate = S.packet[p], annex(S).envelope[p].max_rate
+    if packet.connection == NONE or max_rate == np.inf or size_bytes == 0.0:
+        return size_bytes / max_rate
+    annex(S).task_paced[packet.task] = max(annex(S).task_paced[packet.task], S.now) + size_bytes / max_rate
+    return annex(S).task_paced[packet.task] - S.now
+
+
+@kernel(void, STATE, i8, f8)
+def use_path_window(S, t, first_bytes):
+    """Let a new transfer without a connection start from the window of its path. A retransmission starts slowly."""
+    transfer = annex(S).transfer[t]
+    packet = S.packet[transfer.packet]
+    transfer.path = windows.join_path(S, transfer.packet)
+    if transfer.path != NONE and packet.tries == 0:
+        window = min(annex(S).path_window[transfer.path].window, S.transport[packet.transport].window)
+        if window > transfer.window:
+            transfer.window, transfer.burst = window, window - first_bytes
+
+
+@kernel(b1, STATE, i8, f8)
+def pass_resources(S, p, first_bytes):
+    """Queue the first bytes of a packet on its traced path, and start a transfer for the rest. Return False if it can
+    depart at once."""
+    packet = S.packet[p]
+    has_path_window = packet.connection == NONE and S.transport[packet.transport].kind != codes.UDP
+    has_rest = first_bytes < packet.bytes and not is_turned_away(S, p) and transfers.has_room_for_path(S)
+    buffers_s = resources.enqueue_on_path(S, first_bytes, has_rest)
+    queueing_s = max(buffers_s - first_bytes / S.path.capacity, 0.0)
+    first_s = buffers_s + _routes.forwarding_time(S, first_bytes)
+    passed_s = S.now + max(first_s, queueing_s + pacing_s(S, p, packet.bytes if has_rest else first_bytes))
+    if has_rest:
+        t = start_transfer(S, p, packet.bytes - first_bytes, _routes.first_window_bytes(S, packet.transport))
+        transfer = annex(S).transfer[t]
+        transfer.earliest, transfer.unshared_end = passed_s, S.now + first_s if queueing_s > 0.0 else 0.0
+        if has_path_window:
+            use_path_window(S, t, first_bytes)
+        route_transfer(S, t)
+        return True
+    if has_path_window and packet.bytes > 0.0:
+        windows.keep_path_busy(S, p)
+    if passed_s == S.now:
+        return False
+    if packet.connection != NONE and packet.kind <= codes.RESPONSE:
+        annex(S).connection[packet.connection].flow[direction_of(S, p)].queued_until = passed_s
+    packets._trace_wait(S, p, _path_codes.BANDWIDTH)
+    schedule_departure(S, p, WAITED, passed_s)
+    return True
+
+
 @kernel(b1, STATE, i8)
 def send(S, p):
     """Pass a packet through the shared resources of its path. Return False if there are none, so that it can depart.
@@ -295,7 +359,7 @@ def send(S, p):
     if first_bytes < packet.bytes and is_shared(S, p) and lacks_acknowledgements(S, p):
         packets.lose_packet(S, p)
         return True
-    if resources.settle_path(S) and packet.bytes > 0.0:
+    if resources.settle_path(S) > 1.0 and packet.bytes > 0.0:
         if S.transport[packet.transport].kind != codes.UDP and is_crowded_out(S, p, first_bytes):
             # Without a random delay, the messages of a burst would collide again at each retransmission.
             packet.sent += uniform(packets.hop_random_key(S, p), JITTER_WORD) * packets.retransmission_timeout(S, p)
@@ -309,42 +373,7 @@ def send(S, p):
         first_bytes = 0.0
     if packet.bytes > 0.0:
         usage.charge_message(S, envelope.owner, packet.bytes, first_bytes)
-    if not is_shared(S, p):
-        return False
-    has_rest = first_bytes < packet.bytes and not is_turned_away(S, p) and transfers.has_room_for_path(S)
-    passed_s = resources.enqueue_on_path(S, first_bytes, has_rest) + _routes.forwarding_time(S, first_bytes)
-    passed_s = S.now + max(passed_s, (packet.bytes if has_rest else first_bytes) / envelope.max_rate)
-    if passed_s == S.now and not has_rest:
-        return False
-    packets._trace_wait(S, p, _path_codes.BANDWIDTH)
-    if has_rest:
-        t = start_transfer(S, p, packet.bytes - first_bytes, _routes.first_window_bytes(S, packet.transport))
-        annex(S).transfer[t].earliest = passed_s
-        route_transfer(S, t)
-    else:
-        schedule_departure(S, p, WAITED, passed_s)
-    return True
-
-
-@kernel(b1, STATE, i8)
-def start_stream(S, p):
-    """Turn a message in a TCP connection's backlog into a transfer, if its path is shared and works. Its last window
-    returns to the backlog afterwards. Return whether it is a transfer now."""
-    packet, envelope = S.packet[p], annex(S).envelope[p]
-    address_packet(S, p)
-    if not trace_packet_path(S, p) or not is_shared(S, p) or S.path.first_come_byte_s > 0.0:
-        return False
-    if is_receiver_gone(S, p) or lacks_acknowledgements(S, p) or not transfers.has_room_for_path(S):
-        return False
-    rules, last_bytes = S.transport[packet.transport], _routes.first_window_bytes(S, packet.transport)
-    flow = annex(S).connection[packet.connection].flow[direction_of(S, p)]
-    envelope.is_stream = 1
-    t = start_transfer(S, p, packet.bytes - last_bytes, min(flow.window * rules.segment, rules.window))
-    transfer = annex(S).transfer[t]
-    transfer.is_warm = flow.window != rules.initial
-    if transfer.window > last_bytes and S.path.survival == 1.0:
-        transfer.is_bursting = 1
-        transfer.grows = S.now + (transfer.window - last_bytes) / min(S.path.capacity, envelope.max_rate)
-    packets._trace_wait(S, p, _path_codes.BANDWIDTH)
-    route_transfer(S, t)
-    return True
+    if is_shared(S, p):
+        return pass_resources(S, p, first_bytes)
+    resources.enqueue_on_path(S, packet.bytes, False)  # for the gauge of a pair of zones beside a `first_come` trunk
+    return False

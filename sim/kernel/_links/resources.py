@@ -60,7 +60,7 @@ def check_backlog(S, r):
     Each message in the backlog then counts as much as a transfer, so neither kind starves the other.
     """
     resource = annex(S).resource[r]
-    if resource.yielded > 0.0 or resource.count == 0 or resource.station == NONE:
+    if resource.yielded > 0.0 or resource.count == 0 or resource.station == NONE or resource.is_passive:
         return
     if resource.backlog > (1.0 - STANDING_SHARE) * resource.buffer:
         messages = resource.backlog / max(resource.packet_bytes, 1.0)
@@ -111,7 +111,8 @@ def enqueue_on_path(S, size_bytes, has_transfer):
         own_standing_s = standing_queue_s(S, r) if resource.count else 0.0
         resource.backlog += size_bytes
         backlog_s = resource.backlog / resource.capacity
-        longest_s, standing_s = max(longest_s, backlog_s), standing_s + own_standing_s
+        if not resource.is_passive:
+            longest_s, standing_s = max(longest_s, backlog_s), standing_s + own_standing_s
         if size_bytes > 0.0 and not has_transfer:
             resource.present_area += backlog_s + own_standing_s
             resource.waiting_area += backlog_s + own_standing_s - size_bytes / resource.capacity
@@ -122,15 +123,16 @@ def enqueue_on_path(S, size_bytes, has_transfer):
     return longest_s + standing_s
 
 
-@kernel(i8, STATE)
+@kernel(f8, STATE)
 def settle_path(S):
-    """Settle the resources of the traced path, and return whether the buffer of one of them is full."""
-    is_full = 0
+    """Settle the resources of the traced path, and return the largest share of a buffer that a backlog fills."""
+    filled = 0.0
     for position in range(S.path.length):
         resource = annex(S).resource[annex(S).path_resource[position]]
         settle(resource, S.now)
-        is_full |= resource.backlog > resource.buffer
-    return is_full
+        if not resource.is_passive:
+            filled = max(filled, resource.backlog / resource.buffer)
+    return filled
 
 
 @kernel(f8, STATE)

@@ -62,7 +62,7 @@ def set_rate(S, t, rate):
 
 @kernel(f8, RESOURCE, inline=True)
 def available_rate(resource):
-    return resource.capacity * (1.0 - resource.yielded)
+    return np.inf if resource.is_passive else resource.capacity * (1.0 - resource.yielded)
 
 
 @kernel(b1, STATE, RESOURCE, inline=True)

@@ -43,6 +43,9 @@ def reschedule(S, t):
     """Set the next event of a transfer whose progress is up to date."""
     transfer = annex(S).transfer[t]
     transfer.ends = S.now + transfer.left / transfer.rate if transfer.rate > 0.0 else np.inf
+    if transfer.burst > 0.0:
+        unsent = max(transfer.burst - (transfer.size - transfer.left), 0.0)
+        transfer.grows = S.now + unsent / transfer.rate if transfer.rate > 0.0 and unsent < transfer.left else np.inf
     due = min(transfer.ends, min(transfer.grows, transfer.expires))
     if due != transfer.due:
         transfer.due = due

@@ -1,8 +1,9 @@
 """The path, the window and the progress of a transfer.
 
-It sends one window per round trip. In slow start that doubles each round trip, until it exceeds what the path can carry
-or the first loss is expected. From then on it is the receive window, or on a lossy path sqrt(3 / 2p) segments (Mathis,
-Semke, Mahdavi & Ott, CCR 27(3), 1997), if that is less. Protocol headers and acknowledgements use no bandwidth.
+It first sends the window that its connection or its path already has, as a burst. Then it sends one window per round
+trip. In slow start that doubles each round trip, until it exceeds what the path can carry or the first loss is
+expected. From then on it is the receive window, or on a lossy path sqrt(3 / 2p) segments (Mathis, Semke, Mahdavi & Ott,
+CCR 27(3), 1997), if that is less. Protocol headers and acknowledgements use no bandwidth.
 """
 
 from __future__ import annotations
@@ -15,11 +16,13 @@ from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel._links import timers, usage
 from sim.kernel._links.resources import mark_dirty, settle
 from sim.kernel._links.sharing import advance, allowed_rate, set_rate
-from sim.kernel.state._link_tables import MAX_TRANSFERS
+from sim.kernel.state import _path_codes
+from sim.kernel.state._link_tables import MAX_TRANSFERS, TRANSFER
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.rows import allocate_row, free_row
 from sim.kernel.state.tables import CAPACITY, STATE, annex
+from sim.kernel.transport import packets
 
 TRANSFER_LIMIT, CROSSINGS = min(MAX_TRANSFERS, CAPACITY["transfer"]), CAPACITY["crossing"]
 MATHIS_FACTOR = 1.5
@@ -44,9 +47,10 @@ def new_transfer(S, p, size_bytes, window_bytes):
     """Allocate the transfer of a packet. It has no path yet."""
     t = allocate_row(S.transfers, annex(S).transfer)
     transfer = annex(S).transfer[t]
-    transfer.packet, transfer.crossings, transfer.is_bursting, transfer.is_warm = p, NONE, 0, 0
+    transfer.packet, transfer.crossings, transfer.path, transfer.is_warm = p, NONE, NONE, 0
     transfer.size = transfer.left = size_bytes
     transfer.rate = transfer.charged = transfer.earliest = 0.0
+    transfer.burst = transfer.unshared_end = transfer.timed = 0.0
     transfer.updated, transfer.window = S.now, window_bytes
     transfer.grows = transfer.expires = np.inf
     annex(S).envelope[p].transfer = t + 1
@@ -82,11 +86,26 @@ def charge_progress(S, t):
     transfer.charged = sent
 
 
+@kernel(void, TRANSFER, inline=True)
+def add_unshared_time(transfer):
+    """Add the time that the bytes since the last call would have needed on an idle path. Call this before the limit
+    changes.
+
+    A transfer that a window or a rate limits loses nothing by sharing a link, but all its bytes still come later by the
+    wait in the buffers.
+    """
+    sent = transfer.size - transfer.left
+    if transfer.unshared_end > 0.0 and sent > transfer.timed:
+        transfer.unshared_end += (sent - transfer.timed) / min(transfer.limit, transfer.capacity)
+        transfer.timed = sent
+
+
 @kernel(f8, STATE, i8)
 def detach(S, t):
     """Take a transfer off its path. Return the seconds for which its last byte still waits behind backlogs."""
     transfer = annex(S).transfer[t]
     advance(transfer, S.now)
+    add_unshared_time(transfer)
     charge_progress(S, t)
     wait_s = 0.0
     while transfer.crossings != NONE:
@@ -94,7 +113,8 @@ def detach(S, t):
         r = annex(S).crossing[c].resource
         resource = annex(S).resource[r]
         settle(resource, S.now)
-        wait_s = max(wait_s, resource.backlog / resource.capacity)
+        if not resource.is_passive:
+            wait_s = max(wait_s, resource.backlog / resource.capacity)
         resource.count -= 1
         resource.load -= transfer.rate
         if resource.count == 0:
@@ -129,30 +149,58 @@ def steady_window(S, t):
     return min(transfer.max_window, segment_bytes(S, t) * math.sqrt(MATHIS_FACTOR / transfer.loss))
 
 
+@kernel(f8, STATE, i8, inline=True)
+def useful_window(S, t):
+    """Return the window in bytes beyond which a transfer gets no faster."""
+    transfer = annex(S).transfer[t]
+    max_rate = annex(S).envelope[transfer.packet].max_rate
+    if transfer.round_trip == 0.0:
+        return 0.0
+    return min(transfer.max_window, transfer.round_trip * min(transfer.capacity, max_rate))
+
+
+@kernel(f8, STATE, i8, f8)
+def final_window(S, t, message_bytes):
+    """Return the window that a transfer leaves to the next message, once all its bytes are acknowledged.
+
+    As in `sim.kernel.transport.congestion.grow_window`, each acknowledged byte adds one to a window of which the sender
+    uses at least half.
+    """
+    window = annex(S).transfer[t].window
+    grown = min(min(window + message_bytes, 2.0 * message_bytes), useful_window(S, t))
+    return min(max(window, grown), steady_window(S, t))
+
+
 @kernel(void, STATE, i8)
 def apply_window(S, t):
     """Set a transfer's limit from its window, plan the next round of slow start, and take the rate that is free."""
     transfer = annex(S).transfer[t]
     advance(transfer, S.now)
+    add_unshared_time(transfer)
     max_rate = annex(S).envelope[transfer.packet].max_rate
     # With a limit equal to the capacity, no resource would count as the bottleneck, and none would have a queue.
     transfer.limit = min(min(max_rate, 2.0 * transfer.capacity), UNLIMITED_RATE)
-    if transfer.round_trip > 0.0 and not transfer.is_bursting:
-        useful_window = min(transfer.max_window, transfer.round_trip * min(transfer.capacity, max_rate))
+    is_growing = False
+    if transfer.round_trip > 0.0 and transfer.burst == 0.0:
         lost_bytes = (transfer.size - transfer.left) * transfer.loss
         expects_loss = lost_bytes >= segment_bytes(S, t) or (transfer.is_warm != 0 and transfer.loss > 0.0)
-        is_growing = transfer.window < useful_window and not expects_loss
+        is_growing = transfer.window < useful_window(S, t) and not expects_loss
         transfer.grows = min(transfer.grows, S.now + transfer.round_trip) if is_growing else np.inf
         window = transfer.window if is_growing else steady_window(S, t)
         transfer.limit = min(transfer.limit, window / transfer.round_trip)
     set_rate(S, t, allowed_rate(S, t, NONE))
+    is_slow_start = is_growing and transfer.path != NONE and transfer.rate == transfer.limit
+    packets._trace_wait(S, transfer.packet, _path_codes.SLOW_START if is_slow_start else _path_codes.BANDWIDTH)
 
 
 @kernel(void, STATE, i8)
 def grow_window(S, t):
     """End a round of slow start, or the burst before it."""
     transfer = annex(S).transfer[t]
-    if not transfer.is_bursting:
+    if transfer.burst == 0.0:
         transfer.window *= 2.0
-    transfer.is_bursting, transfer.grows = 0, np.inf
+    if transfer.path != NONE:
+        path = annex(S).path_window[transfer.path]
+        path.window = max(path.window, min(transfer.window, steady_window(S, t)))
+    transfer.burst, transfer.grows = 0.0, np.inf
     apply_window(S, t)

@@ -11,6 +11,10 @@ TIMER_STACK = 64
 SEND, START_STREAM, ABORT, REVIEW, SET_CAPACITY, READ_GAUGES, APPEND = range(32, 39)
 """Operations of the unit; `sim.kernel._links.entry` describes them."""
 
+AS_PACKETS, AS_TRANSFER, AFTER_DEPARTURE = range(3)
+"""How a large message in a TCP backlog goes on: its window is sent as packets; it has become a transfer; or it waits
+until a packet of its connection has left the buffers."""
+
 WAITED, TRANSFERRED, INTERRUPTED = range(3)
 """What has happened to a packet before its departure: it has waited in buffers; its transfer is complete; or its
 transfer has lost its path."""
@@ -49,6 +53,7 @@ RESOURCE = row(
     ("last", "i4"),
     ("next_dirty", "i4"),  # 1 + the next resource; 0: none
     ("is_dirty", "i4"),
+    ("is_passive", "i4"),  # 1: it only measures its bytes, because all of them cross a trunk that is no faster
     ("opposite", "i4"),  # 1 + the resource of the other direction; 0: none
     ("yielded", "f8"),  # the share of its capacity that its transfers leave to its backlog for now
     ("packet_bytes", "f8"),  # the moving average of what each message adds to its backlog
@@ -73,7 +78,7 @@ TRANSFER = row(
     ("packet", "i4"),
     ("crossings", "i4"),  # the first
     ("position", "i4"),  # in `transfer_heap`
-    ("is_bursting", "i4"),  # 1: it sends the window that its connection had at its start
+    ("path", "i4"),  # its row in `path_window`; -1: none
     ("is_warm", "i4"),  # 1: its connection has sent before, and so has had the losses of its path
     ("sender_deaths", "i4"),  # of the sending process at its start
     ("rate", "f8"),  # bytes/s
@@ -86,6 +91,10 @@ TRANSFER = row(
     ("expires", "f8"),
     ("size", "f8"),  # bytes
     ("charged", "f8"),  # bytes that have been charged to its owner
+    (
+        "burst",
+        "f8",
+    ),  # bytes that it sends at once, because its connection or path had such a window; 0: it is past them
     ("window", "f8"),  # bytes, in slow start
     ("max_window", "f8"),  # bytes
     ("loss", "f8"),  # of a segment on its path
@@ -93,7 +102,18 @@ TRANSFER = row(
     ("capacity", "f8"),  # bytes/s of its slowest resource
     ("forwarding", "f8"),  # s that its last segment takes at the other resources
     ("earliest", "f8"),  # s, when its first window will have passed the buffers
+    ("unshared_end", "f8"),  # s, when `timed` bytes would be through, had only the buffers delayed it; 0: they did not
+    ("timed", "f8"),  # bytes
 )
+
+PATH_WINDOW = row(
+    ("key", "u8"),  # hash of its sender and receiver; 0: the row was never used
+    ("transfers", "i8"),  # in progress
+    ("window", "f8"),  # bytes; 0: the initial window
+    ("last_sent", "f8"),  # s
+    ("timeout_s", "f8"),  # the idle time after which it loses its window
+)
+"""The congestion window of a path without connections (`sim.kernel._links.windows`)."""
 
 CROSSING = row(
     ("transfer", "i4"),
@@ -146,6 +166,7 @@ EDGE_MESSAGES = row(
     ("request_sizes", "i4"),  # 1 + a distribution; 0: the size is fixed
     ("response_sizes", "i4"),
     ("is_unbuffered", "i4"),  # 1: its handler transfers all but the first window of each message
+    ("is_forwarded", "i4"),  # 1: its caller is a proxy, which passes the sizes of its messages on
 )
 
 DISK_JOB = row(

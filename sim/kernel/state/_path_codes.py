@@ -48,6 +48,7 @@ UNSAMPLED = 1
     WINDOW,
     NETWORK,  # from here on, the subject is an edge
     BANDWIDTH,
+    SLOW_START,
     NO_RESPONSE,
     CONNECTION,
     BACKOFF,
@@ -59,4 +60,4 @@ UNSAMPLED = 1
     RETRY_DELAY,
     FAILED_ATTEMPT,  # only failures have the last two
     UNSENT_ATTEMPT,
-) = range(1, 28)
+) = range(1, 29)

@@ -84,10 +84,23 @@ def return_from_branch(S, row, succeeded):
         pass_result(annex(S).task_payload[row], parent, True)
 
 
+@kernel(i8, STATE, i8)
+def attempt_before_proxies(S, row):
+    """Return the attempt that proxies have forwarded as this one, or this one if its caller is no proxy."""
+    while annex(S).edge_messages[S.task[row].edge].is_forwarded and S.task[row].call != NONE:
+        handler = S.call[S.task[row].call].task
+        while handler != NONE and S.task[handler].edge == NONE:  # a branch
+            handler = S.task[handler].parent
+        if handler == NONE:
+            break
+        row = handler
+    return row
+
+
 @kernel(f8, STATE, i8, i8, u8)
 def drawn_bytes(S, row, distribution, salt):
-    """Return a size from a distribution. All attempts of a call have the same."""
-    task = S.task[row]
+    """Return a size from a distribution. All attempts of a call have the same, on both sides of a proxy."""
+    task = S.task[attempt_before_proxies(S, row)]
     return max(sample(S.distribution[distribution], distribution_data(S), derive(task.kept, salt), task.index), 1.0)
 
 

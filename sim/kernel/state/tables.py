@@ -350,6 +350,8 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "envelope": (_link_tables.ENVELOPE, TABLES["packet"][1]),
     "peer_stream": (_link_tables.PEER_STREAM, TABLES["peer"][1]),
     "task_transfer": ("i4", TASKS),  # 1 + the transfer of its request or response; 0: none
+    "task_paced": ("f8", TASKS),  # s, when its rate limit has let the packets of its message pass that TCP has sent
+    "path_window": (_link_tables.PATH_WINDOW, 1 << 16),
     "edge_messages": (_link_tables.EDGE_MESSAGES, TABLES["edge"][1]),
     "disk_job": (_link_tables.DISK_JOB, TASKS),
 }

@@ -8,6 +8,7 @@ LINK = row(
     ("receiver", "i4"),  # site at its end
     ("station", "i4"),  # instance row that queues its packets if it is `first_come`; -1
     ("resource", "i4"),  # -1: no bound on its bandwidth
+    ("trunk", "i4"),  # the resource that it shares with the other links between two regions; -1: none
     ("latency", "i4"),  # distributions; -1: none
     ("jitter", "i4"),
     ("down", "i4"),  # faults in force
@@ -129,6 +130,7 @@ FLOW = row(
     ("flight", "f8"),  # bytes sent and not acknowledged
     ("cut", "f8"),  # s, when the window was last cut
     ("busy", "f8"),  # s, when something was last sent
+    ("queued_until", "f8"),  # s, when its last packet leaves the buffers of its path
     ("torn", "i4"),  # 1: an undelivered packet was abandoned, so later data is discarded
     ("window_resource", "i4"),  # 1 + the resource through which its transfers share the window; 0: none
     ("smooth", "f8"),  # s, smoothed round trip; 0: not measured yet

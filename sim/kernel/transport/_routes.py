@@ -66,7 +66,7 @@ def add_to_path(S, r):
     path.length += 1
     if resource.is_first_come:
         path.first_come_byte_s += 1.0 / S.node[S.instance[resource.station].node].speed
-    else:
+    elif not resource.is_passive:
         path.byte_s += 1.0 / resource.capacity
         path.capacity = min(path.capacity, resource.capacity)
 
@@ -99,6 +99,8 @@ def trace_path(S, sender, receiver, sender_instance, receiver_instance, key):
         path.survival *= 1.0 - link.loss
         if link.resource != NONE:
             add_to_path(S, link.resource)
+        if link.trunk != NONE:
+            add_to_path(S, link.trunk)
         site = NONE if link.receiver == goal else link.receiver
     add_interfaces(S, receiver, receiver_instance, INBOUND)
 

@@ -261,7 +261,10 @@ def _depart(S, p):
     elif envelope.stage == _link_tables.INTERRUPTED:
         packets.lose_packet(S, p)
     else:
+        c, kind = packet.connection, packet.kind
         packets.enter_link(S, p)
+        if c != NONE and kind <= codes.RESPONSE and annex(S).connection[c].state == codes.OPEN:
+            streams.send_backlog(S, c, streams.OUT if kind == codes.REQUEST else streams.BACK)
 
 
 TRANSPORT_UNIT = CompilationUnit("wire")

@@ -389,10 +389,10 @@ def _start_at_sender(S, p):
     packet.sent = S.now
 
 
-@kernel(b1, STATE, i8, i8, inline=True)
+@kernel(i8, STATE, i8, i8, inline=True)
 def _hand_to_links(S, operation, p):
-    """Offer a packet to the model of bandwidth, and return whether that has taken it."""
-    return S.links_unit != 0 and call_by_address(S.links_unit, address_of(S), p, np.uint64(0), 0, 0.0, operation) != 0
+    """Offer a packet to the model of bandwidth, and return its answer: 0 if it has left the packet alone."""
+    return call_by_address(S.links_unit, address_of(S), p, np.uint64(0), 0, 0.0, operation) if S.links_unit else 0
 
 
 @kernel(void, STATE, i8)

@@ -53,6 +53,8 @@ def new_message(S, row, kind):
     is_unbuffered = S.links_unit != 0 and annex(S).edge_messages[task.edge].is_unbuffered != 0
     if is_unbuffered and (kind == codes.REQUEST or task.result == OK):
         S.packet[p].bytes = min(S.packet[p].bytes, _routes.first_window_bytes(S, transport))
+    if S.links_unit and annex(S).edge_messages[task.edge].max_rate > 0.0:
+        annex(S).task_paced[row] = S.now
     S.packet[p].task = row
     S.packet[p].task_generation = task.generation
     packets.count_segments(S, p, transport)
@@ -138,12 +140,15 @@ def clear_backlog(S, c, direction):
         drop_backlog_head(S, c, direction)
 
 
-@kernel(b1, STATE, i8)
-def _start_transfer(S, p):
-    """Try to send all but the last window of a large message as a transfer, which later messages can overtake."""
+@kernel(i8, STATE, i8)
+def _offer_to_links(S, p):
+    """Return how a message goes on (`_link_tables.AS_PACKETS` …). All but the last window of a large one may become a
+    transfer, which later messages can overtake."""
     c = S.packet[p].connection
+    if not S.links_unit or S.packet[p].bytes <= _routes.first_window_bytes(S, S.packet[p].transport):
+        return _link_tables.AS_PACKETS
     if follows_abandoned_packet(S, p) or (S.packet[p].kind == codes.REQUEST and is_server_gone(S, c)):
-        return False
+        return _link_tables.AS_PACKETS
     return packets._hand_to_links(S, _link_tables.START_STREAM, p)
 
 
@@ -162,7 +167,10 @@ def send_backlog(S, c, direction):
         if packet.begun == 0 and S.task[packet.task].call == NONE:
             drop_backlog_head(S, c, direction)
             continue
-        if S.links_unit and packet.bytes > _routes.first_window_bytes(S, packet.transport) and _start_transfer(S, p):
+        sending = _offer_to_links(S, p)
+        if sending == _link_tables.AFTER_DEPARTURE:
+            return
+        if sending == _link_tables.AS_TRANSFER:
             take_message(flow, S.packet)
             continue
         piece = min(room, MAX_SEGMENTS * rules.segment)

@@ -7,6 +7,7 @@
 - `sites`: The locations of nodes and clients, and the network between them: zones and racks, or the vertices of a
   graph.
 - `network`: Resolve a network of zones and racks into sites and the links between them.
+- `trunks`: Let the pairs of zones of two regions share the bandwidth between these regions.
 - `vertices`: Resolve a network that is a graph: assign vertices to nodes, and check that every caller can reach its
   callees.
 - `resources`: Validate the use of disks, memory and clocks by services against what their nodes have.

@@ -12,6 +12,7 @@ from sim.model.forms.base import MistakeError, inside, unknown
 from sim.scenario._infrastructure.distances import geographic_links
 from sim.scenario._infrastructure.regions import edge_zone, managed_zone
 from sim.scenario._infrastructure.sites import NodePosition, Sites, node_zones
+from sim.scenario._infrastructure.trunks import on_trunk, with_named_trunks
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.links import BetweenForm, merge_link_layers
 from sim.scenario._sections.machines import DEFAULT_ZONE, PoolForm
@@ -101,7 +102,7 @@ class ZoneSites(Sites):
         if network.locations or network.matrix:
             areas = {site: (zone, *filter(None, [self.region_of.get(zone)])) for site, zone in site_zones.items()}
             links |= geographic_links(network, areas, links, explicit, self.findings)
-        links = self._with_shared_bandwidths(links | explicit, site_zones, explicit)
+        links = with_named_trunks(self._with_shared_bandwidths(links | explicit, site_zones, explicit))
         same_node = network.same_node.latency if network.same_node else None
         return Network(links, same_node, sites=self._located_sites(site_zones))
 
@@ -136,7 +137,10 @@ class ZoneSites(Sites):
         sites = sorted(site_zones) if declared else []
         for sender, receiver in product(sites, sites):
             kind = next((kind for kind in self._link_kinds(sender, receiver, site_zones) if kind in declared), None)
-            if kind is not None:
+            if kind == "across_regions":
+                regions = self.region_of[site_zones[sender]], self.region_of[site_zones[receiver]]
+                links[sender, receiver] = on_trunk(declared[kind], regions)
+            elif kind is not None:
                 links[sender, receiver] = declared[kind]
         return links
 
@@ -149,7 +153,8 @@ class ZoneSites(Sites):
         for region in regions:
             sites[region] = [site for site in sorted(site_zones) if self.region_of.get(site_zones[site]) == region]
         for name in (sites.keys() - regions) & self.form.network.regions.keys():  # a zone named like its region
-            sites[name] += [*sites.get(edge_zone(name), ()), *sites.get(managed_zone(name), ())]
+            others = edge_zone(name), managed_zone(name), clients_site(name)
+            sites[name] += [site for zone in others for site in sites.get(zone, ())]
         given: set[tuple[str, str]] = set()
         for between in self.form.network.between:
             self._check_between(between, given, regions)
@@ -157,7 +162,10 @@ class ZoneSites(Sites):
         entries = [(pair, between) for between in self.form.network.between for pair in between.pairs()]
         links: dict[tuple[str, str], Link] = {}
         for (sender, receiver), between in sorted(entries, key=lambda entry: -len(regions.intersection(entry[0]))):
-            links |= dict.fromkeys(product(sites.get(sender, ()), sites.get(receiver, ())), merge_link_layers(between))
+            link = merge_link_layers(between)
+            if sender != receiver and self.form.network.regions.keys() & {sender, receiver}:
+                link = on_trunk(link, (sender, receiver))
+            links |= dict.fromkeys(product(sites.get(sender, ()), sites.get(receiver, ())), link)
         return links
 
     def _link_kinds(self, sender: str, receiver: str, site_zones: dict[str, str]) -> tuple[str, ...]:

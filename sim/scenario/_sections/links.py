@@ -85,7 +85,9 @@ class SameNodeForm(Form):
 class BetweenForm(EndsForm, LinkForm):
     shape = "a mapping such as {zones: [a, b], latency: 5ms}"
 
-    zones: Names | None = declare_optional("the two zones; applies in both directions", "[a, b]")
+    also: ClassVar = {"regions": "zones"}
+
+    zones: Names | None = declare_optional("the two zones or regions; applies in both directions", "[a, b]")
     from_: Identifier | None = declare_optional("one way: the sender", "a", alias="from")
     to: Identifier | None = declare_optional("one way: the receiver", "b")
 

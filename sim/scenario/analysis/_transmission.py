@@ -1,5 +1,6 @@
-"""Compute the time that bandwidths and windows add to one message on an idle path, as `sim.kernel._links` does.
+"""Compute the time that bandwidths and windows add to one message that has its path to itself.
 
+The path is taken to be in steady use, so that it needs no slow start (`sim.kernel._links.windows`).
 Fairly shared links and interfaces carry a message at the same time, so the slowest one decides, and each other one adds
 the time of a segment. A `first_come` link stores and forwards the whole message.
 """
@@ -43,7 +44,7 @@ def transmission_s(path: IdlePath, size_bytes: float, policy: CallPolicy) -> np.
     if isinstance(policy.transport, Ideal) and size_bytes > (first_bytes := first_window_bytes(policy)):
         s_per_byte = np.maximum(path.slowest_s_per_byte, call_s_per_byte)
         window_bytes = policy.transport.receive_window_bytes
-        rest_s = _windowed_s(path, size_bytes - first_bytes, s_per_byte, first_bytes, window_bytes)
+        rest_s = _windowed_s(path, size_bytes, s_per_byte, first_bytes, window_bytes)
         sending_s = np.where((s_per_byte > 0.0) | (window_bytes is not None), np.maximum(sending_s, rest_s), sending_s)
     forwarding_s = min(size_bytes, DEFAULTS.segment_bytes) * (path.fair_s_per_byte - path.slowest_s_per_byte)
     shared_s = np.maximum(sending_s + forwarding_s, size_bytes * call_s_per_byte)
@@ -53,16 +54,10 @@ def transmission_s(path: IdlePath, size_bytes: float, policy: CallPolicy) -> np.
 def _windowed_s(
     path: IdlePath, size_bytes: float, s_per_byte: np.ndarray, first_bytes: float, window_bytes: float | None
 ) -> np.ndarray:
-    """Return the duration of a transfer that sends one window per round trip. The window starts at `first_bytes`, and
-    doubles until it fills the path or the receive window, or until a loss is expected."""
-    window_bytes, round_trip_s = window_bytes or DEFAULTS.receive_window_bytes, path.round_trip_s
-    with np.errstate(divide="ignore", invalid="ignore", over="ignore"):
-        useful_bytes = np.fmin(window_bytes, round_trip_s / s_per_byte)
-        rounds_to_fill = np.ceil(np.log2(np.maximum(useful_bytes / first_bytes, 1.0)))
-        rounds_to_loss = np.ceil(np.log2(DEFAULTS.segment_bytes / path.loss / first_bytes + 1.0))
-        steady_bytes = np.minimum(window_bytes, DEFAULTS.segment_bytes * np.sqrt(MATHIS_FACTOR / path.loss))
-    growing_rounds = np.minimum(rounds_to_fill, rounds_to_loss)
-    rounds = np.minimum(growing_rounds, np.floor(np.log2(size_bytes / first_bytes + 1.0)))
-    left_bytes = size_bytes - first_bytes * (2.0**rounds - 1.0)
-    last_window_bytes = np.where(rounds < growing_rounds, first_bytes * 2.0**rounds, steady_bytes)
-    return np.asarray(rounds * round_trip_s + left_bytes * np.maximum(s_per_byte, round_trip_s / last_window_bytes))
+    """Return the duration of the transfer after a message's `first_bytes`. It sends the rest of a window as a burst,
+    and then one window per round trip. The window is the receive window, or what the losses of the path allow."""
+    with np.errstate(divide="ignore"):
+        steady_bytes = np.minimum(window_bytes or np.inf, DEFAULTS.segment_bytes * np.sqrt(MATHIS_FACTOR / path.loss))
+    early_bytes = np.clip(steady_bytes, first_bytes, size_bytes)
+    later_s = (size_bytes - early_bytes) * np.maximum(s_per_byte, path.round_trip_s / steady_bytes)
+    return np.asarray((early_bytes - first_bytes) * s_per_byte + later_s)

@@ -40,7 +40,7 @@ class NetworkPaths:
         links = network.links.values()
         delays = [[link.latency] if link.jitter is None else [link.latency, link.jitter] for link in links]
         self._link_s_per_bit = np.array([1.0 / (link.bandwidth_bps or math.inf) for link in links])
-        self._link_names = [" → ".join(link.shared_as or pair) for pair, link in network.links.items()]
+        self._link_gauges = [link._gauges(pair) for pair, link in network.links.items()]
         self._link_ends = tuple(np.array([self.number[pair[end]] for pair in network.links], int) for end in (0, 1))
         self.per_bit = np.zeros((len(self.all), len(self.all)))
         self.per_bit[self._link_ends] = self._link_s_per_bit
@@ -79,10 +79,12 @@ class NetworkPaths:
         return found
 
     def busy_time_by_gauge_s(self, bits: np.ndarray) -> dict[str, float]:
-        """Return the same for the links in use, by the names of their gauges. Racks share the link of their zones."""
+        """Return the same for the links in use, by the names of their gauges. Racks share the link of their zones,
+        and zones the trunk of their regions."""
         found: dict[str, float] = {}
         limited = np.flatnonzero(self._link_s_per_bit)
         busy_s = self._routes.link_loads(bits)[limited] * self._link_s_per_bit[limited] if len(limited) else limited
         for link, seconds in zip(limited[busy_s > 0].tolist(), busy_s[busy_s > 0].tolist(), strict=True):
-            found[self._link_names[link]] = found.get(self._link_names[link], 0.0) + seconds
+            for gauge in self._link_gauges[link]:
+                found[gauge] = found.get(gauge, 0.0) + seconds
         return found

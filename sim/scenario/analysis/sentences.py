@@ -434,6 +434,9 @@ def _network_sentences(model: Model, handlers: Mapping[EndpointName, HandlerDema
 
 def _bandwidth_sentences(model: Model) -> Iterator[str]:
     yield "Bandwidth use counts only messages: no headers, acknowledgements or connection setup."
+    sizes = (max(one.request_bytes, one.response_bytes) for service in model.services for one in service.endpoints)
+    if max(sizes, default=0.0) > Tcp().initial_window * Tcp().segment_bytes:
+        yield "Transfer times are those of paths in steady use; after a pause, slow start adds round trips."
     if any(service.log or service.has_primary or service.replicas for service in model.services):
         yield "The replication of databases and caches also uses bandwidth, which is not counted."
     if model.network.routed:

@@ -10,7 +10,7 @@ from typing import Annotated, Any, ClassVar
 
 from sim.core.words import listed
 from sim.engine._tables.network import LinkChange
-from sim.model import Fault, TargetKind, Undo
+from sim.model import Fault, TargetKind, Undo, clients_site
 from sim.model.forms import Form, MistakeError, inside
 from sim.model.forms.base import unknown, validate_form
 from sim.model.forms.fields import custom_parser_metadata, declare_optional, require
@@ -93,9 +93,15 @@ def _links_of_switch(target: _SwitchForm, system: FaultTargetIndex) -> tuple[tup
     return pairs
 
 
+def _sites_at(end: str, system: FaultTargetIndex) -> list[str]:
+    """Return the sites that the end of a link names: a site, the racks of a zone, or all sites of a region."""
+    in_region = [] if system.network.routed else [node.site for node in system.nodes.values() if node.region == end]
+    return list(dict.fromkeys([*system.sites_of(end), *in_region, clients_site(end)]))
+
+
 def _links_between(ends: tuple[str, str], system: FaultTargetIndex) -> list[tuple[str, str]]:
-    """Return the links from one end to the other; there are several if a zone has racks."""
-    return [pair for pair in product(*map(system.sites_of, ends)) if pair in system.network.links]
+    """Return the links from one end to the other; there are several if a zone has racks, or a region zones."""
+    return [pair for pair in product(*(_sites_at(end, system) for end in ends)) if pair in system.network.links]
 
 
 class LinksForm(TargetsForm):
@@ -110,7 +116,7 @@ class LinksForm(TargetsForm):
         links = system.network.links
         sites = {site for pair in links for site in pair}
         for site in dict.fromkeys(site for pair in target.pairs() for site in pair):
-            if not sites.intersection(system.sites_of(site)):
+            if not sites.intersection(_sites_at(site, system)):
                 with inside(*target.location_of(site)):
                     raise MistakeError(unknown("site of a link", site, sites, "links come from network:"))
         for pair in target.pairs():

@@ -77,8 +77,8 @@ def drawn_links(model: Model, found: Explanation) -> list[DrawnLink]:
         ends = zone_of.get(sender, sender), zone_of.get(receiver, receiver)
         if ends[0] == ends[1]:
             continue
-        # A link that the racks of two zones share is named after those zones.
-        station = stations.get(f"{sender} → {receiver}") or stations.get(" → ".join(ends))
+        # The last gauge is that of all traffic which shares the link's bandwidth.
+        station = stations.get(link._gauges((sender, receiver))[-1])
         busy, full = (station.utilization, station.limits) if station else (0.0, False)
         known = looks.get(ends)
         if known is not None:

@@ -66,7 +66,9 @@ def test_the_cost_of_a_transfer_does_not_grow_with_its_bytes():
         changes = {"services.blob.request": size, "network.transport": transport, "run.drain": "30h", **WAN}
         return run(changes=changes).events
 
-    assert all(events("1TB", transport) <= events("50MB", transport) < 30 for transport in TRANSPORTS)
+    assert all(events("1TB", transport) <= events("200MB", transport) < 30 for transport in TRANSPORTS)
+    assert events("50MB", "ideal") < 30
+    assert events("100MB", "tcp") == events("10MB", "tcp")  # their slow start is sent as packets
 
 
 @pytest.mark.parametrize("transport", ["ideal", "udp"])
@@ -165,8 +167,8 @@ def test_losses_limit_the_rate_as_mathis_says():
 
 
 def test_a_reused_connection_keeps_the_window_that_its_losses_allow():
-    """At 0.1 % and 50 ms, Mathis's rate moves 1 MB in 0.884 s."""
-    changes = {f"{LINK}.latency": "25ms", f"{LINK}.loss": "0.1%", "network.transport": "tcp", **ALONE}
+    """At 0.1 % and 50 ms, Mathis's rate moves 1 MB in 0.884 s. A stream beyond the receive window is a transfer."""
+    changes = {f"{LINK}.latency": "25ms", f"{LINK}.loss": "0.1%", **HTTP2, **ALONE}
     changes |= {"services.blob.request": "1MB", "traffic.backup.arrivals": {"closed": {"users": 1, "think": "0s"}}}
     assert mean_s(run(changes=changes), "backup") == pytest.approx(0.884 + 0.05, rel=0.1)
 
@@ -266,8 +268,11 @@ def test_a_link_is_charged_by_bytes():
     assert rows.held_share["backup → blob.main"] == pytest.approx(200e6 / (200e6 + calls), abs=0.002)
 
 
-def test_the_breakdown_separates_bandwidth_from_latency():
+def test_the_breakdown_separates_bandwidth_from_slow_start_and_latency():
     parts = results(changes=WAN).select(source="backup").breakdown().table().reset_index()
     by_detail = parts[parts.activity == "network"].groupby("detail").value.sum()
     assert by_detail["from backup"] == pytest.approx(0.1)
-    assert by_detail["bandwidth, from backup"] == pytest.approx(BACKUP_S + 0.6, abs=0.1)
+    rounds = 7  # until the window exceeds the 1.25 MB that fill the path
+    assert by_detail["slow start, from backup"] == pytest.approx(rounds * 0.1)
+    sent_s = FIRST_WINDOW_BYTES * (2**rounds - 1) / BYTES_PER_S
+    assert by_detail["bandwidth, from backup"] == pytest.approx(BACKUP_S - sent_s, abs=0.01)

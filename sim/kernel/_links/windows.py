@@ -1,0 +1,81 @@
+"""The congestion windows of the transport `ideal`, which has no connections: one for each sender and receiver.
+
+As a TCP connection does (RFC 5681, section 4.1), such a path keeps its window until it has been idle for a
+retransmission timeout. An idle path is then the same as an unknown one, so its row of the hash table is simply reused.
+"""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.draws import derive
+from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
+from sim.kernel.state._link_tables import PATH_WINDOW
+from sim.kernel.state.codes import NONE, TCP
+from sim.kernel.state.tables import CAPACITY, STATE, annex
+from sim.kernel.transport import _routes
+
+ROW_MASK = CAPACITY["path_window"] - 1
+PROBES = 16
+"""The rows in which a path is looked for. If all of them belong to other busy paths, it starts slowly."""
+
+
+@kernel(u8, STATE, i8, inline=True)
+def path_key(S, p):
+    """Return the hash of a packet's path. The body that an unbuffered worker moves over TCP has that of its
+    connection, so that it starts slowly on a new one."""
+    packet, envelope = S.packet[p], annex(S).envelope[p]
+    key = derive(_routes.pair_key(S, packet.sender, packet.receiver), np.uint64(envelope.sender_instance + 1))
+    if S.transport[packet.transport].kind == TCP and packet.task != NONE and S.task[packet.task].connection >= 0:
+        key = derive(key, annex(S).connection[S.task[packet.task].connection].key)
+    return derive(key, np.uint64(envelope.receiver_instance + 1))
+
+
+@kernel(b1, PATH_WINDOW, f8, inline=True)
+def is_busy(path, now):
+    return path.transfers > 0 or now < path.last_sent + path.timeout_s
+
+
+@kernel(i8, STATE, u8)
+def find_busy_path(S, key):
+    """Return the row of a path that still has its window, or -1."""
+    for probe in range(PROBES):
+        row = (np.int64(key) + probe) & ROW_MASK
+        path = annex(S).path_window[row]
+        if path.key == 0:  # never used, so no path has been put behind it
+            break
+        if path.key == key and is_busy(path, S.now):
+            return row
+    return NONE
+
+
+@kernel(void, STATE, i8)
+def keep_path_busy(S, p):
+    """Record that a packet is sent, so that a small message also keeps the window of its path."""
+    row = find_busy_path(S, path_key(S, p))
+    if row != NONE:
+        annex(S).path_window[row].last_sent = S.now
+
+
+@kernel(i8, STATE, i8)
+def join_path(S, p):
+    """Count a new transfer on a packet's path, and return the path's row, or -1 if there is no room for it."""
+    key = path_key(S, p)
+    row, probe = find_busy_path(S, key), 0
+    while row == NONE and probe < PROBES:
+        candidate = (np.int64(key) + probe) & ROW_MASK
+        path = annex(S).path_window[candidate]
+        if not is_busy(path, S.now):
+            row, path.key, path.window = candidate, key, 0.0
+        probe += 1
+    if row != NONE:
+        annex(S).path_window[row].transfers += 1
+    return row
+
+
+@kernel(void, STATE, i8, f8, f8)
+def leave_path(S, row, window_bytes, timeout_s):
+    """Record the end of a transfer, and the window that it leaves to later messages."""
+    path = annex(S).path_window[row]
+    path.transfers -= 1
+    path.window, path.last_sent, path.timeout_s = window_bytes, S.now, timeout_s
