@@ -49,6 +49,8 @@ class Endpoint:
     _request_sizes: Distribution | None = None
     _response_sizes: Distribution | None = None
     """The distributions of sizes that vary, in bytes. `request_bytes` and `response_bytes` are then their means."""
+    _forwarded: tuple[str, ...] = ()
+    """Those of `request` and `response` whose size is that of the endpoints that it calls, as in a proxy."""
 
 
 class Log(ABC):

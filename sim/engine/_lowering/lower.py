@@ -208,6 +208,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             for service in self.model.services
             for number, endpoint in enumerate(self._served_endpoints(service))
         }
+        proxies = {service for (service, _), (_, endpoint) in endpoints.items() if endpoint._forwarded}
         for row, edge in enumerate(self.edges):
             to = S.edge[row]
             service = self.model.services[self.service_row[edge.service]]
@@ -221,6 +222,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             to.request_bytes, to.response_bytes = called.request_bytes, called.response_bytes
             annex(S)["edge_sizing"][row] = _SIZING[called._unsized]
             self._fill_edge_messages(row, edge.policy, called)
+            annex(S)["edge_messages"]["is_forwarded"][row] = edge.client in proxies
             to.about, to.asks, to.ttl = edge.about, edge.asks, edge.ttl_s
             if (protection := edge.protection) is not None:
                 to.jitter, to.retention = protection.jitter, protection.retention_s

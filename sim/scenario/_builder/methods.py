@@ -151,6 +151,7 @@ class SystemMethods(ABC):
         consume: Mapping[Any, ServiceConsumeEntryDict] | None = None,
         request: MessageSize | None = None,
         response: MessageSize | None = None,
+        forwards_sizes: bool | str | None = None,
         bandwidth: str | None = None,
         buffering: bool | str | None = None,
         memory: ServiceMemoryDict | None = None,
@@ -216,6 +217,7 @@ class SystemMethods(ABC):
             consume: queues whose messages it handles; in YAML e.g. `{jobs.mail: {prefetch: 20}}`
             request: size of requests, or a distribution; in YAML e.g. `2kB`
             response: size of responses, or a distribution; in YAML e.g. `10kB`
+            forwards_sizes: it is a proxy: unless it sets `request` or `response`, these are those of the endpoint that it calls; in YAML e.g. `True`
             bandwidth: the rate at which each instance can send, and at which it can receive; in YAML e.g. `1Gbps`
             buffering: `false`: a worker is held while its client uploads the request and downloads the response; in YAML e.g. `False`
             memory: the memory use and limit of an instance; in YAML e.g. `{per_request: 2MB}`

@@ -3899,6 +3899,7 @@ ServiceFormPatchDict = TypedDict("ServiceFormPatchDict", {
     "edge": "bool | str | None",
     "endpoints": "Mapping[Any, EndpointPatch | None] | None",
     "fail": "Number | str | None",
+    "forwards_sizes": "bool | str | None",
     "free_egress_within": "str | None",
     "hits": "Number | str | None",
     "instances": "Integer | str | Mapping[Any, Integer | str | None] | None",

@@ -5,6 +5,7 @@
 - `caller_scope`: Resolve the steps of one caller: its calls, with their endpoints and policies.
 - `cached_blocks`: Resolve the step `cached`.
 - `origins`: Resolve the keys `origin` and `hits` of a service, which answers a known share of its requests itself.
+- `forwarded_sizes`: Give the endpoints of a proxy the sizes of the endpoints that they call.
 - `channels`: Resolve Go-style channels inside the instances of a service, and the workers that range over them.
 - `queues`: Resolve the `consume` key of services, and connect brokers to their consumers.
 - `retry_servers`: Which server a retry goes to, and the retries that have no server left to try.

@@ -23,6 +23,7 @@ from sim.scenario._calls.channels import channel_programs, report_deadlock
 from sim.scenario._calls.cycles import unconditional_call_cycles
 from sim.scenario._calls.elections import leadership_steps, resolve_elections
 from sim.scenario._calls.endpoints import EndpointDirectory
+from sim.scenario._calls.forwarded_sizes import with_forwarded_sizes
 from sim.scenario._calls.jobs import check_batches, with_job_kinds
 from sim.scenario._calls.localities import check_localities
 from sim.scenario._calls.origins import origin_steps
@@ -135,6 +136,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     )
     sources = tuple(with_upstreams(form, services, source, findings) for source in with_connection_keys(sources))
     added = resolve_registries(form, placement, services, sources, findings)
+    services = with_forwarded_sizes(services, added.services)
     add_kubelets(form, placement, services, added, findings)
     everything = shards.with_copy_endpoints((*services, *connect_consumers(form, services, added.services, findings)))
     added.probes += [probe for resharding in shards.reshardings for probe in resharding.probes()]
@@ -286,6 +288,7 @@ def _resolve_endpoints(
             _unsized=_unsized(definition, service) if scope.callees.processes else None,
             _request_sizes=varying_sizes(request),
             _response_sizes=varying_sizes(response),
+            _forwarded=_unsized(definition, service) if service.forwards_sizes else (),
         )
 
     return tuple(resolve(endpoint, definition) for endpoint, definition in parts.items())

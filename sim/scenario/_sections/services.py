@@ -225,6 +225,11 @@ class ServiceForm(Form):
     )
     request: MessageSize | None = declare_optional("size of requests, or a distribution", "2kB", left_out="`1kB`")
     response: MessageSize | None = declare_optional("size of responses, or a distribution", "10kB", left_out="`1kB`")
+    forwards_sizes: Flag = declare_optional(
+        "it is a proxy: unless it sets `request` or `response`, these are those of the endpoint that it calls",
+        True,
+        False,
+    )
     bandwidth: BitRate | None = declare_optional(
         "the rate at which each instance can send, and at which it can receive", "1Gbps", left_out="unlimited"
     )

@@ -720,6 +720,9 @@ TALKING = BEHAVING.replace("services:", "network: {same_zone: {latency: 1ms, ban
 )
 MESSAGES = {
     **{f"ServiceForm.{key}": case(NARROW, f"services.db.{key}", "5kB", "2KiB") for key in ("request", "response")},
+    "ServiceForm.forwards_sizes": case(
+        NARROW, "services.api.forwards_sizes", "true", also="services.db.response=5kB;traffic.users.bandwidth=2Mbps"
+    ),
     **{
         f"EndpointForm.{key}": case(NARROW, "services.db", SIZED % f"{key}: 5kB", SIZED % f"{key}: 100B")
         for key in ("request", "response")

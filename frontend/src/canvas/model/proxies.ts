@@ -28,6 +28,7 @@ export function addProxy(design: Design, role: keyof typeof POLICIES, position?:
   const isSingle = handlers.length === 1;
   put(design, ["services", name], {
     instances: 1,
+    forwards_sizes: true,
     ...(isSingle ? { steps: handlers[0][1] } : { endpoints: Object.fromEntries(handlers) }),
     calls: { default: structuredClone(POLICIES[role]) },
   });

@@ -5,6 +5,7 @@ sources:
   - modules/caddyhttp/reverseproxy, reverseproxy.go and httptransport.go
   - modules/caddyhttp/app.go
 service:
+  forwards_sizes: true
   when_caller_leaves: stop  # the upstream request has the context of the client's request
   keep_alive: 5min  # defaultIdleTimeout
 client:

@@ -6,6 +6,7 @@ sources:
   - AWS Storage Services Overview (whitepaper), the cost model of CloudFront, for free data from origins in AWS
   - The latency to users is an assumption. Write your own as `io`.
 service:
+  forwards_sizes: true
   provider: true
   edge: true
   free_egress_within: aws

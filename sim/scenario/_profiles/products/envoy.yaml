@@ -8,6 +8,7 @@ sources:
   - envoy/config/cluster/v3, cluster.proto and circuit_breaker.proto
   - source/common/router/router.cc, `Filter::onDestroy`
 service:
+  forwards_sizes: true
   when_caller_leaves: stop  # it resets the upstream requests
   keep_alive: 1h  # idle_timeout
 client:

@@ -7,6 +7,7 @@ sources:
   - configuration manual, `balance`, `retries`, `option redispatch` and `option abortonclose`
   - src/backend.c, `back_handle_st_cer`
 service:
+  forwards_sizes: true
   when_caller_leaves: continue  # no option abortonclose
 client:
   balance: haproxy_roundrobin
