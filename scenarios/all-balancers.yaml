@@ -39,6 +39,7 @@ traffic:
 
 variants:
   random: {defaults: {calls: {balance: random}}}
+  # Round robin is also the default.
   round_robin: {defaults: {calls: {balance: round_robin}}}
   power_of_two: {defaults: {calls: {balance: power_of_two}}}
   least_outstanding: {defaults: {calls: {balance: least_outstanding}}}

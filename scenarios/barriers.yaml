@@ -29,6 +29,7 @@ failures:
 variants:
   all_equal: {failures: {one slows: null}}
   one_slow: {}
+  # One backup copy is enough here; further attempts would never be sent.
   backups: {services: {job: {calls: {worker: {hedge: {after: 12ms, attempts: 2}}}}}}
   random_times: {failures: {one slows: null}, services: {worker: {cpu: exponential(10ms)}}}
 

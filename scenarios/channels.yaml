@@ -36,6 +36,7 @@ variants:
   unbuffered: {}
   buffered: {services: {photos: {channels: {resized: {buffer: 16}}}}}
   no_select: {services: {photos: {steps: [{send: uploads, reply: true}]}}}    # no rejections: all handlers wait
+  # The queue is as long as the channel uploads, but never fills. Without workers, the channels are unused.
   threads:
     services:
       photos:

@@ -38,6 +38,7 @@ traffic:
 
 variants:
   goroutines: {}
+  # Both services get the same pool, although the queue of render never fills.
   threads:
     services:
       lookup: {concurrency: {threads: {workers: 32, queue: 128}}}

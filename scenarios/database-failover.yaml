@@ -40,6 +40,7 @@ failures:
 variants:
   asynchronous: {}
   synchronous: {stores: {orders: {postgres@17: {synchronous: on}}}}
+  # The old primary returns as a replica, which the clients do not notice.
   machine_dies: {failures: {europe is cut off: null, the primary dies: {at: 4min, for: 1min, crash: eu-1}}}
 
 expect:

@@ -57,6 +57,7 @@ variants:
       worker:
         steps:
           - lock: {store: locks, key: orders, lease: 30s, wait: 20s, steps: [{io: exponential(300ms)}, {call: ledger.write}]}
+  # Three servers are also the default.
   consul: # rejects sessions below 10 s
     stores: {locks: {etcd@3.5: null, consul: {servers: 3, nodes: control}}}
     services:

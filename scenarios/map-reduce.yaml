@@ -36,6 +36,7 @@ failures:
 variants:
   all_equal: {failures: {one slows: null}}
   one_slow: {}
+  # One backup copy is enough here; further attempts would never be sent.
   backups:
     services: {job: {calls: {mapper: {hedge: {after: 1200ms, attempts: 2}}, reducer: {hedge: {after: 800ms, attempts: 2}}}}}
 

@@ -44,7 +44,7 @@ failures:
   zone cut off: {partition: [{zone: c}, [{zone: a}, {zone: b}]], at: 2323s, for: 4min}
 
 variants:
-  static: {registry: static} # a list in a file
+  static: {registry: static} # a list in a file, which is also the default
   dns: {registry: {dns: {nodes: control}}} # names with a TTL of 60 s; no health checks
   etcd: {registry: {etcd: {nodes: control}}} # leases of 10 s that each instance keeps alive; watches
   consul: {registry: {consul: {nodes: control}}} # an agent on each node probes every 10 s; blocking queries

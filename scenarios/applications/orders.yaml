@@ -110,16 +110,19 @@ prices: {currency: EUR, nodes: {app: 0.2/h, db: 0.3/h, infra: 0.2/h, pop: 0.1/h}
 
 variants:
   normal: {}
+  # These buyers have a timeout too, but no request lasts that long.
   sale:
     traffic:
       rush: {to: gateway.checkout, from: {region: eu}, keys: {user: uniform(100000), sku: uniform(1)}, timeout: 6s, arrivals: {spike: {base: 1/s, peak: 200/s, at: 20s, for: 30s}}}
   cache_crash: {failures: {cache restarts: {at: 25s, restart: cache-1, for: 10s}}}
   stock_failover: {failures: {stock primary is cut off: {at: 20s, partition: [{zone: eu-c}, {zone: [eu-a, eu-b, us-a]}], for: 20s}}}
+  # Waiting for one replica is the default of wait.
   stock_failover_with_wait:
     stores: {stock: {redis: {wait: {replicas: 1}}}}
     failures: {stock primary is cut off: {at: 20s, partition: [{zone: eu-c}, {zone: [eu-a, eu-b, us-a]}], for: 20s}}
   shard_dies: {failures: {primary dies: {at: 15s, crash: {leader: pg-s2}}}}
   slow_psp: {failures: {slow provider: {at: 20s, slow: psp, factor: 0.1, for: 20s}}}
+  # The quorum returns too late in the run to help any request.
   etcd_down: {failures: {no quorum: {at: 15s, crash: [etcd-1, etcd-2], for: 30s}, pod dies: {at: 20s, crash: order-1}}}
   indexer_down: {failures: {indexers die: {at: 20s, crash: [indexer-1, indexer-2], for: 20s}}}
   bad_release:

@@ -23,6 +23,7 @@ traffic:
 variants:
   read_committed: {}
   repeatable_read: {services: {shop: {process: {decrement_stock: {level: 1}}}}}
+  # Level 1 gives the same result as read committed: it does not protect a count.
   repeatable_read_counting: {services: {shop: {process: {count_orders: {level: 1}}}}}
   serializable_counting: {services: {shop: {process: {count_orders: {level: 2}}}}}
   for_update: {services: {shop: {process: {decrement_stock: {for_update: true}}}}}

@@ -26,6 +26,7 @@ traffic:
 
 variants:
   shared: {}
+  # Two workers for each tenant are also the default size.
   fixed_shards: {services: {router: {calls: {workers: {subset: {shards: {size: 2}}}}}}}
   shuffle_sharding: {services: {router: {calls: {workers: {subset: {shuffle: {size: 2}}}}}}}
   shuffle_without_retries: {services: {router: {calls: {workers: {subset: {shuffle: {size: 2}}, retry: none}}}}}

@@ -20,7 +20,9 @@ services:
 traffic: {users: {to: web, arrivals: {spike: {base: 330/s, peak: 420/s, at: 2min, for: 90s}}, timeout: 10s}}
 variants:
   default_probes: {}
+  # Without a liveness probe nothing restarts, so start would have no effect.
   readiness_only: {services: {web: {liveness_probe: null, start: null}}}
+  # The longer timeout alone is enough at this load; the higher threshold is a further margin.
   patient: {registry: {kubernetes: {timeout: 5s, failures: 6}}, services: {web: {liveness_probe: {timeout: 5s, failures: 6}}}}
 expect:
   - {variant: default_probes, that: availability < 50%, after: 6min}

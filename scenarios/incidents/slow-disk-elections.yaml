@@ -16,6 +16,7 @@ services: {api: {steps: [{call: config.put}], calls: {config: {timeout: 7s}}}}
 traffic: {writers: {to: api, arrivals: poisson(5/s)}}
 variants:
   slow_disk: {}
+  # election makes the difference; heartbeat only keeps the ratio of 1 to 10.
   longer_election: {stores: {config: {etcd: {heartbeat: 500ms, election: 5s}}}}
   ssd: {nodes: {db: {disk: {fsync: exponential(2ms)}}}}
 expect:

@@ -18,7 +18,9 @@ services:
 traffic: {users: {to: web, arrivals: {ramp: {from: 40/s, to: 170/s, at: 30s, over: 3min}}}}
 variants:
   large_pools: {}
+  # min_connections makes the difference: no server ever needs more than 10 at once.
   small_pools: {services: {web: {calls: {db: {transport: {tcp: {min_connections: 10, max_connections: 10}}}}}}}
+  # Session mode is also the default.
   sessions: {stores: {db: {postgres: {pgbouncer: {pool_mode: session, default_pool_size: 100, max_client_conn: 1000}}}}}
   transactions: {stores: {db: {postgres: {pgbouncer: {pool_mode: transaction, max_client_conn: 1000}}}}}
 expect:

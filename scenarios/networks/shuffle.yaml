@@ -31,6 +31,7 @@ variants:
   one_spine: {}
   two_spines: {network.topology.leaf_spine.spines: 2}
   four_spines: {network.topology.leaf_spine.spines: 4}
+  # The first leaf now holds all eight machines, so a second one would be empty.
   one_rack: {network: {topology: {leaf_spine: {leaves: 1, hosts: 8}}}}
 
 expect:

@@ -23,6 +23,7 @@ traffic:
 variants:
   last_write_wins: {}
   clock_skew: {failures: {skew: {at: 2s, clock_jump: data-1, by: 1s}}}
+  # The wrong clock has no effect here, because the CRDT reads no clock.
   crdt:
     services: {likes: {process: grow_only_counter}}
     failures: {skew: {at: 2s, clock_jump: data-1, by: 1s}}

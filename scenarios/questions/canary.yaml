@@ -27,6 +27,7 @@ rollouts:
 variants:
   canary:
     rollouts: {version 2: {by: {flagger@1.44: {step: 5%, interval: 20s, threshold: 2, while: errors < 1%}}}}
+  # A rolling update is also the default.
   rolling: {rollouts: {version 2: {by: kubernetes@1.35}}}
   all_at_once: {rollouts: {version 2: {by: {kubernetes@1.35: {surge: 100%, unavailable: 0%}}}}}
 

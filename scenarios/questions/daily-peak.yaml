@@ -21,6 +21,7 @@ traffic:
 variants:
   peak: {}
   mean: {services: {pdf: {instances: 4}}}
+  # Without min, the service would also keep the two instances with which it starts.
   autoscaled: {services: {pdf: {instances: 2, autoscale: {kubernetes@1.35: {min: 2, max: 12, cpu: 60%}}}}}
 expect:
   - {variant: autoscaled, that: instance_hours < 75% of peak and availability > 98%}

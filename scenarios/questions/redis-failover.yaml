@@ -27,6 +27,7 @@ variants:
   cut_off: {}
   dies: {failures: {cut off: null, primary dies: {at: 10s, crash: sessions-1}}}
   needs_a_replica: {stores: {sessions: {redis@7.4: {min_replicas_to_write: 1, min_replicas_max_lag: 2s}}}}
+  # One replica and 1 s are the defaults of wait.
   waits: {stores: {sessions: {redis@7.4: {wait: {replicas: 1, timeout: 1s}}}}}
 expect:
   - {variant: cut_off, that: lost > 1900}

@@ -55,6 +55,7 @@ prices:  # examples, not those of any provider
   egress: {cdn: 0.05/GB}
   storage: {media: 0.023/GB/month, db: 0.10/GB/month}
 variants:
+  # The cache's region changes no figure here, because calls within a region take no time.
   only_us:
     services.api.instances: {us: 7, eu: 0}
     stores: {hot: {redis: {per: null, region: us}}, db: {postgres: {replicas: [us]}}}
