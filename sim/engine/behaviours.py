@@ -44,6 +44,7 @@ from sim.engine.cluster import Cluster
 from sim.kernel.state import codes
 from sim.kernel.state.requests import _task_has_shared_key, priority_of_task
 from sim.model._reasons import Reason
+from sim.model._regional_copies import in_region
 from sim.model.calls import FAILURES
 from sim.model.steps._process import RunProcess
 from sim.model.steps.draws import step_random_key
@@ -167,6 +168,8 @@ class Request:
 
     def call(self, target: str) -> simpy.Event:
         """Call an endpoint. The returned event fires when the call ends; its value is the name of the outcome."""
+        if target not in self._calls and (copies := self._owner.env.tables.model._regional_copies):
+            target = in_region(target, copies, self.cluster.hosts.find_host(self.instance).region)
         if target not in self._calls:
             known = ", ".join(self._calls) or "none"
             raise DsimError(

@@ -20,6 +20,7 @@ The other modules:
 - `_departures`: What a server does with a request whose caller has left.
 - `_effect_rules`: The rules that the business effects of each request must follow.
 - `_entries`: The services through which the users of regions enter a system.
+- `_regional_copies`: Stores with `per: region`, which are replaced by an independent copy in each region.
 - `_regional_counts`: Divide the instances of a service among its regions.
 - `_retry_servers`: Which server a retry may go to.
 - `_flows`: The kinds of work that are counted, timed and judged apart from each other.

@@ -129,6 +129,10 @@ class CallPolicy:
     """The highest rate of each request and response, in bits per second; None if only the network limits it."""
     _leaves_silently: bool = False
     """Whether the caller keeps its connection open after a timeout, so that no server can notice that it has left."""
+    _from_region: str = ""
+    """For analyses: the region whose instances make the call, if those in other regions do not."""
+    _to_region: str = ""
+    """For analyses: the region whose instances get the deliveries of a broker, if those in other regions do not."""
 
     @property
     def _mirrored_to(self) -> list[tuple[str, str]]:

@@ -12,6 +12,7 @@ from sim.core.distributions import Distribution
 from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, SIZE, Settings, choice_setting, required_setting, setting
 from sim.core.units import format_size
+from sim.model._regional_copies import PER_REGION
 
 SLACK = 1e-9
 """Rounding tolerance for sums of cores, so that ten requests of 100m fit into one core."""
@@ -286,6 +287,14 @@ class Growth(Settings):
         600.0,
         above=0,
         also=("scale down unneeded time",),
+    )
+    per: str | None = setting(
+        "word",
+        "`region`: each region grows by itself, up to `max` nodes",
+        None,
+        words=PER_REGION,
+        example="region",
+        left_out="`max` counts all regions",
     )
 
 

@@ -11,6 +11,7 @@ from sim.core._tuning import CONCURRENCY_CAP
 from sim.core.names import BacklogName, Endpoint
 from sim.core.parameters import NEVER, Settings, choice_setting, setting
 from sim.model._jobs import ItemBatch, JobRetry, retry_setting
+from sim.model.nodes import Instance
 
 if TYPE_CHECKING:
     from sim.model.forms.base import InputProblem
@@ -194,6 +195,15 @@ class Consumption:
     """That shard's share of the keys."""
     _jobs: tuple[tuple[str, str], ...] = ()
     """The kinds of job that publishers name for this queue, in alphabetical order, each with its endpoint here."""
+    _region: str = ""
+    """The region of the broker, if it is a copy that only the service's instances in that region consume."""
+    _instances: tuple[str, ...] = ()
+    """These instances, including spares."""
+
+    def _consumers_among(self, instances: Sequence[Instance]) -> list[Instance]:
+        """Return those of a service's instances that consume the queue."""
+        names = set(self._instances)
+        return [instance for instance in instances if not self._region or instance.name in names]
 
     @property
     def _endpoints(self) -> tuple[str, ...]:

@@ -183,6 +183,8 @@ class Service:
     """The initial number of instances in each region, if it is placed by region. Moving pods keep the proportion."""
     _is_per_region: bool = False
     """Whether each instance is an independent copy, which only the callers that are nearest to it use."""
+    _scaled_regions: tuple[str, ...] = field(default=(), kw_only=True)
+    """The regions that each have their own autoscaler."""
     _is_stateful: bool = False
     """Whether its pods stay on a lost node, as those of a StatefulSet do."""
 
@@ -190,6 +192,10 @@ class Service:
     def most(self) -> int:
         """Maximum number of instances that may run at once, excluding those of a new version."""
         return len(self.all_instances) - len(self.new_instances) - (self.standby or 0)
+
+    def _autoscaler_bound(self, total: int) -> int:
+        """Return the `min` or `max` of its autoscaler that stands for `total` instances in all regions together."""
+        return -(-total // (len(self._scaled_regions) or 1))
 
     @property
     def steps(self) -> tuple[Any, ...]:
@@ -251,7 +257,8 @@ def total_prefetch_by_backlog(services: Sequence[Service], with_spare: bool = Fa
     brokers = {service.name: service.broker for service in services if service.broker is not None}
     for service in services:
         for one in (one for one in service.consumes if one.broker in brokers):  # else nobody publishes there
-            name, count = one.backlog(service.name), len(service.all_instances if with_spare else service.instances)
+            name = one.backlog(service.name)
+            count = len(one._consumers_among(service.all_instances if with_spare else service.instances))
             found[name] = int(min(found[name] + one.how.at_once * count, brokers[one.broker].most_at_once(one.queue)))
             slots[name] = max(slots.get(name, 1), one.how._slots)
     return Counter({name: count * slots[name] for name, count in found.items()})

@@ -22,6 +22,8 @@ class Target:
     weight: float
     _shard_of: str = ""
     """The sharded service, if the request's key selects among its shards. Their weights may be 0."""
+    _region: str = ""
+    """The region whose clients call it, if it is one copy of a store. Its weight includes their share."""
 
 
 RESOLVERS = 10
@@ -52,6 +54,8 @@ class ClientGroup:
     """Region of the clients; empty if the source is in a single zone."""
     share: float = 1.0
     """Share of the source's requests that this group sends."""
+    _from_site: str = ""
+    """The zone or vertex in which it counts, if `site` is its own because of its `latency`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,6 +96,14 @@ class Source:
     """The drawn fields of each request. A trace may bring others."""
     _names_backend: bool = False
     """Whether the scenario says where its long-lived connections end."""
+    _site_suffix: str = ""
+    """If the clients have a `latency` of their own: what follows their zone or region in the names of their sites."""
+    _from_site: str = ""
+    """The zone or vertex that such clients are near to, if any. `zone` is then their own site."""
+
+    @property
+    def _regions_by_site(self) -> dict[str, str]:
+        return {clients_site(region) + self._site_suffix: region for region, _ in self.regions}
 
     @property
     def _has_keys(self) -> bool:
@@ -105,11 +117,24 @@ class Source:
         return isinstance(self.arrivals, OneJob) or (isinstance(self.arrivals, Cron) and self.arrivals.requests == 1)
 
     @property
+    def _regions_by_copy(self) -> dict[str, str]:
+        """The targets that only the clients of one region call, each with that region."""
+        return {target.service: target._region for target in self.targets if target._region}
+
+    def _target_weights(self, region: str) -> list[float]:
+        """Return the weight of each target for the clients of one region."""
+        shares = dict(self.regions)
+        return [
+            one.weight if not one._region else one.weight / shares[region] if one._region == region else 0.0
+            for one in self.targets
+        ]
+
+    @property
     def client_groups(self) -> tuple[ClientGroup, ...]:
         if not self.regions:
-            return (ClientGroup(client_group_names(self.name)[0], self.zone),)
+            return (ClientGroup(client_group_names(self.name)[0], self.zone, _from_site=self._from_site),)
         return tuple(
-            ClientGroup(name, clients_site(region), region, share / RESOLVERS)
+            ClientGroup(name, clients_site(region) + self._site_suffix, region, share / RESOLVERS)
             for region, share in self.regions
             for name in client_group_names(self.name, region)
         )
@@ -119,4 +144,4 @@ class Source:
         """Share of the clients at each network site; empty if there is no network between them and the service."""
         if not self.regions:
             return {} if self.zone is None else {self.zone: 1.0}
-        return {clients_site(region): share for region, share in self.regions}
+        return {clients_site(region) + self._site_suffix: share for region, share in self.regions}

@@ -9,6 +9,7 @@ from typing import Any, Literal
 from sim.core.names import _RegionalUsers
 from sim.model._auxiliaries import AuxiliaryService
 from sim.model._effect_rules import EffectRules
+from sim.model._regional_copies import RegionalCopies
 from sim.model.billing import Billing
 from sim.model.calls import (
     CallPolicy,
@@ -134,11 +135,19 @@ class Model:
     """Names of the invariants that are checked during a run, such as `raft` and `linearizable`."""
     billing: Billing = field(default_factory=Billing)
     effects: EffectRules | None = None
+    _regional_copies: RegionalCopies = field(default_factory=dict, kw_only=True)
+    """The copies that have replaced the stores with `per: region`."""
 
     @property
     def _consumers(self) -> list[str]:
         """The names of the services that consume a queue."""
         return [service.name for service in self.services if service.consumes]
+
+    def _instance_regions(self, service: str) -> dict[str, str]:
+        """Return the region of each instance of a service, including its spares; empty for one outside all regions."""
+        regions = {node.name: node.region or "" for node in self.nodes}
+        instances = next(one for one in self.services if one.name == service).all_instances
+        return {instance.name: regions[instance.node] for instance in instances}
 
     @property
     def _regional_users(self) -> list[_RegionalUsers]:

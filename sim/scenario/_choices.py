@@ -23,7 +23,7 @@ from sim.scenario._yaml.tree import YamlMapping, locate_mark
 
 KeyPath = tuple[str, ...]
 FACTS = {
-    "traffic": "to arrivals key keys fields workload labels from bandwidth slo tenants over long_lived.backend",
+    "traffic": "to arrivals key keys fields workload labels from latency bandwidth slo tenants over long_lived.backend",
     "services": "cpu io fail cpu_scale io_scale cpu_share cpu_wait core_contention speed_variation slowdown "
     "slowdown_counts request response accept_cpu start memory.base memory.per_request batch.takes batch.each process "
     "message_cpu hits stored provider free_egress_within forwards_sizes "
@@ -33,7 +33,7 @@ FACTS = {
     "nodes": "clock",
     "rollouts": "at service rollback reshard.data reshard.cpu reshard.pause",
     "registry": "*_cpu operator data",
-    "defaults": "from key keys fields workload labels slo tenants over long_lived.backend",
+    "defaults": "from latency key keys fields workload labels slo tenants over long_lived.backend",
 }
 """The facts in an entry of each section; its other keys are design choices. Sections that are not listed, such as
 `failures` and `run`, are facts as a whole."""

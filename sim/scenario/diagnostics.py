@@ -101,7 +101,7 @@ def _calls_to_all_regions(form: ScenarioForm, model: Model) -> Iterator[Caveat]:
         for call in (step for step in steps if isinstance(step, Call) and step not in to_all):
             if call.service in spread and "locality" not in call.policy.filters:
                 text = f"{caller.name} balances its calls to {call.service} over all regions"
-                yield _Clarification(text, "", "To prefer its own region, write locality: envoy in these calls")
+                yield _Clarification(text, "", "To prefer its own region, write locality: region in these calls")
 
 
 def _ineffective_sampling(model: Model) -> Iterator[str]:

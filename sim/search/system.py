@@ -11,6 +11,7 @@ from typing import Any
 
 from sim.core.names import Endpoint
 from sim.model import CallPolicy, Model, Service
+from sim.model._regional_copies import stores_by_copy
 from sim.model.steps._effects.outbox import ROW_POLICY
 from sim.model.steps._process import declared_calls_in
 from sim.scenario import Scenario
@@ -24,7 +25,7 @@ from sim.scenario._variants.patch import (
     read_variants,
     value_at_dotted_key,
 )
-from sim.scenario._variants.shards import with_shard_names
+from sim.scenario._variants.shards import group_of, with_shard_names
 from sim.scenario._yaml.tree import YamlList, YamlMapping, locate_mark, without_keys
 from sim.scenario.analysis.explanation import StationLoad
 from sim.scenario.analysis.operational import analyse_loads
@@ -193,6 +194,7 @@ class LintedSystem:
         tree, _ = apply_variant(without_keys(whole, *FILE_ONLY), read_variants(whole)[0][self.variant])
         for change in read_overrides(self.scenario.overrides):
             apply_override(tree, *change)
+        tree = with_shard_names(tree, stores_by_copy(self.model._regional_copies))
         return with_shard_names(tree, {shard: one.name for shard, one in maps_by_shard(self.model).items()})
 
     def value_in_file(self, key: str) -> Any:
@@ -250,8 +252,8 @@ class LintedSystem:
             return [f"traffic.{edge.caller}.{key}"]
         own = f"services.{edge.caller}"
         steps, callees = self.mappings_in_file(own), [str(edge.to), edge.callee]
-        if shard_map := maps_by_shard(self.model).get(edge.callee):
-            callees += [f"{shard_map.name}.{edge.to.name}", shard_map.name]
+        if (whole := group_of(self.yaml_tree, edge.callee)) != edge.callee:
+            callees += [f"{whole}.{edge.to.name}", whole]
         if inline := [f"{path}.{key}" for path, step in steps if _callee_of(step) in callees and key in step]:
             return inline
         layers = [*(f"{own}.calls.{name}" for name in (*callees, EVERY_CALLEE)), "defaults.calls"]

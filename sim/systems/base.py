@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import KW_ONLY, dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, Protocol
 
 from sim.core.errors import InputProblem
-from sim.core.parameters import Settings
+from sim.core.parameters import Parameters, Settings, parameters_of, setting
 from sim.core.units import format_duration
 from sim.model import BalancerChoice, CallPolicy, Component, Endpoint, Probe, Service
+from sim.model._regional_copies import PER_REGION
 from sim.model.machines import ReadinessProbe
 from sim.model.steps.leads import Leads
 from sim.model.steps.lock import lock_steps_in
@@ -68,6 +69,18 @@ class RegistryUser(NamedTuple):
     """The instances of each service that this process calls, by service name."""
 
 
+_PLACES = ("region", "primary", "leader_region", "leader_zone")
+"""The keys that put a store, or its leader, into one region."""
+
+
+class _SystemParameters:
+    """Descriptor for the scenario keys of a kind of system. Only stores have `per`."""
+
+    def __get__(self, _: object, cls: type[System]) -> Parameters:
+        keys = parameters_of(cls)
+        return keys if cls.is_store else {key: rule for key, rule in keys.items() if key != "per"}
+
+
 @dataclass(frozen=True)
 class System(Settings, Component):
     """Base class of ready-made systems: registries and stores. Its fields are its scenario keys.
@@ -86,6 +99,19 @@ class System(Settings, Component):
     """The instances of the second service that the registry adds to the model: its per-node agents."""
     members: int = 1
     """Number of servers, if the scenario can call them as a service."""
+    _: KW_ONLY
+    per: str | None = setting(
+        "word",
+        "`region`: an independent copy in each region; callers and consumers use that of their own",
+        None,
+        words=PER_REGION,
+        example="region",
+        left_out="one store for all callers",
+    )
+    _copy_region: str = ""
+    """The region of all its servers, if it is one copy of a store with `per: region`."""
+
+    parameters = _SystemParameters()
 
     @property
     def addresses(self) -> tuple[str, ...]:
@@ -110,7 +136,14 @@ class System(Settings, Component):
 
     def _placement_contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         """Yield the conflicts between the keys that say where the servers of a store run."""
-        yield from ()
+        for key in _PLACES if self.per else ():
+            if key in given:
+                yield InputProblem((key,), f"got {key} with per: region, which gives each region a copy; remove one")
+
+    @property
+    def _is_single_cache_server(self) -> bool:
+        """Whether it is one cache server without initial data (`sim.systems.stores._placement.RegionalCache`)."""
+        return False
 
     kind: ClassVar[str]
     is_registry: ClassVar[bool] = False

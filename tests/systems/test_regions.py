@@ -149,8 +149,6 @@ def test_a_store_has_its_region_and_cores(store: str) -> None:
         (("nodes={app: {zones: [us-a]}}", "services.api.nodes=app"), "none of its nodes is in eu"),
         (("stores.db.postgres.primary=null",), "the primary has none; write e.g. primary: us"),
         (("stores.db.postgres.replicas=[asia]",), "unknown region asia"),
-        (("stores.hot.redis.replicas=1",), "got replicas with per: region"),
-        (("services.api.steps=[{lock: {store: hot, key: a, steps: []}}]",), "would not exclude other regions"),
         (("services.cdn={profile: cdn, origin: api}",), "the key hits is missing"),
         ((CDN[0], "services.cdn={profile: cdn, origin: media, hits: 9%}"), "must be media.get or media.put"),
         (("stores.media={object_storage: {region: us}}",), "write {profile: object-store, region: us"),

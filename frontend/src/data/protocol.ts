@@ -216,6 +216,8 @@ export interface Structure {
   unfolded: number[];
   /** The services of each registry that has any. */
   listed?: Record<string, string[]>;
+  /** The store of each copy that `per: region` has made, such as `db` for `db-eu`. */
+  copies?: Record<string, string>;
   knobs: Control[];
 }
 

@@ -18,7 +18,7 @@ import { Disconnected } from "../data/transport";
 import { Clock } from "./clock";
 import { Inside } from "./inside";
 import { QueryScheduler } from "./query-scheduler";
-import { partsOfColumn } from "./view";
+import { partsOfColumn, rememberCopies } from "./view";
 
 /** An earlier state, or a function that swaps the text with its other version. */
 type UndoStep = State | (() => void);
@@ -300,6 +300,7 @@ export class Page {
     if (!structure || structure.error) return;
     const differs = !this.structure || !same(systemOf(structure), systemOf(this.structure));
     this.structure = structure;
+    rememberCopies(structure);
     if (differs) this.#dropMissingSelections();
     if (differs) this.emit("structure");
     this.emit("controls");

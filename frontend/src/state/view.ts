@@ -1,6 +1,7 @@
 // What the picture shows. A view comes from a caller, from `x-canvas.view` in the scenario, or from a URL fragment such
 // as `#variant=fencing&at=4.9&speed=0.1&open=worker,locks&until=8.3`.
 
+import type { Structure } from "../data/protocol";
 import type { Page } from "./page";
 
 /** Whatever is left out stays as it is. */
@@ -39,8 +40,21 @@ export async function showView(page: Page, { variant, at, speed, open, hide, unt
   else if ((speed ?? until) && !page.reducedMotion) clock.play(true, until);
 }
 
-/** Return the names of the parts that a column counts for: its own, and for a shard such as `db-s3` also `db`. */
-export const partsOfColumn = (name: string) => [...new Set([name, name.replace(/-s\d+$/, "")])];
+// A name such as `db-eu` does not show that it is a copy, so the structures that have arrived say which ones are.
+const storeOfCopy = new Map<string, string>();
+
+export function rememberCopies({ columns, copies = {} }: Structure) {
+  for (const { name } of columns) storeOfCopy.delete(withoutShard(name));
+  for (const [copy, store] of Object.entries(copies)) storeOfCopy.set(copy, store);
+}
+
+const withoutShard = (name: string) => name.replace(/-s\d+$/, "");
+
+/** Return the names of the parts that a column counts for: its own, and for `db-s3` or the copy `db-eu` also `db`. */
+export function partsOfColumn(name: string) {
+  const whole = withoutShard(name);
+  return [...new Set([name, whole, storeOfCopy.get(whole) ?? whole])];
+}
 
 /** Read URL parameters. An invalid number is reported and left out. */
 export function parseView(parameters: string | Record<string, string>, report = (_problem: string) => {}): View {

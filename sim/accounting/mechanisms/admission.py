@@ -25,6 +25,7 @@ from sim.accounting.settings import Edge, with_parameters
 from sim.core.units import ascii_duration, format_rate
 from sim.model import PluginChoice
 from sim.model.filters import FILTERS
+from sim.model.forms.hooked import is_plain_rate
 from sim.model.limits import LIMITS
 
 SIZES = ("rate", "requests", "calls", "burst", "concurrent", "maxconn", "connections", "pending")
@@ -35,6 +36,8 @@ def _raised(written: Any, limit: PluginChoice) -> Any:
     """Return a written limit that admits four times as much, or None if it has no such parameter."""
     sizes = {key: 4 * value for key in SIZES if (value := limit.params.get(key)) and math.isfinite(value)}
     texts = {key: format_rate(value, 3) if key == "rate" else int(value) for key, value in sizes.items()}
+    if is_plain_rate(written):
+        return {**written, **texts}
     return with_parameters(written, texts) if texts else None
 
 

@@ -37,24 +37,39 @@ _GRACE_MARGINS = 1.25, 4.0
 """The grace periods that are tried for a consumer, as multiples of its longest job."""
 
 
+_BOUNDS = ("min", "max")
+
+
 def _boot_s(service: Service) -> float:
     times = (service.start.boot, service.start.boot_cpu) if service.start else ()
     return max((time.mean() for time in times if time), default=0.0)
 
 
 def _autoscaled(account: Account) -> Iterator[tuple[str, Service, Mapping[str, Any], int]]:
-    """Yield each autoscaled service with the autoscaler's parameters, and the number of instances that it used."""
-    for scaling in (one for one in account.model.components if isinstance(one, Autoscaling)):
-        if (name := scaling.service) in account.services:
+    """Yield each autoscaled service with the autoscaler's parameters, and the number of instances that it used.
+
+    These numbers are for all regions together. With `per: region`, each region counts as the busiest one.
+    """
+    for name, scaler in {
+        one.service: one.scaler for one in account.model.components if isinstance(one, Autoscaling)
+    }.items():
+        if service := account.services.get(name):
+            regions, count = account.model._instance_regions(name), len(service._scaled_regions) or 1
+            groups = [[one for one in regions if regions[one] == region] for region in service._scaled_regions]
             used = max(
-                sum(run.scope("instance", one).total.offered > 0 for one in account.instances(name))
+                sum(run.scope("instance", one).total.offered > 0 for one in group)
                 for run in account.runs
+                for group in groups or [list(account.instances(name))]
             )
-            yield name, account.services[name], scaling.scaler.params, used
+            bounds = {key: count * scaler.params[key] for key in _BOUNDS if key in scaler.params}
+            yield name, service, {**scaler.params, **bounds}, count * used
 
 
 def _change_autoscaler(account: Account, name: str, parameters: Mapping[str, Any]) -> Changes:
-    return change_parameters(f"services.{name}.autoscale", account.tree["services"][name]["autoscale"], parameters)
+    """Return the changes of an autoscaler, given its `min` and `max` for all regions together."""
+    bounds = {key: account.services[name]._autoscaler_bound(parameters[key]) for key in _BOUNDS if key in parameters}
+    written = account.tree["services"][name]["autoscale"]
+    return change_parameters(f"services.{name}.autoscale", written, {**parameters, **bounds})
 
 
 @mechanism("autoscaling lag", keys="service.autoscale service.spare")

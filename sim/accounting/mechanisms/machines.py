@@ -32,6 +32,7 @@ from sim.core.names import Endpoint
 from sim.core.units import ascii_duration, format_size, plain_number
 from sim.engine.observed.recovery import OUT_OF_MEMORY
 from sim.model import EventLoop, Threads
+from sim.model._regional_counts import region_of_each
 from sim.scenario._variants.shards import group_of
 from sim.systems._sharding.router import maps_by_shard
 from sim.systems.stores._placement import PlacedStore
@@ -47,7 +48,13 @@ def more_instances(account: Account, name: str, factor: int) -> Relaxation:
     count = factor * len(service.instances)
     changes: dict[str, Any] = {f"services.{name}.instances": count}
     if written.get("autoscale", "none") != "none":
-        bounds = {"min": count} | ({"max": count} if count > service.most else {})
+        most = (
+            max(Counter(region_of_each(service._counts_by_region, count)).values())
+            if service._scaled_regions
+            else count
+        )
+        bounds = {"min": service._autoscaler_bound(count)}
+        bounds |= {"max": most} if most > service._autoscaler_bound(service.most) else {}
         changes |= change_parameters(f"services.{name}.autoscale", written["autoscale"], bounds)
     return Relaxation(f"{count:,} instances of {name}", changes)
 

@@ -32,6 +32,7 @@ from sim.model import Threads
 from sim.model.steps._crash import Crash
 from sim.model.steps.fail import Fail
 from sim.model.steps.step import walk_steps
+from sim.scenario._variants.shards import group_of
 
 
 class _Subscription(NamedTuple):
@@ -43,9 +44,12 @@ class _Subscription(NamedTuple):
     settings: Any
     topic: Any
     """The settings of the topic, or None for a queue without partitions."""
+    written: str
+    """The queue as `consume` names it, which is not the copy of one region."""
+    instances: int
 
     def change(self, **parameters: Any) -> Changes:
-        return {f"services.{self.service}.consume.{self.queue}.{key}": value for key, value in parameters.items()}
+        return {f"services.{self.service}.consume.{self.written}.{key}": value for key, value in parameters.items()}
 
     def mean_count(self, account: Account, counter: str) -> float:
         return fmean(run.scope("queue", self.backlog).attempts.get(counter, 0) for run in account.runs)
@@ -56,7 +60,9 @@ def _subscriptions(account: Account) -> Iterator[_Subscription]:
         for one in service.consumes:
             if ("queue", one.backlog(name)) in account.runs[0].scope_of:
                 topic = getattr(account.form.stores.get(one.broker), "topics", {}).get(one.queue)
-                yield _Subscription(name, Endpoint(one.broker, one.queue), one.backlog(name), one.how, topic)
+                written = f"{group_of(account.tree, one.broker) if one._region else one.broker}.{one.queue}"
+                queue, instances = Endpoint(one.broker, one.queue), len(one._consumers_among(service.instances))
+                yield _Subscription(name, queue, one.backlog(name), one.how, topic, written, instances)
 
 
 def _with_enough_threads(account: Account, one: _Subscription, change: Relaxation, messages: int) -> Relaxation:
@@ -72,7 +78,7 @@ def _with_enough_threads(account: Account, one: _Subscription, change: Relaxatio
 @mechanism("consumer concurrency", stations=["queue"], keys="service.consume")
 def consumers(account: Account) -> Iterator[Resource]:
     for one in _subscriptions(account):
-        each, instances = one.settings.at_once, len(account.services[one.service].instances)
+        each, instances = one.settings.at_once, one.instances
         if one.topic and each * instances >= one.topic.partitions:
             continue
         key = "consumers" if one.topic else "prefetch"
@@ -111,7 +117,7 @@ def partitions(account: Account) -> Iterator[Resource]:
                 busy,
                 remedies=[Relaxation("the sticky partitioner, which gives up the order within a key", unkeyed)],
             )
-        instances = max(len(account.services[one.service].instances), 1)
+        instances = max(one.instances, 1)
         # More partitions also help producers, so a rerun alone cannot show that the consumers are too few.
         is_publishing = account.share([one.queue.service]) > account.share(account.downstream(one.service))
         if one.settings.at_once * instances >= count and not is_publishing:

@@ -32,6 +32,10 @@ class PodScheduler:
         """The pods of each service that are not terminating, oldest first."""
         self.pending: list[Service] = []
         """The service of each pod that is waiting for a node, oldest pod first."""
+        self._desired = {
+            name: Counter(one._counts_by_region) for name, one in self.services.items() if one._scaled_regions
+        }
+        """The desired pods in each region, for the services that are scaled in each region."""
         self._recorded_pending: Counter[str] = Counter()
         """Number of pods of each service that have been logged as pending."""
         self._closed: Counter[str] = Counter()
@@ -43,26 +47,52 @@ class PodScheduler:
             for instance in service.all_instances:
                 self._on_node[instance.node].append((instance.name, service.request_cores))
 
-    def pending_pod_count(self, service: str) -> int:
-        """Return the number of pending pods of a service."""
+    def pending_pod_count(self, service: str, region: str = "") -> int:
+        """Return the number of pending pods of a service, in all regions or in one that is scaled by itself."""
+        if region and service in self._desired:
+            return self._desired[service][region] - self._running_by_region(service)[region]
         return sum(pending.name == service for pending in self.pending)
 
-    def resize(self, service: str, count: int) -> None:
-        """Scale a service to `count` pods, within its bounds. Pending pods are removed first, then the newest."""
+    def pending_by_region(self) -> list[tuple[Service, str]]:
+        """Return the service of each pending pod, with the region that it must run in, or an empty string."""
+        lacking = {
+            name: (self._shares(name, len(self.running[name]) + count) - self._running_by_region(name)).elements()
+            for name, count in Counter(service.name for service in self.pending).items()
+        }
+        return [(service, next(lacking[service.name], "")) for service in self.pending]
+
+    def resize(self, service: str, count: int, region: str = "") -> None:
+        """Scale a service, or one of its regions, to `count` pods within its bounds. Pending pods are removed first,
+        then the newest, in the regions that have more than their share."""
         model, running = self.services[service], self.running[service]
-        more = (
-            min(max(count, len(model.instances) - model.stoppable), model.most)
-            - len(running)
-            - self.pending_pod_count(service)
-        )
+        if region:
+            self._desired[service][region] = min(count, model._autoscaler_bound(model.most))
+            count = self._desired[service].total()
+        else:
+            count = min(max(count, len(model.instances) - model.stoppable), model.most)
+        is_shrinking = count < len(running) + self.pending_pod_count(service)
+        stopping = self._surplus_pods(model, count) if is_shrinking else []
+        running[:] = [instance for instance in running if instance not in stopping]
+        more = count - len(running) - self.pending_pod_count(service)
         self.pending += [model] * more
         for _ in range(-more):
-            if indexes := [index for index, other in enumerate(self.pending) if other is model]:
-                del self.pending[indexes[-1]]
-                self._record_scheduled(service, "")
-            else:
-                self._cluster.stop_instance(running.pop().name)
+            del self.pending[max(index for index, other in enumerate(self.pending) if other is model)]
+            self._record_scheduled(service, "")
+        for instance in stopping:
+            self._cluster.stop_instance(instance.name)
         self.schedule_pending_pods()
+
+    def _surplus_pods(self, service: Service, desired: int) -> list[Instance]:
+        """Return the running pods beyond `desired`, or beyond their region's share of it, the newest first."""
+        running = self.running[service.name]
+        if not service._counts_by_region:
+            return running[desired:][::-1]
+        room, surplus = self._shares(service.name, desired).copy(), []
+        for instance in running:
+            region = self._nodes[instance.node].region or ""
+            room[region] -= 1
+            surplus += [instance] if room[region] < 0 else []
+        return surplus[::-1]
 
     def replace(self, service: str, instance: Instance) -> None:
         """Stop a pod and create a replacement."""
@@ -111,10 +141,18 @@ class PodScheduler:
             self._recorded_pending[service] -= 1
             self._cluster.record(SCHEDULER, SCHEDULED, service, instance)
 
+    def _running_by_region(self, service: str) -> Counter[str]:
+        return Counter(self._nodes[instance.node].region or "" for instance in self.running[service])
+
+    def _shares(self, service: str, desired: int) -> Counter[str]:
+        """Return each region's share of a service's `desired` pods; nothing unless it is placed by region."""
+        if service in self._desired:
+            return self._desired[service]
+        return Counter(region_of_each(self.services[service]._counts_by_region, desired))
+
     def _full_regions(self, service: Service, desired: int) -> set[str]:
         """Return the regions that have their share of a service's `desired` pods, if it is placed by region."""
-        running = Counter(self._nodes[instance.node].region for instance in self.running[service.name])
-        shares = Counter(region_of_each(service._counts_by_region, desired))
+        running, shares = self._running_by_region(service.name), self._shares(service.name, desired)
         return {region for region in service._counts_by_region if running[region] >= shares[region]}
 
     def _best_placement(self, service: Service, desired: int) -> Instance | None:

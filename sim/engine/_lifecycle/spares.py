@@ -7,10 +7,12 @@ when it is up until it receives SIGTERM.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections import Counter
+from collections.abc import Callable, Collection, Sequence
 from typing import TYPE_CHECKING, Protocol
 
 from sim.core.errors import DsimError
+from sim.model._regional_counts import region_of_each
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -103,20 +105,45 @@ class SpareInstances:
         model = next(one for one in self._cluster.env.tables.model.services if one.name == service)
         self._service = {instance.name: model for instance in model.all_instances} | self._service
 
-    def _resize(self, service: str, count: int) -> None:
-        """Start or stop instances until `count` are wanted, as far as there are any. The last ones stop first."""
+    def _resize(self, service: str, count: int, region: str = "") -> None:
+        """Start or stop instances until `count` are wanted, in all regions or in one, as far as there are any. The last
+        ones stop first."""
         cluster = self._cluster
         if service in self.updates:
             self.updates[service].resize(count)
         elif service in cluster.pods.services:
-            cluster.pods.resize(service, count)
+            cluster.pods.resize(service, count, region)
         else:
-            names = (name for name in cluster.instances_of(service) if name not in self.canaries)
-            more = count - sum(cluster.hosts.find_host(name).is_wanted for name in names)
-            for name in self.scalable_instances(service, on=False)[: max(more, 0)]:
-                cluster.start_instance(name)
-            for name in self.scalable_instances(service, on=True)[::-1][: max(-more, 0)]:
-                cluster.stop_instance(name)
+            hosts = (
+                cluster.hosts.find_host(name) for name in cluster.instances_of(service) if name not in self.canaries
+            )
+            wanted = [host.region for host in hosts if host.is_wanted and region in ("", host.region)]
+            if count > len(wanted):
+                for name in self._to_change(service, count, wanted, region, self.scalable_instances(service, on=False)):
+                    cluster.start_instance(name)
+            elif count < len(wanted):
+                last_first = self.scalable_instances(service, on=True)[::-1]
+                for name in self._to_change(service, count, wanted, region, last_first):
+                    cluster.stop_instance(name)
+
+    def _to_change(
+        self, service: str, count: int, wanted: Sequence[str | None], region: str, candidates: Sequence[str]
+    ) -> list[str]:
+        """Return the first candidates that take a service to `count` instances and each region to its share of them.
+
+        `wanted` has the region of each instance that is wanted now.
+        """
+        counts = {region: 1} if region else self._cluster.env.tables.services[service]._counts_by_region
+        most = abs(count - len(wanted))
+        if not region and len(counts) < 2:
+            return list(candidates[:most])
+        now, shares = Counter(wanted), Counter[str | None](region_of_each(counts, count))
+        changes, chosen = shares - now if count > len(wanted) else now - shares, []
+        for name in candidates:
+            if changes[place := self._cluster.hosts.find_host(name).region] > 0:
+                changes[place] -= 1
+                chosen.append(name)
+        return chosen[:most]
 
     def begin_update(self, service: str, update: ActiveRollout) -> None:
         """Hand a service's instances over to a rollout; the autoscaler then only sets the rollout's target size."""

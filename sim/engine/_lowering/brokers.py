@@ -96,12 +96,13 @@ def record_broker_event(cluster: Cluster, row: int, event: int, subject: int, de
 
 
 def _add_consumers(S: Any, service: Service, consumed: Consumption, number: int, edges: Sequence[int]) -> None:
-    """Add a consumer row for each instance of a service. `edges` deliver the kinds of job of the queue `number`."""
+    """Add a consumer row for each consuming instance. `edges` deliver the kinds of job of the queue `number`."""
     how, edge, job_edges = consumed.how, edges[0], store_in_arena(S, np.array(edges))
     S.queue[number].shard = 1 + S.edge[edge].service if consumed._shard_of else 0
     S.queue[number].has_windows |= getattr(how, "window", None) is not None
     first = int(S.service[int(S.edge[edge].service)].first_instance)
-    for ordinal in range(len(service.all_instances)):
+    consumers = {instance.name for instance in consumed._consumers_among(service.all_instances)}
+    for ordinal in (number for number, one in enumerate(service.all_instances) if one.name in consumers):
         c = int(S.consumers)
         check_table_capacity("consumer", c + 1)
         S.consumers = c + 1

@@ -54,6 +54,8 @@ _ROLES = {"locality": _LOCALITY, "subset": _OUTER_SUBSET}
 LOCATED = "level", "zone", "cluster_zone"
 """The fields of a filter's server records that hold the server's locality
 (`ServerLocalities.server_locality_field`)."""
+REGION_LEVEL = "level by region"
+"""Stands for the field `level` in a filter that treats all zones of the client's region as the first level."""
 SHARES = "cpu", "callers"
 """Names of the fields in a call filter's per-client state that hold each zone's share of the CPU or of the callers. The
 client's own zone number precedes the shares."""
@@ -82,7 +84,9 @@ class ServerLocalities:
             self._callers |= {i.name: shares for i in service.all_instances}
         for group, _ in model.client_groups:
             self._places[group.name] = (
-                (None, group.region) if group.region else site_places.get(group.site or "", (None, None))
+                (None, group.region)
+                if group.region
+                else site_places.get(group._from_site or group.site or "", (None, None))
             )
 
     def viewpoint(self, client: str) -> tuple[ZoneAndRegion, bytes]:
@@ -119,7 +123,7 @@ class ServerLocalities:
         def level(node: Node) -> int:
             if node.reserve:
                 return RESERVE
-            if node.zone == zone:
+            if node.zone == zone and (field != REGION_LEVEL or region is None):
                 return OWN_ZONE
             return OWN_REGION if region is not None and node.region == region else ELSEWHERE
 
@@ -150,6 +154,7 @@ class RecordTemplate(NamedTuple):
     ) -> RecordTemplate:
         image = kind.image(params, server_count)
         located = next((field for field in LOCATED if field in kind.server_state), "")
+        located = REGION_LEVEL if getattr(kind, "_ignores_zones", False) else located
         shares = next((field for field in SHARES if located == "cluster_zone" and field in kind.client_state), "")
         words = kind.client_type().itemsize // 8
         return cls(store_in_arena(S, image), words, server_count, image.size, service, located, shares)

@@ -68,7 +68,7 @@ class SourceTableBuilder(TableBuilderState):
         to.zone = NONE if group.site is None else self.zone[group.site]
         to.targets, to.target_count = len(self.program.branches), len(source.targets)
         slo_s = float("inf") if source.slo_latency_s is None else source.slo_latency_s
-        self.program.reserve_branches([target.weight for target in source.targets])
+        self.program.reserve_branches(source._target_weights(group.region))
         for place, target in enumerate(source.targets):
             edge = CallEdge(caller, target.service, target.endpoint, source.policy, "", NONE, slo_s, True)
             self.program.set_branch(int(to.targets) + place, self._edge_row(edge, f"source:{source.name}"))

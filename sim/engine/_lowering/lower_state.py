@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import cached_property
 from typing import Any
 
@@ -91,7 +92,9 @@ class TableBuilderState:
 
     def edge(self, call: Any, caller: str, **cached: Any) -> int:
         name = CallerName(*Endpoint.parse(caller))
-        return self._edge_row(CallEdge(name, call.service, call.endpoint, call.policy, "", NONE, **cached), name.client)
+        # The same call in the branches of several regions is one edge.
+        policy = replace(call.policy, _from_region="") if call.policy._from_region else call.policy
+        return self._edge_row(CallEdge(name, call.service, call.endpoint, policy, "", NONE, **cached), name.client)
 
     def cell(self, kind: type[HookPlugin], params: Mapping[str, Any], service: str = "") -> int:
         service = service or Endpoint.parse(self.program.endpoint).service
@@ -121,6 +124,9 @@ class TableBuilderState:
         rows = self.deliveries[str(Endpoint(consumed.broker, consumed.queue))]
         by_endpoint = {self.edges[row].endpoint: row for row in rows if self.edges[row].service == service.name}
         return [by_endpoint[endpoint] for endpoint in consumed._endpoints]
+
+    def _instance_regions(self, service: str) -> list[str]:
+        return list(self.model._instance_regions(service).values())
 
     def go_channel(self, service: str, channel: str) -> int:
         return go_channels_of(self.model.services[self.service_row[service]]).index(channel)

@@ -36,6 +36,7 @@ from sim.engine._processes.unsupported import end_run
 from sim.engine._processes.waits import charged_to
 from sim.engine.daemons import Daemon
 from sim.kernel.state import codes
+from sim.model._regional_copies import in_region
 from sim.model._waits import IO, Wait
 from sim.model.steps._process import BACKGROUND
 
@@ -54,6 +55,7 @@ class Life:
         """The trace record of the request that has just arrived, until an event log takes it."""
         self.on_crash: dict[object, Callable[[], object]] = {}
         """How each of its open connections is closed."""
+        self._copies, self._region = tables.model._regional_copies, host._at.region
         self._uniform, self._signature = host.uniform, cache(signature)
         self._row, self._step = tables.instance_row[self.name], host.background.routes.step
         service = tables.model.services[tables.state["instance"]["service"][self._row]]
@@ -72,8 +74,17 @@ class Life:
     def named_waits(self) -> NamedWaits:
         return self.network.cluster._named_waits
 
+    def local_name(self, name: str) -> str:
+        """Return the copy that this process uses of a store with `per: region`. Any other name stands for itself."""
+        if (local := in_region(name, self._copies, self._region)) == name and (
+            store := Endpoint.parse(name).service
+        ) in self._copies:
+            advice = f"give its service a region, or name one copy, such as {next(iter(self._copies[store].values()))}"
+            end_run(DsimError(f"{store} has a copy in each region, but {self.name} runs outside all regions; {advice}"))
+        return local
+
     async def connect(self, host: str, protocol: asyncio.Protocol) -> asyncio.Transport:
-        return await connect_to_store(self, self.network.commands.destinations, host, protocol)
+        return await connect_to_store(self, self.network.commands.destinations, self.local_name(host), protocol)
 
     def spawn(self, function: Callable[[], Any], then: Then | None = None, activity: Activity | None = None) -> Any:
         """Call a function in a new task. `then` gets its result or its failed call; other exceptions end the run."""
@@ -292,6 +303,8 @@ class Life:
         if self.loop._is_dead:
             return 0
         activity, network = ACTIVITY.get(self.background), self.network
+        if self._copies and isinstance(to, str):
+            to = self.local_name(to)
         if network.keys.shard_maps and isinstance(to, str):
             to = self._shard_for(to, endpoint, arguments, activity)
         is_outside = activity.routes.is_in_transaction and (then is None or activity.row == codes.NONE)

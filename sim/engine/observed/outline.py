@@ -108,11 +108,26 @@ class ServiceOutline:
     """Whether its CPU time per request grows with the load, because pools reconnect more often."""
     _collected: int = field(default=0, kw_only=True)
     """The most messages that an instance collects for its next batches."""
+    _regional_consumers: Mapping[str, frozenset[str]] | None = field(default=None, kw_only=True, hash=False)
+    """The instances that consume each backlog of a broker's copy: those in its region."""
 
     def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
         """Restore a pickle. Up to 0.5.0 this class had slots, so its pickles list the values of the fields."""
         values = state if isinstance(state, Mapping) else dict(zip(self.__dataclass_fields__, state, strict=False))
         vars(self).update(values)
+
+    def _consuming(self, backlog: str) -> ServiceOutline:
+        """Return the service with only the instances that consume a backlog."""
+        if (names := (self._regional_consumers or {}).get(backlog)) is None:
+            return self
+
+        def among(places: Sequence[PlacedName]) -> tuple[PlacedName, ...]:
+            return tuple(place for place in places if place.name in names)
+
+        standby = self.standby and len(among(self.spare[-self.standby :]))
+        return replace(
+            self, instances=among(self.instances), spare=among(self.spare), new=among(self.new), standby=standby
+        )
 
     @property
     def all_placed_instances(self) -> tuple[PlacedName, ...]:
@@ -245,7 +260,8 @@ class Outline:
         return frozenset(source.name for source in self.sources if source._is_scheduled)
 
     def consumers_of(self, backlog: str) -> list[ServiceOutline]:
-        """Return the services that consume a backlog such as `jobs.mail` or `log.orders/billing`."""
+        """Return the services that consume a backlog such as `jobs.mail` or `log.orders/billing`, each with only
+        the instances that do."""
         return list(self._consumers_by_backlog.get(backlog, ()))
 
     @cached_property
@@ -253,7 +269,7 @@ class Outline:
         found: dict[str, list[ServiceOutline]] = {}
         for service in self.services:
             for backlog in set(service.consumes):
-                found.setdefault(backlog, []).append(service)
+                found.setdefault(backlog, []).append(service._consuming(backlog))
         return found
 
     @property
@@ -398,13 +414,22 @@ def _load_spikes(kind: str, arrivals: Mapping[str, Any]) -> Iterator[tuple[float
                 yield start_s, end_s
 
 
-def _prefetch_by_backlog(fields: Mapping[str, Any]) -> dict[str, int]:
-    found = {}
+def _consumed_backlogs(fields: Mapping[str, Any]) -> Iterator[tuple[str, Mapping[str, Any]]]:
+    """Yield the name of each backlog that a service consumes, with the entry that says so."""
     for entry in fields.get("consumes", ()):
         how, queue = entry.get("how", entry), Endpoint(entry["broker"], entry["queue"])
-        group = (how["group"] or fields["name"]) if "group" in how else ""
-        found[str(BacklogName(queue, group))] = how.get("consumers") or how.get("prefetch") or sys.maxsize
-    return found
+        yield str(BacklogName(queue, (how["group"] or fields["name"]) if "group" in how else "")), entry
+
+
+def _prefetch_by_backlog(fields: Mapping[str, Any]) -> dict[str, int]:
+    settings = ((name, entry.get("how", entry)) for name, entry in _consumed_backlogs(fields))
+    return {name: how.get("consumers") or how.get("prefetch") or sys.maxsize for name, how in settings}
+
+
+def _regional_consumers(fields: Mapping[str, Any]) -> dict[str, frozenset[str]] | None:
+    return {
+        name: frozenset(one["_instances"]) for name, one in _consumed_backlogs(fields) if one.get("_region")
+    } or None
 
 
 def _collected_messages(fields: Mapping[str, Any]) -> int:
@@ -458,6 +483,7 @@ def _service_outline(
         rate_limit_burst=min((limit["params"]["burst"] for limit in buckets), default=None),
         cpu_s=cpu_demands(fields, speeds),
         _collected=_collected_messages(fields),
+        _regional_consumers=_regional_consumers(fields),
         request_cores=fields.get("request_cores", 0.0),
         has_batches=any("batching" in step for endpoint in fields["endpoints"] for step in endpoint["steps"]),
         usable_cpu={

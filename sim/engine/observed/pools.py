@@ -134,7 +134,10 @@ def find_client_limits(model: Mapping[str, Any], steps: Steps) -> tuple[ClientLi
 def function_limits(model: Mapping[str, Any]) -> dict[str, int]:
     """Return the concurrency limit of each service that runs on a function platform."""
     scaled = (component["autoscaling"] for component in model["components"] if "autoscaling" in component)
-    return {one["service"]: one["scaler"]["params"]["max"] for one in scaled if one["scaler"]["name"] == "lambda"}
+    limits: dict[str, int] = {}
+    for one in (one for one in scaled if one["scaler"]["name"] == "lambda"):  # there may be one for each region
+        limits[one["service"]] = limits.get(one["service"], 0) + one["scaler"]["params"]["max"]
+    return limits
 
 
 def reachable_instances(model: Mapping[str, Any], steps: Steps) -> dict[str, float]:

@@ -94,7 +94,8 @@ def _site_of(node: Plain) -> str:
 
 def _client_sites(model: Plain) -> Iterator[Pair]:
     for source in model["sources"]:
-        sites = [clients_site(region) for region, _ in source.get("regions", ())] or [source.get("zone")]
+        suffix = source.get("_site_suffix", "")
+        sites = [clients_site(region) + suffix for region, _ in source.get("regions", ())] or [source.get("zone")]
         yield from ((site, source["name"]) for site in sites if site is not None)
 
 

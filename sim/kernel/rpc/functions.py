@@ -2,6 +2,8 @@
 
 An attempt goes to the first idle instance. If there is none, its call waits for a new instance to start. If no instance
 is left to start, the attempt is throttled. The platform knows all instances, so clients' balancers are unused.
+
+With `per: region`, only the instances in the caller's nearest region count, unless all their hosts are down.
 """
 
 from __future__ import annotations
@@ -29,6 +31,8 @@ SLOT = row(
     ("task", "i4"),  # its latest invocation; -1
     ("task_generation", "i4"),
     ("invocations", "i4"),  # so far
+    ("region", "i4"),  # from 1; 0 unless each region is a platform of its own
+    ("homes", "i4"),  # arena word of the region for calls from instance 0; client groups precede it, in reverse
 )
 
 
@@ -66,6 +70,21 @@ def wait_for_cold_start(S, call_row, ordinal):
 
 
 @kernel(i8, STATE, i8)
+def serving_region(S, call_row):
+    """Return the region whose instances may serve a call, or 0 for all."""
+    call = S.call[call_row]
+    service = S.edge[call.edge].service
+    slots, first = function_slots(S, service), S.service[service].first_instance
+    if slots[0].region == 0:
+        return 0
+    home = S.arena[slots[0].homes + (-1 - call.source if call.client == NONE else call.client)]
+    for ordinal in range(len(slots)):
+        if slots[ordinal].region == home and S.node[S.instance[first + ordinal].node].down == 0:
+            return home
+    return 0
+
+
+@kernel(i8, STATE, i8)
 def claim_instance(S, call_row):
     """Return the ordinal of the instance for a call's next attempt, or THROTTLED, STARTING or START_TIMED_OUT."""
     call = S.call[call_row]
@@ -75,10 +94,15 @@ def claim_instance(S, call_row):
     if reserved != NONE and slots[reserved].call == call_row and has_waiting_call(S, slots[reserved]):
         slots[reserved].call = NONE
         return reserved if is_instance_up(S, first + reserved) else START_TIMED_OUT
+    region = serving_region(S, call_row)
     for ordinal in range(len(slots)):
+        if region != 0 and slots[ordinal].region != region:
+            continue
         if slots[ordinal].state == ON and is_instance_up(S, first + ordinal) and not is_busy(S, slots[ordinal]):
             return ordinal
     for ordinal in range(len(slots)):
+        if region != 0 and slots[ordinal].region != region:
+            continue
         instance = S.instance[first + ordinal]
         if slots[ordinal].state == OFF and instance.down == 1 and S.node[instance.node].down == 0:  # 1: only off
             wait_for_cold_start(S, call_row, ordinal)

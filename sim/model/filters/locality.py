@@ -119,3 +119,14 @@ class EnvoyPriorityLevels(Filter):
                 room[count] = endpoint
                 count += 1
         return count
+
+
+@register
+class OwnRegion(EnvoyPriorityLevels):
+    """Prefers the servers in the client's region, whatever their zones, and fails over to the other regions.
+
+    These are Envoy's priority levels, with the whole region as the first level. The rules are those of `envoy`.
+    """
+
+    name = "region"
+    _ignores_zones = True

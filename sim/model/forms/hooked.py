@@ -40,6 +40,7 @@ from sim.model.forms.schemas import (
 )
 from sim.model.forms.spellings import means_disabled
 from sim.model.limits import LIMITS
+from sim.model.limits.token_bucket import TokenBucket
 
 
 def read_plugin_choice(
@@ -117,8 +118,24 @@ def plugin_choice_field(kinds: Mapping[str, type[HookPlugin]], noun: str) -> Any
     )
 
 
+def is_plain_rate(value: object) -> bool:
+    """Return whether a server's limit is written as `{rate: 100/s}`, without the name of an algorithm."""
+    return isinstance(value, Mapping) and "rate" in value and "rate" not in LIMITS
+
+
+def _read_plain_rate(given: Mapping[str, Any], info: ValidationInfo) -> PluginChoice:
+    """Read it as a token bucket. Without `burst`, that holds the requests of one second."""
+    name, params = read_plugin_parameters(LIMITS, "limit", TokenBucket.name, given, info.context or {})
+    return PluginChoice(name, params if "burst" in given else params | {"burst": max(round(params["rate"]), 1)})
+
+
 def plugin_list_field(kinds: Mapping[str, type[HookPlugin]], noun: str) -> Any:
     """Return the `Annotated` metadata for a scenario key that selects one plugin class, a list of them, or `none`."""
+
+    def read_one(value: Any, info: ValidationInfo) -> PluginChoice:
+        if kinds is LIMITS and is_plain_rate(value):
+            return _read_plain_rate(value, info)
+        return PluginChoice(*read_plugin_choice(kinds, noun, value, info))
 
     def read(value: Any, info: ValidationInfo) -> tuple[PluginChoice, ...]:
         if means_disabled(value):
@@ -126,13 +143,13 @@ def plugin_list_field(kinds: Mapping[str, type[HookPlugin]], noun: str) -> Any:
         if value == []:
             raise MistakeError(f"got an empty list; must be at least one {noun}, or none")
         if not isinstance(value, list):
-            return (PluginChoice(*read_plugin_choice(kinds, noun, value, info)),)
-        return tuple(
-            PluginChoice(*use) for use in read_each(value, lambda item: read_plugin_choice(kinds, noun, item, info))
-        )
+            return (read_one(value, info),)
+        return tuple(read_each(value, lambda item: read_one(item, info)))
 
     def schema() -> Schema:
-        return any_of(choices_schema("none"), plugin_choice_schema(kinds), list_schema(plugin_choice_schema(kinds)))
+        one = plugin_choice_schema(kinds)
+        one = any_of(one, plugin_parameters_schema(TokenBucket)) if kinds is LIMITS else one
+        return any_of(choices_schema("none"), one, list_schema(one))
 
     return custom_parser_metadata(read, shared_schema(f"{noun.capitalize()}s", schema))
 

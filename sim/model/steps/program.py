@@ -49,6 +49,9 @@ class ModelLookup(Protocol):
         """Return the kernel table index of the message queue with the endpoint name "broker.queue". Its messages are
         delivered to consumers along the call edges `edges`."""
 
+    def _instance_regions(self, service: str) -> list[str]:
+        """Return the region of each instance of a service, in the order of their rows."""
+
     def go_channel(self, service: str, channel: str) -> int:
         """Return the ordinal of a Go channel among an instance's channels."""
 

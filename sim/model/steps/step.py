@@ -113,6 +113,9 @@ class LatencyModel(Protocol):
     def choice_time(self, weights: Sequence[float], branches: Sequence[Any]) -> Any:
         """Return the time of one branch chosen at random by weight."""
 
+    def _regional_time(self, regions: Sequence[str], branches: Sequence[Any]) -> Any:
+        """Return the time of the branch of the region in which the handler runs."""
+
     def loop_time(self, steps: Sequence[Step], most: int) -> Any:
         """Return the time of up to `most` repetitions of the steps, stopping at a failure."""
 

@@ -286,6 +286,7 @@ class SystemMethods(ABC):
         priority: Integer | Mapping[Any, Number | str] | None = None,
         labels: str | Sequence[str] | None = None,
         from_: FromForm | None = None,
+        latency: Distribution | None = None,
         slo: SloForm | None = None,
         tenants: Keys | None = None,
         long_lived: LongLivedForm | None = None,
@@ -323,6 +324,7 @@ class SystemMethods(ABC):
             priority: an integer, higher is more important; in YAML e.g. `{0: 90%, 2: 10%}`
             labels: names for its requests; in YAML e.g. `[mobile, beta]`
             from_: where the clients are; in YAML e.g. `{zone: a}`
+            latency: the one-way latency from the clients to the system, or to the region, zone or vertex in `from`; in YAML e.g. `15ms`
             slo: the service-level objective; in YAML e.g. `{latency: 300ms}`
             tenants: as `key`, and availability is counted for each; in YAML e.g. `uniform(1000)`
             long_lived: closed users stay connected for their think time, and reconnect; in YAML e.g. `{backoff: {initial: 1s}}`

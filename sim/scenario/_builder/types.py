@@ -849,6 +849,7 @@ CassandraDict = TypedDict("CassandraDict", {
     "nodes": "str | Sequence[str]",
     "partition_capacity": "CassandraPartitionCapacityDict",
     "partitions": "Integer | str",
+    "per": "Literal['region']",
     "read_consistency": """Literal[
         'ALL',
         'LOCAL_ONE',
@@ -911,6 +912,7 @@ CassandraPatchDict = TypedDict("CassandraPatchDict", {
     "nodes": "str | Sequence[str] | None",
     "partition_capacity": "CassandraPatchPartitionCapacityDict | None",
     "partitions": "Integer | str | None",
+    "per": "Literal['region'] | None",
     "read_consistency": """Literal[
         'ALL',
         'LOCAL_ONE',
@@ -1016,6 +1018,7 @@ ConsulDict = TypedDict("ConsulDict", {
     "leader_zone": "str",
     "message_cpu": "Duration",
     "nodes": "str | Sequence[str]",
+    "per": "Literal['region']",
     "raft_multiplier": "Integer | str",
     "read_cpu": "Duration",
     "reap_interval": "Duration",
@@ -1039,6 +1042,7 @@ ConsulPatchDict = TypedDict("ConsulPatchDict", {
     "leader_zone": "str | None",
     "message_cpu": "Duration | None",
     "nodes": "str | Sequence[str] | None",
+    "per": "Literal['region'] | None",
     "raft_multiplier": "Integer | str | None",
     "read_cpu": "Duration | None",
     "reap_interval": "Duration | None",
@@ -1530,6 +1534,7 @@ EtcdDict = TypedDict("EtcdDict", {
     "members": "Integer | str",
     "message_cpu": "Duration",
     "nodes": "str | Sequence[str]",
+    "per": "Literal['region']",
     "pre_vote": "bool | str",
     "read_cpu": "Duration",
     "reads": "Literal['linearizable', 'serializable']",
@@ -1551,6 +1556,7 @@ EtcdPatchDict = TypedDict("EtcdPatchDict", {
     "members": "Integer | str | None",
     "message_cpu": "Duration | None",
     "nodes": "str | Sequence[str] | None",
+    "per": "Literal['region'] | None",
     "pre_vote": "bool | str | None",
     "read_cpu": "Duration | None",
     "reads": "Literal['linearizable', 'serializable'] | None",
@@ -2019,6 +2025,7 @@ KafkaDict = TypedDict("KafkaDict", {
     "cpu": "Duration",
     "flush": "Duration",
     "nodes": "str | Sequence[str]",
+    "per": "Literal['region']",
     "region": "str",
     "replica_lag": "Duration",
     "retention_check": "Duration",
@@ -2035,6 +2042,7 @@ KafkaPatchDict = TypedDict("KafkaPatchDict", {
     "cpu": "Duration | None",
     "flush": "Duration | None",
     "nodes": "str | Sequence[str] | None",
+    "per": "Literal['region'] | None",
     "region": "str | None",
     "replica_lag": "Duration | None",
     "retention_check": "Duration | None",
@@ -2326,7 +2334,7 @@ Limits: TypeAlias = """Literal['none'] | Literal[
         'lifo',
         'priorities',
         'vegas',
-    ] | str | LimitsDict | UserCode | Sequence[Literal[
+    ] | str | LimitsDict | UserCode | LimitsTokenBucketDict | Sequence[Literal[
         'adaptive_lifo',
         'aimd',
         'codel',
@@ -2340,7 +2348,7 @@ Limits: TypeAlias = """Literal['none'] | Literal[
         'lifo',
         'priorities',
         'vegas',
-    ] | str | LimitsDict | UserCode]"""
+    ] | str | LimitsDict | UserCode | LimitsTokenBucketDict]"""
 LimitsAdaptiveLifoDict = TypedDict("LimitsAdaptiveLifoDict", {
     "threshold": "Integer | str",
 }, total=False)
@@ -2443,7 +2451,7 @@ LimitsPatch: TypeAlias = """Literal['none'] | Literal[
         'lifo',
         'priorities',
         'vegas',
-    ] | str | LimitsPatchDict | UserCode | Sequence[Literal[
+    ] | str | LimitsPatchDict | UserCode | LimitsPatchTokenBucketDict | Sequence[Literal[
         'adaptive_lifo',
         'aimd',
         'codel',
@@ -2457,7 +2465,7 @@ LimitsPatch: TypeAlias = """Literal['none'] | Literal[
         'lifo',
         'priorities',
         'vegas',
-    ] | str | LimitsDict | UserCode]"""
+    ] | str | LimitsDict | UserCode | LimitsTokenBucketDict]"""
 LimitsPatchAdaptiveLifoDict = TypedDict("LimitsPatchAdaptiveLifoDict", {
     "threshold": "Integer | str | None",
 }, total=False)
@@ -2600,12 +2608,13 @@ LinkNameFormPatchDict = TypedDict("LinkNameFormPatchDict", {
     "from": "str | Integer | None",
     "to": "str | Integer | None",
 }, total=False)
-Locality: TypeAlias = "Literal['none'] | Literal['envoy', 'kubernetes', 'prefer_close', 'zone_aware'] | str | LocalityDict | UserCode"
+Locality: TypeAlias = "Literal['none'] | Literal['envoy', 'kubernetes', 'prefer_close', 'region', 'zone_aware'] | str | LocalityDict | UserCode"
 LocalityDict = TypedDict("LocalityDict", {
     "envoy": "LocalityEnvoyDict",
     "envoy_weighted": "LocalityEnvoyWeightedDict",
     "kubernetes": "Mapping[Any, Any]",
     "prefer_close": "Mapping[Any, Any]",
+    "region": "LocalityEnvoyDict",
     "zone_aware": "LocalityZoneAwareDict",
 }, total=False)
 LocalityEnvoyDict = TypedDict("LocalityEnvoyDict", {
@@ -2617,12 +2626,13 @@ LocalityEnvoyWeightedDict = TypedDict("LocalityEnvoyWeightedDict", {
     "panic": "Number | str",
     "weights": "Sequence[Number | str] | Array",
 }, total=False)
-LocalityPatch: TypeAlias = "Literal['none'] | Literal['envoy', 'kubernetes', 'prefer_close', 'zone_aware'] | str | LocalityPatchDict | UserCode"
+LocalityPatch: TypeAlias = "Literal['none'] | Literal['envoy', 'kubernetes', 'prefer_close', 'region', 'zone_aware'] | str | LocalityPatchDict | UserCode"
 LocalityPatchDict = TypedDict("LocalityPatchDict", {
     "envoy": "LocalityPatchEnvoyDict | None",
     "envoy_weighted": "LocalityPatchEnvoyWeightedDict | None",
     "kubernetes": "Mapping[Any, Any] | None",
     "prefer_close": "Mapping[Any, Any] | None",
+    "region": "LocalityPatchEnvoyDict | None",
     "zone_aware": "LocalityPatchZoneAwareDict | None",
 }, total=False)
 LocalityPatchEnvoyDict = TypedDict("LocalityPatchEnvoyDict", {
@@ -2800,6 +2810,7 @@ NetworkFormTopologyDict = TypedDict("NetworkFormTopologyDict", {
 Nodes: TypeAlias = "TargetName | NodesDict | Sequence[TargetName | NodesDict]"
 NodesAutoscaleDict = TypedDict("NodesAutoscaleDict", {
     "max": "Integer | str",
+    "per": "Literal['region']",
     "provision": "Distribution",
     "scan": "Duration",
     "unneeded": "Duration",
@@ -2869,6 +2880,7 @@ ParallelFormDict = TypedDict("ParallelFormDict", {
 PoolFormPatch: TypeAlias = "PoolFormPatchDict"
 PoolFormPatchAutoscaleDict = TypedDict("PoolFormPatchAutoscaleDict", {
     "max": "Integer | str | None",
+    "per": "Literal['region'] | None",
     "provision": "DistributionPatch | None",
     "scan": "Duration | None",
     "unneeded": "Duration | None",
@@ -2913,6 +2925,7 @@ PostgresDict = TypedDict("PostgresDict", {
     "max_connections": "Integer | str",
     "maximum_lag": "Number | str",
     "nodes": "str | Sequence[str]",
+    "per": "Literal['region']",
     "pgbouncer": "PostgresPgbouncerDict",
     "primary": "str",
     "quorum": "Integer | str",
@@ -2945,6 +2958,7 @@ PostgresPatchDict = TypedDict("PostgresPatchDict", {
     "max_connections": "Integer | str | None",
     "maximum_lag": "Number | str | None",
     "nodes": "str | Sequence[str] | None",
+    "per": "Literal['region'] | None",
     "pgbouncer": "PostgresPatchPgbouncerDict | None",
     "primary": "str | None",
     "quorum": "Integer | str | None",
@@ -3051,6 +3065,7 @@ RabbitmqDict = TypedDict("RabbitmqDict", {
     "heartbeat": "Duration",
     "max_message_size": "Number | str",
     "nodes": "str | Sequence[str]",
+    "per": "Literal['region']",
     "queues": "Mapping[Any, RabbitmqQueuesEntryDict]",
     "reconnect": "Duration",
     "region": "str",
@@ -3064,6 +3079,7 @@ RabbitmqPatchDict = TypedDict("RabbitmqPatchDict", {
     "heartbeat": "Duration | None",
     "max_message_size": "Number | str | None",
     "nodes": "str | Sequence[str] | None",
+    "per": "Literal['region'] | None",
     "queues": "Mapping[Any, RabbitmqPatchQueuesEntryDict | None] | None",
     "reconnect": "Duration | None",
     "region": "str | None",
@@ -3237,6 +3253,7 @@ RedlockDict = TypedDict("RedlockDict", {
     "drift": "Number | str",
     "members": "Integer | str",
     "nodes": "str | Sequence[str]",
+    "per": "Literal['region']",
     "region": "str",
     "request_timeout": "Duration",
     "retry_delay": "Duration",
@@ -3250,6 +3267,7 @@ RedlockPatchDict = TypedDict("RedlockPatchDict", {
     "drift": "Number | str | None",
     "members": "Integer | str | None",
     "nodes": "str | Sequence[str] | None",
+    "per": "Literal['region'] | None",
     "region": "str | None",
     "request_timeout": "Duration | None",
     "retry_delay": "Duration | None",
@@ -3587,6 +3605,7 @@ ScalerKedaDict = TypedDict("ScalerKedaDict", {
     "cooldown": "Duration",
     "max": "Integer | str",
     "min": "Integer | str",
+    "per": "Literal['region']",
     "polling": "Duration",
     "queue": "Number | str",
 }, total=False)
@@ -3594,6 +3613,7 @@ ScalerKnativeDict = TypedDict("ScalerKnativeDict", {
     "max": "Integer | str",
     "metric": "Literal['concurrency', 'rps']",
     "min": "Integer | str",
+    "per": "Literal['region']",
     "scale_down_delay": "Duration",
     "target": "Literal['none'] | Number | str",
     "utilization": "Number | str",
@@ -3604,6 +3624,7 @@ ScalerKubernetesDict = TypedDict("ScalerKubernetesDict", {
     "cpu": "Literal['none'] | Number | str",
     "max": "Integer | str",
     "min": "Integer | str",
+    "per": "Literal['region']",
     "queue": "Literal['none'] | Number | str",
     "requests": "Literal['none'] | str",
     "tolerance": "Number | str",
@@ -3613,6 +3634,7 @@ ScalerLambdaDict = TypedDict("ScalerLambdaDict", {
     "idle": "Duration",
     "max": "Integer | str",
     "min": "Integer | str",
+    "per": "Literal['region']",
 }, total=False)
 ScalerPatch: TypeAlias = "Literal['none'] | str | ScalerPatchDict | UserCode"
 ScalerPatchDict = TypedDict("ScalerPatchDict", {
@@ -3640,6 +3662,7 @@ ScalerPatchKedaDict = TypedDict("ScalerPatchKedaDict", {
     "cooldown": "Duration | None",
     "max": "Integer | str | None",
     "min": "Integer | str | None",
+    "per": "Literal['region'] | None",
     "polling": "Duration | None",
     "queue": "Number | str | None",
 }, total=False)
@@ -3647,6 +3670,7 @@ ScalerPatchKnativeDict = TypedDict("ScalerPatchKnativeDict", {
     "max": "Integer | str | None",
     "metric": "Literal['concurrency', 'rps'] | None",
     "min": "Integer | str | None",
+    "per": "Literal['region'] | None",
     "scale_down_delay": "Duration | None",
     "target": "Literal['none'] | Number | str | None",
     "utilization": "Number | str | None",
@@ -3657,6 +3681,7 @@ ScalerPatchKubernetesDict = TypedDict("ScalerPatchKubernetesDict", {
     "cpu": "Literal['none'] | Number | str | None",
     "max": "Integer | str | None",
     "min": "Integer | str | None",
+    "per": "Literal['region'] | None",
     "queue": "Literal['none'] | Number | str | None",
     "requests": "Literal['none'] | str | None",
     "tolerance": "Number | str | None",
@@ -3666,6 +3691,7 @@ ScalerPatchLambdaDict = TypedDict("ScalerPatchLambdaDict", {
     "idle": "Duration | None",
     "max": "Integer | str | None",
     "min": "Integer | str | None",
+    "per": "Literal['region'] | None",
 }, total=False)
 ScatterForm: TypeAlias = "ScatterFormDict"
 ScatterFormDict = TypedDict("ScatterFormDict", {
@@ -4098,6 +4124,7 @@ Sqs: TypeAlias = "SqsDict"
 SqsDict = TypedDict("SqsDict", {
     "cores": "Number | str",
     "nodes": "str | Sequence[str]",
+    "per": "Literal['region']",
     "queues": "Mapping[Any, SqsQueuesEntryDict]",
     "region": "str",
     "stored": "Number | str",
@@ -4106,6 +4133,7 @@ SqsPatch: TypeAlias = "SqsPatchDict"
 SqsPatchDict = TypedDict("SqsPatchDict", {
     "cores": "Number | str | None",
     "nodes": "str | Sequence[str] | None",
+    "per": "Literal['region'] | None",
     "queues": "Mapping[Any, SqsPatchQueuesEntryDict | None] | None",
     "region": "str | None",
     "stored": "Number | str | None",
@@ -4489,6 +4517,7 @@ TrafficDefaultsFormDict = TypedDict("TrafficDefaultsFormDict", {
     "key": "Keys | Literal['connection']",
     "keys": "Mapping[Any, Keys]",
     "labels": "str | Sequence[str]",
+    "latency": "Distribution",
     "limit": "Limit",
     "locality": "Locality",
     "long_lived": "LongLivedForm",
@@ -4538,6 +4567,7 @@ TrafficDefaultsFormPatchDict = TypedDict("TrafficDefaultsFormPatchDict", {
     "key": "KeysPatch | Literal['connection'] | None",
     "keys": "Mapping[Any, KeysPatch | None] | None",
     "labels": "str | Sequence[str] | None",
+    "latency": "DistributionPatch | None",
     "limit": "LimitPatch | None",
     "locality": "LocalityPatch | None",
     "long_lived": "LongLivedFormPatch | None",
@@ -4588,6 +4618,7 @@ TrafficFormPatchDict = TypedDict("TrafficFormPatchDict", {
     "key": "KeysPatch | Literal['connection'] | None",
     "keys": "Mapping[Any, KeysPatch | None] | None",
     "labels": "str | Sequence[str] | None",
+    "latency": "DistributionPatch | None",
     "limit": "LimitPatch | None",
     "locality": "LocalityPatch | None",
     "long_lived": "LongLivedFormPatch | None",

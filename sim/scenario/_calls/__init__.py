@@ -16,5 +16,6 @@
 - `keys`: Resolve the keys `by` and `table` of steps.
 - `processes`: Resolve the steps that run the code of a `process`, and the calls that this code may make.
 - `server_cpu`: Resolve the key `server_cpu` of calls, and check that each callee has one CPU time that it can replace.
+- `regions`: Resolve the steps that name a store with `per: region`, once for each region in which their service runs.
 - `shards`: Resolve the steps that name a sharded service or store, once for each shard.
 """

@@ -6,6 +6,7 @@ import math
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from inspect import isgeneratorfunction
 from typing import Any
 
@@ -36,6 +37,7 @@ from sim.scenario._calls.channels import ChannelResolver
 from sim.scenario._calls.endpoints import EndpointDirectory
 from sim.scenario._calls.keys import KeyResolver
 from sim.scenario._calls.processes import ProcessResolver
+from sim.scenario._calls.regions import RegionResolver
 from sim.scenario._calls.server_cpu import ServerCpuResolver
 from sim.scenario._calls.shards import ShardResolver
 from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
@@ -59,8 +61,9 @@ class CallerScope:
         cpu_wait: float = 0.0,
         *,
         costs: ServerCpuResolver,
+        regions: RegionResolver,
     ) -> None:
-        self._costs = costs
+        self._costs, self.regions = costs, regions
         self._contention, self._cpu_wait = contention, cpu_wait
         self.name = name
         self._databases = databases
@@ -83,12 +86,15 @@ class CallerScope:
         result: list[Step] = []
         for form in forms:
             try:
-                step = self._keys.resolve(form, lambda one: self._wrap_with_shared_cache(one.resolve(self)))
+                step = self.regions.resolve(form, self._resolve_step)
                 result += scaled_steps(step, self.caller, self._contention, self._cpu_wait)
                 result += self._item_costs(form)
             except (MistakeError, MistakesError) as error:
                 self.findings.add_error(form, error)
         return tuple(result)
+
+    def _resolve_step(self, form: StepForm) -> Step:
+        return self._keys.resolve(form, lambda one: self._wrap_with_shared_cache(one.resolve(self)))
 
     def _item_costs(self, form: StepForm) -> Iterator[PerItem]:
         """Yield the steps for the key `each`, which is scaled and split like the time beside it."""
@@ -107,12 +113,12 @@ class CallerScope:
             raise MistakeError(
                 "makes calls with a shared cache, which only a call step can use; write cache: none there"
             )
-        return self._shards.by_key(stores[0], lambda store: self._cached_call(step, store))
+        return self.regions.on_copy(stores[0], lambda copy: self._on_shard(copy, partial(self._cached_call, step)))
 
     def _cached_call(self, step: Call, store: str) -> Step:
         params = step.policy.filters["cache"][0].params
         ask, keep = (Call(store, operation, self.direct_policy(store, operation), True) for operation in ("get", "set"))
-        policy = replace(step.policy, filters=without_cache(step.policy.filters))
+        policy = replace(step.policy, filters=without_cache(step.policy.filters), _from_region=self.regions.branch)
         parts = ask, replace(step, policy=policy), keep, params["ttl"] or None
         protection = CacheProtection.from_parameters(params)
         return Cached(*parts) if protection is None else ProtectedCached(*parts, protection)
@@ -153,13 +159,15 @@ class CallerScope:
         outer = self._open_transactions, self._held_connections
         self._open_transactions, self._held_connections = [], []  # a channel's workers are outside transactions
         try:
-            with self._keys.using("", {}):
+            with self._keys.using("", {}), self.regions.inside(""):
                 return self.channels.resolve_channel(name)
         finally:
             self._open_transactions, self._held_connections = outer
 
     def policy(self, service: str, endpoint: str, inline: CallPolicyForm) -> CallPolicy:
         policy = self.policies.for_call(self.name, self.caller, service, endpoint, inline)
+        if self.regions.branch:
+            policy = replace(policy, _from_region=self.regions.branch)
         if table := self._keys.table_in(service):
             policy = replace(policy, _table=table)
         if service not in self._connected_stores:
@@ -243,6 +251,9 @@ class CallerScope:
     def _check_calls(self) -> None:
         """Check that every key of `calls:` names a service or an endpoint."""
         first_shards = {name: one.shards[0] for name, one in self.callees.shard_maps.items()}
+        for name, copies in self.callees.copies.items():
+            first_copy = next(iter(copies.values()))
+            first_shards[name] = first_shards.get(first_copy, first_copy)
         for reference in self.caller.calls:
             if reference == EVERY_CALLEE or reference in first_shards:
                 continue

@@ -46,7 +46,9 @@ class CallPolicyResolver:
     ) -> None:
         """Create a resolver of call policies. `caches` names the cache stores; `balances` holds the balancing policy
         that each store requires."""
-        self.caches = list(dict.fromkeys([*map(callees.written_name, caches), *caches]))
+        self.caches = list(
+            dict.fromkeys([*map(callees.written_name, caches), *(n for c in caches for n in callees.names_of(c))])
+        )
         self.balances = balances or {}
         self.transport = transport
         self.defaults = defaults
@@ -68,7 +70,7 @@ class CallPolicyResolver:
     def for_call(
         self, name: str, caller: ServiceForm, service: str, endpoint: str, inline: CallPolicyForm
     ) -> CallPolicy:
-        callees = dict.fromkeys((self.callees.written_name(service), service))
+        callees = self.callees.names_of(service)
         names = (EVERY_CALLEE, *(key for callee in callees for key in (callee, f"{callee}.{endpoint}")))
         of_profile = client_layers(caller.profile, self.profiles) if service in self.services else []
         all_layers = [*of_profile, self.defaults, *map(caller.calls.get, names), inline]

@@ -9,13 +9,14 @@ from sim.model import Service
 from sim.model.forms import MistakeError, MistakesError
 from sim.model.steps.leads import Leads
 from sim.model.steps.lock import Lock, lock_steps_in
+from sim.model.steps.step import Step
 from sim.scenario._calls.caller_scope import CallerScope
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.systems.registries.election import Election
 
 
-def leadership_steps(name: str, scope: CallerScope, sessions: Sequence[str]) -> tuple[Leads, ...]:
+def leadership_steps(name: str, scope: CallerScope, sessions: Sequence[str]) -> tuple[Step, ...]:
     """Return the step that precedes each endpoint of a service that elects a leader; none for other services.
 
     `sessions` names the stores that renew the locks of a live process.
@@ -23,26 +24,34 @@ def leadership_steps(name: str, scope: CallerScope, sessions: Sequence[str]) -> 
     elected = scope.caller.leader_elected
     if elected is None:
         return ()
-    try:
-        scope.check_store(elected.store)
-        if elected.store not in sessions:
+
+    def leads_in(store: str) -> Leads:
+        scope.check_store(store)
+        if store not in sessions:
             advice = f"; must be {listed(sessions, 'or')}" if sessions else f"; write stores: {{{elected.store}: etcd}}"
             text = f"got {elected.store}, which cannot renew a lock, so no leader could keep it"
             raise MistakeError(f"{text}{advice}")
+        region = "" if store == elected.store else scope.callees.stores[store]._copy_region
+        return Leads(
+            store, name, elected.lease, f"election {name} in {region}" if region else f"election {name}", region
+        )
+
+    try:
+        return (scope.regions.on_copy(elected.store, leads_in),)
     except (MistakeError, MistakesError) as error:
         scope.findings.add_error(scope.caller, error, "leader_elected", "store")
         return ()
-    return (Leads(elected.store, name, elected.lease, f"election {name}"),)
 
 
 def resolve_elections(form: ScenarioForm, services: Iterable[Service], findings: Findings) -> tuple[Election, ...]:
-    """Return one election for each service that elects a leader."""
+    """Return one election for each service that elects a leader, or for each region if its store has copies."""
     needed = [(s, step) for s in services for step in lock_steps_in(s.steps)]
-    found = {step.key: step for _, step in needed if isinstance(step, Leads)}
+    found = {step.election: step for _, step in needed if isinstance(step, Leads)}
+    taken = {(step.store, step.key) for step in found.values()}
     for service, step in needed:
-        if isinstance(step, Lock) and step.key in found and step.store == found[step.key].store:
+        if isinstance(step, Lock) and (step.store, step.key) in taken:
             text = (
                 f"got {step.key} as the key of a lock in {step.store}, but {step.key} uses that key to elect its leader"
             )
             findings.add(form, ("services", service.name), f"{text}; give the lock another key")
-    return tuple(Election(step.election, name, step.store, step.lease_s) for name, step in found.items())
+    return tuple(Election(name, step.key, step.store, step.lease_s, step._region) for name, step in found.items())

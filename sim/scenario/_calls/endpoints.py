@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from sim.core.words import listed
+from sim.model._regional_copies import RegionalCopies, stores_by_copy
 from sim.model.forms import STEP_FORMS, MistakeError, MistakesError
 from sim.model.forms.base import InputProblem, suggestion, unknown
 from sim.model.steps._cached_block import CachedBlock, CachedSettingsForm
@@ -36,6 +37,7 @@ class EndpointDirectory:
         self.brokers = brokers or {}
         self.findings = findings
         self.shard_maps: Mapping[str, ShardMap] = {}
+        self.copies: RegionalCopies = {}
         self.stores: Mapping[str, System] = {}
         self.key_names: set[str] = set()
         """The names under `keys` of all traffic classes."""
@@ -74,7 +76,8 @@ class EndpointDirectory:
         return next(iter(endpoints)) if len(endpoints) == 1 else MAIN if MAIN in endpoints else ""
 
     def _consumers_of(self, broker: str, queue: str) -> dict[str, str]:
-        return self._consumers.get(broker, {}) | self._consumers.get(f"{broker}.{queue}", {})
+        references = (key for name in self.names_of(broker) for key in (name, f"{name}.{queue}"))
+        return {name: named for key in references for name, named in self._consumers.get(key, {}).items()}
 
     def check_job(self, broker: str, queue: str, job: str) -> None:
         """Raise MistakeError unless a consumer has the endpoint `job`, and all others have it or name their own."""
@@ -94,8 +97,13 @@ class EndpointDirectory:
         }
 
     def written_name(self, service: str) -> str:
-        """Return the service or store that a shard belongs to. Other names are returned unchanged."""
-        return next((name for name, one in self.shard_maps.items() if service in one.shards), service)
+        """Return the service or store that a shard or a copy belongs to. Other names are returned unchanged."""
+        return self.names_of(service)[0]
+
+    def names_of(self, service: str) -> list[str]:
+        """Return the names that cover a service, from the widest to its own: `db`, `db-eu`, `db-eu-s1`."""
+        whole = next((name for name, one in self.shard_maps.items() if service in one.shards), service)
+        return list(dict.fromkeys([stores_by_copy(self.copies).get(whole, whole), whole, service]))
 
     def is_declared(self, name: str) -> bool:
         """Return whether a service or store of this name can be called."""
@@ -127,7 +135,8 @@ class EndpointDirectory:
         """Resolve `broker.queue` to (broker, queue). Raises as `find` does, and MistakeError if it is not a queue."""
         for broker in sorted(self.brokers):
             if reference in self._endpoints[broker]:
-                raise MistakeError(f"got {reference}, without its broker; write {broker}.{reference}")
+                written = self.written_name(broker)
+                raise MistakeError(f"got {reference}, without its broker; write {written}.{reference}")
         service, endpoint = self.resolve_endpoint(reference)
         if service not in self.brokers:
             broker = f"stores: {{jobs: {usual(BrokerStore).example}}}"
@@ -139,6 +148,9 @@ class EndpointDirectory:
         if service in self.shard_maps:
             text = f"got {service}, which is sharded; must be one shard here"
             self._raise_problem(f"{text}; write e.g. {self.shard_maps[service].shards[0]}", service)
+        if service in self.copies:
+            text = f"got {service}, which has a copy in each region; must be one copy here"
+            self._raise_problem(f"{text}; write e.g. {next(iter(self.copies[service].values()))}", service)
         if service not in self._endpoints:
             names = {*map(self.written_name, self._endpoints), *self.findings.unreadable_entries("services")}
             self._raise_problem(unknown("service", service, names), service)

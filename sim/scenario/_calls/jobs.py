@@ -36,7 +36,10 @@ def with_job_kinds(
     called_by_traffic = {reference for traffic in form.traffic.values() for reference in traffic.to}
 
     def resolve(service: str, one: Consumption) -> Iterator[Consumption]:
-        kinds, names = published.get((one.broker, one.queue), {UNNAMED}), {one.broker, f"{one.broker}.{one.queue}"}
+        names = {key for name in callees.names_of(one.broker) for key in (name, f"{name}.{one.queue}")}
+        # A copy that nobody publishes to gets the kinds of the other regions.
+        alike = [(copy, one.queue) for copy in callees.copies.get(callees.written_name(one.broker), {}).values()]
+        kinds = next((published[queue] for queue in ((one.broker, one.queue), *alike) if queue in published), {UNNAMED})
         jobs = tuple((job, job if job in callees.endpoints(service) else one.endpoint) for job in sorted(kinds) if job)
         if one.endpoint or (UNNAMED not in kinds and names.isdisjoint(called_by_traffic)):
             yield replace(one, endpoint=one.endpoint or jobs[0][1], _jobs=jobs)

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from sim.core.words import listed
 from sim.model import Node, PluginChoice, Service, Source, distinct_zones
+from sim.model.filters.locality import OwnRegion
 from sim.model.filters.locality_weights import EnvoyWeighted
 from sim.model.filters.zone_aware import ZoneAware
 from sim.model.forms import CallPolicyForm
@@ -59,6 +60,8 @@ def _why_locality_has_no_effect(use: PluginChoice, hosts: Sequence[Node], caller
     if use.name == ZoneAware.name and len({node.zone for node in callers}) < 2:
         text = "zone_aware needs callers in several zones"
         return f"{text}; write it in the calls of a service that has instances in two zones or more"
+    if use.name == OwnRegion.name and len({(node.region, node.reserve) for node in hosts}) < 2:
+        return f"{callee} does not run in several regions; write e.g. instances: {{us: 2, eu: 2}} there, or remove it"
     if len({(node.zone, node.reserve) for node in hosts}) > 1:
         return ""
     return f"all instances of {callee} are in one zone; spread its nodes over zones: [a, b], or remove it"

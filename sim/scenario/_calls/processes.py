@@ -48,6 +48,7 @@ class ProcessResolver:
     def _step(self, coroutine: str) -> RunProcess:
         scope, form = self._scope, self._form
         names = [scope.name, *(reference.partition(".")[0] for reference in form.calls)]
+        names += [copy for name in names for copy in self._callees.copies.get(name, {}).values()]
         declared = (*names, *(shard for name in names for shard in scope.shards_of(name)))
         calls = (self._call(callee, callee[0] in declared) for callee in self._possible_callees(coroutine, declared))
         share = 1.0 if form.cpu_share is None else form.cpu_share
@@ -75,7 +76,7 @@ class ProcessResolver:
 
     def _needs_declaration(self, callee: EndpointName) -> bool:
         store, endpoint = self._callees.stores.get(callee[0]), callee[1]
-        is_declared = f"{self._callees.written_name(callee[0])}.{endpoint}" in self._form.calls
+        is_declared = any(f"{name}.{endpoint}" in self._form.calls for name in self._callees.names_of(callee[0]))
         return store is not None and endpoint in store._declared_only and not is_declared
 
     def _call(self, callee: EndpointName, is_declared: bool) -> Call | None:

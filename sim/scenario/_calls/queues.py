@@ -10,6 +10,7 @@ from sim.core.parameters import Parameter
 from sim.core.words import listed
 from sim.model import BalancerChoice, CallPolicy, Endpoint, Service
 from sim.model._jobs import MAX_BATCH_SIZE, ItemBatch
+from sim.model._regional_copies import in_region
 from sim.model.forms import MistakeError, MistakesError
 from sim.model.forms.base import unknown
 from sim.model.forms.policy import DEFAULT_BALANCE
@@ -20,6 +21,8 @@ from sim.model.steps.call import Call
 from sim.model.steps.enqueue import Enqueue
 from sim.model.steps.step import calls_in
 from sim.scenario._calls.endpoints import EndpointDirectory
+from sim.scenario._calls.regions import RegionResolver
+from sim.scenario._infrastructure.placement import Placement
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.services import ServiceForm
 from sim.scenario._variants.shards import group_of
@@ -34,14 +37,16 @@ _CONDITIONAL_KEYS = ("prefetch_per_worker", "on_stop", "stop_timeout")
 
 
 def resolve_consumed_queues(
-    name: str, form: ServiceForm, callees: EndpointDirectory, findings: Findings
+    name: str, form: ServiceForm, callees: EndpointDirectory, regions: RegionResolver, findings: Findings
 ) -> tuple[Consumption, ...]:
     """Return the queues that a service consumes, each with its settings and its endpoint, which is empty if the
-    service has several (`sim.scenario._calls.jobs`)."""
+    service has several (`sim.scenario._calls.jobs`). Of a broker with copies, it consumes those of its regions."""
     found = []
     for reference, values in form.consume.items():
+        store = reference.partition(".")[0]
         try:
-            broker, queue = callees.resolve_queue(reference)
+            own = regions.regions_for(store) if store in callees.copies else [""]
+            queues = {region: callees.resolve_queue(in_region(reference, callees.copies, region)) for region in own}
             endpoint = values.get("endpoint") or callees.usual_endpoint(name)
             if endpoint and endpoint not in callees.endpoints(name):
                 raise MistakeError(unknown("endpoint", endpoint, callees.endpoints(name)))
@@ -49,9 +54,20 @@ def resolve_consumed_queues(
             findings.add_error(form, error, "consume", reference)
             continue
         settings = {key: value for key, value in values.items() if key != "endpoint"}
-        how = _consumer_settings(form, reference, settings, callees.brokers[broker], findings)
-        found.append(_for_shard(Consumption(broker, queue, endpoint, how), name, callees))
+        for region, (broker, queue) in queues.items():
+            how = _consumer_settings(form, reference, settings, callees.brokers[broker], findings)
+            found.append(_for_shard(Consumption(broker, queue, endpoint, how, _region=region), name, callees))
     return tuple(found)
+
+
+def with_regional_consumers(service: Service, placement: Placement) -> Service:
+    """Return a service that names the instances which consume each copy of a broker. All versions must be placed."""
+
+    def placed(consumed: Consumption) -> Consumption:
+        inside = (one.name for one in service.all_instances if placement.nodes[one.node].region == consumed._region)
+        return replace(consumed, _instances=tuple(inside)) if consumed._region else consumed
+
+    return replace(service, consumes=tuple(map(placed, service.consumes))) if service.consumes else service
 
 
 def _for_shard(consumed: Consumption, service: str, callees: EndpointDirectory) -> Consumption:
@@ -172,14 +188,22 @@ def _with_consumers(form: ScenarioForm, broker: Service, services: Sequence[Serv
     for reader, consumption in ((s, c) for s in services for c in s.consumes if c.broker == broker.name):
         consumers_of.setdefault(consumption.queue, []).append((reader, consumption))
     for endpoint in broker.endpoints:
-        consumers, is_named = consumers_of.get(endpoint.name, []), f"{broker.name}.{endpoint.name}" in named
+        consumers, written = consumers_of.get(endpoint.name, []), group_of(form.given, broker.name)
+        is_named = f"{broker.name}.{endpoint.name}" in named or any(one._region for _, one in consumers)
+        is_named |= f"{written}.{endpoint.name}" in named and bool(len(findings))  # its consumer has an error
         if not is_named and endpoint.name not in last_resorts and endpoint.name not in published:
             text = "no service publishes or consumes its messages"
-            findings.record_setting_effect(form, ("stores", broker.name), False, text, part=endpoint.name)
+            is_used_elsewhere = f"{written}.{endpoint.name}" in named
+            findings.record_setting_effect(form, ("stores", broker.name), is_used_elsewhere, text, part=endpoint.name)
+        elif not is_named and endpoint.name not in last_resorts and f"{written}.{endpoint.name}" in named:
+            region = form.stores[broker.name]._copy_region
+            text = f"queue {endpoint.name}: no consumer runs in {region}, so the messages of {broker.name} would stay"
+            advice = f"give a consumer instances in {region}, or let one consume {broker.name}.{endpoint.name}"
+            findings.add(form, ("stores", broker.name), f"{text} there forever; {advice}", ("services",))
         elif not is_named and endpoint.name not in last_resorts:
             text = "it has no consumer, so its messages would stay there forever; write e.g. "
             how = "" if broker.broker.has_library else "prefetch: 20"
-            example = f"consume: {{{broker.name}.{endpoint.name}: {{{how}}}}} in a service"
+            example = f"consume: {{{written}.{endpoint.name}: {{{how}}}}} in a service"
             findings.add(form, ("stores", broker.name), f"queue {endpoint.name}: {text}{example}", ("services",))
         endpoints.append(_with_deliveries(endpoint, consumers, broker.broker))
         _check_shards_consume_alone(form, consumers, findings)
@@ -211,18 +235,24 @@ def _check_shards_consume_alone(
                 findings.add(form, ("services", name, "consume"), f"all shards of {name} must consume the same queues")
 
 
+def _delivery_policy(consumed: Consumption) -> CallPolicy:
+    return replace(DELIVERY_POLICY, _to_region=consumed._region) if consumed._region else DELIVERY_POLICY
+
+
 def _with_deliveries(
     endpoint: Endpoint, consumers: Sequence[tuple[Service, Consumption]], broker: BrokerRules
 ) -> Endpoint:
-    shares = broker.deliveries(endpoint.name, [(len(service.instances), one.how) for service, one in consumers])
+    # A region may start without instances, which its autoscaler adds later.
+    counts = [(len(one._consumers_among(service.instances)) or 1, one.how) for service, one in consumers]
+    shares = broker.deliveries(endpoint.name, counts)
     shares = [
         ((one._share if one._shard_of else share) / one.how._batch_size, most)
         for (_, one), (share, most) in zip(consumers, shares, strict=True)
     ]
-    calls = [Call(service.name, one.endpoint, DELIVERY_POLICY) for service, one in consumers]
+    calls = [Call(service.name, one.endpoint, _delivery_policy(one)) for service, one in consumers]
     deliveries = tuple((call, *share) for call, share in zip(calls, shares, strict=True))
     by_job = tuple(
-        (job, Call(service.name, handler, DELIVERY_POLICY), *share)
+        (job, Call(service.name, handler, _delivery_policy(one)), *share)
         for (service, one), share in zip(consumers, shares, strict=True)
         for job, handler in one._jobs
     )

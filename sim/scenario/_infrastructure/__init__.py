@@ -10,6 +10,7 @@
 - `trunks`: Let the pairs of zones of two regions share the bandwidth between these regions.
 - `vertices`: Resolve a network that is a graph: assign vertices to nodes, and check that every caller can reach its
   callees.
+- `user_latency`: Give the clients of each traffic class with `latency` a site of their own.
 - `resources`: Validate the use of disks, memory and clocks by services against what their nodes have.
 - `billing`: Resolve the `Billing` of a model: its node groups, its providers, and the prices that apply to each.
 - `usage_prices`: Resolve the prices of requests, traffic, egress and storage, and name those that are missing.

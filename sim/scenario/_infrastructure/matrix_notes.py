@@ -8,7 +8,7 @@ from difflib import get_close_matches
 from itertools import permutations, product
 
 from sim.core.words import listed, truncate_names
-from sim.model import Model, clients_site
+from sim.model import Model
 from sim.model.network._geography import plain_name
 from sim.model.network._latency_matrix import LatencyMatrix
 from sim.scenario._sections.machines import DEFAULT_ZONE, NetworkForm
@@ -70,7 +70,7 @@ def absence_text(matrix: LatencyMatrix, absent: Iterable[Area], areas: Iterable[
 def _areas(network: NetworkForm, model: Model) -> set[Area]:
     zone_of = {node.site: node.zone for node in model.nodes}
     region_of = {node.zone: node.region for node in model.nodes if node.region} | network.region_by_zone
-    region_of |= {clients_site(region): region for source in model.sources for region, _ in source.regions}
+    region_of |= {site: region for source in model.sources for site, region in source._regions_by_site.items()}
     zones = {zone_of.get(site, site) for pair in model.network.links for site in pair} - {DEFAULT_ZONE}
     return {(zone, region_of[zone]) if zone in region_of else (zone,) for zone in zones}
 

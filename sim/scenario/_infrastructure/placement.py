@@ -129,7 +129,7 @@ class Placement:
         def key_of(region: str) -> Location:
             return ("region",) if form.region else ("instances", region)
 
-        wanted = [ServerRegion(region, key_of(region)) for region in region_of_each(counts, count)]
+        wanted = [ServerRegion(region, key_of(region)) for region in form._regions_of_instances(count)]
         try:
             self._check_regions([ServerRegion(region, key_of(region)) for region in counts])
             if form.nodes is None:
@@ -187,13 +187,15 @@ class Placement:
     def _regions_of_servers(self, store: str, count: int, key: str, *, has_nodes: bool) -> list[ServerRegion]:
         """Return the region of each server of a store, or none. `key` is the one that would name their nodes."""
         settings = self._stores.get(store)
-        if not isinstance(settings, PlacedStore):
-            return []
-        if key != "nodes":
-            wanted = [] if has_nodes else settings._auxiliary_regions(count)
-        elif getattr(settings, "per", None) and not self._zones_by_region:
+        if settings and settings.per and not self._zones_by_region:
             with inside("per"):
                 raise MistakeError(f"got region, but there are no regions; {NO_REGIONS}")
+        if settings and settings._copy_region:
+            wanted = [ServerRegion(settings._copy_region, ("per",))] * count
+        elif not isinstance(settings, PlacedStore):
+            return []
+        elif key != "nodes":
+            wanted = [] if has_nodes else settings._auxiliary_regions(count)
         else:
             wanted = settings._server_regions(count, list(self._zones_by_region))
         if wanted:

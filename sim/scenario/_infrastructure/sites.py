@@ -71,4 +71,4 @@ class Sites(ABC):
 
 def node_zones(pool: PoolForm) -> list[str]:
     """Return the zone of each node of a group, assigned round robin."""
-    return [pool.zones[i % len(pool.zones)] for i in range(pool.max_nodes)]
+    return list(pool._node_zones) or [pool.zones[i % len(pool.zones)] for i in range(pool.max_nodes)]

@@ -6,9 +6,9 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from sim.model import Node
-from sim.model._regional_counts import region_of_each
 from sim.model.machines import SLACK
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.processors import requested_cores
@@ -76,7 +76,7 @@ class StandbySlotPlanner:
         most, request = service.instance_bounds[1], requested_cores(service.cores)
         nodes = self.nodes_of(service)
         if service._spans_regions:  # pods move only within their region
-            most = region_of_each(service._counts_by_region, most).count(node.region or "")
+            most = service._regions_of_instances(most).count(node.region or "")
             nodes = [other for other in nodes if other.region == node.region]
         fit = min(most, math.floor(node.cores / request + SLACK)) if request else most
         if request and self.may_grow(service):
@@ -104,7 +104,16 @@ class StandbySlotPlanner:
             if pool.autoscale is not None and (later := tuple(self._pools[name][pool.count :]))
         ]
         if groups:
-            yield NodeScaling("autoscaler of nodes", tuple(groups))
+            yield NodeScaling("autoscaler of nodes", tuple(part for one in groups for part in self._by_region(one)))
+
+    def _by_region(self, group: ScalableNodeGroup) -> list[ScalableNodeGroup]:
+        """Split a group whose nodes or pods are scaled in each region, so that it grows where the pods are pending."""
+        if not (group.growth.per or any(self._form.services[name]._scaled_regions for name in group.services)):
+            return [group]
+        return [
+            replace(group, nodes=tuple(node for node in group.nodes if node.region == region), _region=region or "")
+            for region in dict.fromkeys(node.region for node in group.nodes)
+        ]
 
     def check(self, standby: Mapping[str, int], findings: Findings) -> None:
         form = self._form

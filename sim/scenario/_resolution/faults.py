@@ -49,7 +49,9 @@ def fault_targets(
     dialled = {callee for _, (callee, _), policy in made if isinstance(policy.transport, Tcp)}
     client_groups = [group for source in sources for group in source.client_groups]
     clients_in = {
-        group.name: _client_location(group.site, group.region, placement.sites) for group in client_groups if group.site
+        group.name: _client_location(group._from_site or group.site, group.region, placement.sites)
+        for group in client_groups
+        if group.site
     }
     world = placement.nodes, placement.pools, placement.instances
     dialled |= added.looked_up

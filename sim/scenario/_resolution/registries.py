@@ -149,6 +149,8 @@ def resolve_registries(
         registered = listed_by.get(at, ())
         concerned = _with_callers(registered, services) if is_registry else {}
         occupied = _occupied_nodes(services, concerned) if is_registry else nodes_for_stores
+        if registry._copy_region:
+            occupied = tuple(node for node in occupied if placement.nodes[node].region == registry._copy_region)
         registry, using = replace(registry, name=name, registered=registered), store_users.services_using(name)
         scope = RegistryContext(name, placement, occupied, registry.uses_disk, described)
         try:

@@ -10,6 +10,7 @@ from sim.core.traffic.keys import MOST_LABELS
 from sim.core.words import listed
 from sim.kernel.state.codes import LOOP_DEPTH
 from sim.model import Component, Endpoint, Model, ServerConnectionLimits, Service, Source, Target
+from sim.model._regional_copies import in_region
 from sim.model.forms import MistakeError, MistakesError, shares
 from sim.model.forms._sizes import mean_bytes, varying_sizes
 from sim.model.limits import bounded
@@ -27,13 +28,15 @@ from sim.scenario._calls.forwarded_sizes import with_forwarded_sizes
 from sim.scenario._calls.jobs import check_batches, with_job_kinds
 from sim.scenario._calls.localities import check_localities
 from sim.scenario._calls.origins import origin_steps
-from sim.scenario._calls.queues import connect_consumers, resolve_consumed_queues
+from sim.scenario._calls.queues import connect_consumers, resolve_consumed_queues, with_regional_consumers
+from sim.scenario._calls.regions import RegionResolver
 from sim.scenario._calls.server_cpu import ServerCpuResolver
 from sim.scenario._infrastructure.billing import check_prices, with_billing
 from sim.scenario._infrastructure.network import ZoneSites
 from sim.scenario._infrastructure.placement import Placement
 from sim.scenario._infrastructure.resources import check_clocks, check_disks, check_memory
 from sim.scenario._infrastructure.sites import Sites
+from sim.scenario._infrastructure.user_latency import with_user_latencies
 from sim.scenario._infrastructure.vertices import GraphSites
 from sim.scenario._resolution.clients import check_clients, with_connection_keys
 from sim.scenario._resolution.connection_routes import with_upstreams
@@ -70,6 +73,7 @@ from sim.scenario._sections.processors import requested_cores
 from sim.scenario._sections.service_parts import EndpointParts
 from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
 from sim.scenario._sections.traffic import TrafficForm
+from sim.scenario.analysis._region_shares import fill_region_shares
 from sim.scenario.findings import Findings
 from sim.systems._sharding.maps import request_shares
 from sim.systems._speed_variation import VaryingSpeed
@@ -92,7 +96,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     sites = ZoneSites(form, findings) if form.network.topology is None else GraphSites(form, findings)
     placement = Placement(form, sites, findings)
     callees = EndpointDirectory(form.services, store_endpoints(form), findings, broker_stores(form))
-    callees.shard_maps, callees.stores = shards.maps, form.stores
+    callees.shard_maps, callees.copies, callees.stores = shards.maps, shards.copies, form.stores
     callees.key_names = {name for traffic in form.traffic.values() for name in traffic.keys}
     callees.effect_names = effects_in_rules(form)
     for name, count in placement.standby.items():
@@ -116,7 +120,22 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     def scope_of(name: str, service: ServiceForm) -> CallerScope:
         contention = contention_factor(service, placement.instances[name], placement.nodes)
         wait = cpu_wait_factor(service, placement.instances[name], placement.nodes)
-        return CallerScope(name, service, callees, policies, stores, findings, databases, contention, wait, costs=costs)
+        regions = RegionResolver(
+            name, [placement.nodes[one.node].region for one in placement.instances[name]], shards.copies
+        )
+        return CallerScope(
+            name,
+            service,
+            callees,
+            policies,
+            stores,
+            findings,
+            databases,
+            contention,
+            wait,
+            costs=costs,
+            regions=regions,
+        )
 
     services = [
         _resolve_service(name, scope_of(name, service), placement, sessions) for name, service in form.services.items()
@@ -124,7 +143,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     services = versions.with_new_versions(
         services, placement, lambda name, new, parts: _resolve_endpoints(name, scope_of(name, new), parts, sessions)
     )
-    services = with_job_kinds(form, services, callees, findings)
+    services = with_job_kinds(form, [with_regional_consumers(one, placement) for one in services], callees, findings)
     _check_names(form, findings)
     _check_labels(form, findings)
     _check_scalers(form, services, findings)
@@ -144,12 +163,14 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     checks = health_checks(form, services, sources, policies, findings)
     network = sites.network()
     check_route_factor(form, network, findings)
+    unmoved, node_sites = sources, {node.site for node in placement.nodes.values()}
+    sources, network = with_user_latencies(form, sources, network, node_sites, findings)
     system = fault_targets(form, placement, everything, sources, network, added)
     faults, chaos = resolve_faults(form, run, system, findings)
     check_clients(form, services, sources, findings)
     check_auto_warmup(form, findings)
     check_closed_users(form, sources, findings)
-    sites.check(placement.nodes.values(), services, sources)
+    sites.check(placement.nodes.values(), services, unmoved)
     policies.report_unused_keys()
     form._layered_calls = tuple(policies.resolved)
     check_unused_settings(form, placement, services, faults, system, findings)
@@ -202,7 +223,10 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
         directories=tuple(added.directories),
         probes=(*added.probes, *(probe for health in checks for probe in health.probes)),
         checks=applicable_invariants(form, services),
+        _regional_copies=shards.copies,
     )
+    if not findings.removed:  # an incomplete model cannot be analysed
+        fill_region_shares(model)
     used = used_endpoints(model, form.services)
     model = with_default_schedulers(model, services, versions.forms_of, used)
     versions.check_changes(model.services)
@@ -227,7 +251,7 @@ def _resolve_service(name: str, scope: CallerScope, placement: Placement, sessio
         form.drain or 0.0,
         limits=form.limit,
         spare=instances[form.initial_instances :],
-        consumes=resolve_consumed_queues(name, form, scope.callees, scope.findings),
+        consumes=resolve_consumed_queues(name, form, scope.callees, scope.regions, scope.findings),
         stoppable=form.initial_instances - form.instance_bounds[0],
         slowdown=form.slowdown_curve,
         stop=form.stop,
@@ -254,6 +278,7 @@ def _resolve_service(name: str, scope: CallerScope, placement: Placement, sessio
         bandwidth_bps=form.bandwidth,
         buffering=form.buffering,
         _counts_by_region=form._counts_by_region,
+        _scaled_regions=form._scaled_regions,
         when_caller_leaves=form.when_caller_leaves,
     )
 
@@ -302,7 +327,10 @@ def _resolve_autoscalers(form: ScenarioForm, placement: Placement) -> Iterator[C
     yield from placement.start_slots.node_autoscalers()
     for name, service in form.services.items():
         if service.autoscale is not None and (service.is_elastic or service.autoscale.name == "lambda"):
-            yield Autoscaling(f"autoscaler of {name}", name, service.autoscale)
+            for region in service._scaled_regions:
+                yield Autoscaling(f"autoscaler of {name} in {region}", name, service.autoscale, region)
+            if not service._scaled_regions:
+                yield Autoscaling(f"autoscaler of {name}", name, service.autoscale)
 
 
 def _varying_speeds(form: ScenarioForm, services: Iterable[Service]) -> list[Component]:
@@ -462,6 +490,18 @@ def _resolve_targets(form: TrafficForm, callees: EndpointDirectory, findings: Fi
 def _targets_of(reference: str, share: float, form: TrafficForm, callees: EndpointDirectory) -> list[Target]:
     """Return the target of one entry of `to`, or one for each shard. Raises: MistakeError or MistakesError."""
     name = reference.partition(".")[0]
+    regions = (form.from_ and form.from_.region) or {}
+    if name in callees.copies and regions and regions.keys() <= callees.copies[name].keys():
+        return [
+            replace(target, _region=region)
+            for region, part in regions.items()
+            if part > 0.0
+            for target in _targets_of(in_region(reference, callees.copies, region), share * part, form, callees)
+        ]
+    if name in callees.copies:
+        region, copy = next(iter(callees.copies[name].items()))
+        text = f"got {name}, which has a copy in each region of network.regions, but these clients are not in them"
+        raise MistakeError(f"{text}; write e.g. from: {{region: {region}}}, or name one copy, such as {copy}")
     if (shard_map := callees.shard_maps.get(name)) is None:
         return [Target(*callees.resolve_endpoint(reference), share)]
     if form.long_lived or form.over:

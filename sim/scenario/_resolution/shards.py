@@ -19,10 +19,10 @@ from sim.model.steps._effects.coordination import TwoPhaseCommit
 from sim.model.steps._effects.reach import Handlers, handlers_of, reachable_steps, steps_with_keys, transaction_store
 from sim.model.steps.step import walk_steps
 from sim.scenario._infrastructure.regions import with_edge_instances
+from sim.scenario._resolution.parts import with_parts
+from sim.scenario._resolution.regional_scalers import with_regional_scalers
+from sim.scenario._resolution.regional_stores import with_regional_copies
 from sim.scenario._sections.document import ScenarioForm
-from sim.scenario._sections.prices import PricesForm
-from sim.scenario._variants.shards import SECTIONS, SectionWithShards, with_shard_names
-from sim.scenario._yaml.tree import YamlMapping
 from sim.scenario.findings import Findings
 from sim.systems._sharding.maps import RING_POSITIONS, ShardMap, request_shares
 from sim.systems._sharding.resharding import Resharding, Stage
@@ -33,10 +33,13 @@ MAX_MODULUS = 1 << 17
 
 
 class ShardPlan:
-    """The sharded services and stores of a variant. In `form`, their shards take their places."""
+    """The sharded services and stores of a variant. In `form`, their shards take their places.
+
+    Stores with `per: region` are first replaced by their `copies`, each of which has its own shards.
+    """
 
     def __init__(self, form: ScenarioForm, findings: Findings) -> None:
-        form = with_edge_instances(form)
+        form, self.copies = with_regional_copies(with_regional_scalers(with_edge_instances(form), findings), findings)
         self._written, self._findings = form, findings
         declared = {name: getattr(store, "sharding", None) for name, store in form.stores.items()}
         declared |= {name: service.shards for name, service in form.services.items()}
@@ -94,50 +97,8 @@ class ShardPlan:
                     add(form, (section, name), f"{text}, of the kind of {shard.group} and without `shards`; remove it")
 
     def _expanded(self) -> ScenarioForm:
-        form, rollouts = self._written, {}
-        for label, rollout in form.rollouts.items():
-            if rollout.reshard or rollout.service not in self.maps or rollout.service not in form.services:
-                rollouts[label] = rollout
-            else:
-                shards = self.maps[rollout.service].shards
-                rollouts |= {f"{label} ({shard})": rollout.model_copy(update={"service": shard}) for shard in shards}
-        prices = form.prices and self._prices_per_shard(form.prices)
-        entries = {section: self._per_shard(getattr(form, section)) for section in SECTIONS}
-        expanded = form.model_copy(update={**entries, "rollouts": rollouts, "prices": prices})
-        assert isinstance(form.given, YamlMapping)
-        entry_of = {shard: name for name, shard_map in self.maps.items() for shard in shard_map.shards}
-        expanded._given = tree = with_shard_names(form.given, entry_of)
-        if "rollouts" in tree:
-            labels = {label: label.rpartition(" (")[0] for label in rollouts if label not in form.rollouts}
-            tree["rollouts"] = SectionWithShards(tree["rollouts"], labels)
-        return expanded
-
-    def _prices_per_shard(self, prices: PricesForm) -> PricesForm:
-        """Return the prices in which each shard has those of its service or store, unless it has its own."""
-
-        def expanded(entries: Mapping[str, float]) -> dict[str, float]:
-            found = {}
-            for reference, price in entries.items():
-                name, dot, endpoint = reference.partition(".")
-                for shard in self.maps[name].shards if name in self.maps else [name]:
-                    found[shard + dot + endpoint] = entries.get(shard + dot + endpoint, price)
-            return found
-
-        by_name = {
-            key: value for key in ("requests", "egress", "storage") if isinstance(value := getattr(prices, key), dict)
-        }
-        return prices.model_copy(update={key: expanded(entries) for key, entries in by_name.items()})
-
-    def _per_shard(self, entries: Mapping[str, Any]) -> dict[str, Any]:
-        """Return a section with each sharded entry repeated for its shards, which are adjacent and in order."""
-        found: dict[str, Any] = {}
-        for name, entry in entries.items():
-            for shard in self.maps[name].shards if name in self.maps else ():
-                found.pop(shard, None)
-                found[shard] = entries.get(shard, entry)
-            if name not in self.maps:
-                found[name] = entry
-        return found
+        form, shards = self._written, {name: shard_map.shards for name, shard_map in self.maps.items()}
+        return with_parts(form, shards, lambda rollout: not rollout.reshard and rollout.service in form.services)
 
     def with_copy_endpoints(self, services: Sequence[Service]) -> tuple[Service, ...]:
         moving = {shard: one for one in self.reshardings for shard in one.shard_map.shards}

@@ -36,6 +36,10 @@ def workload_targets(form: TrafficForm, callees: EndpointDirectory, findings: Fi
     """Return the endpoints that a workload calls, in the order of its mix."""
     assert form.workload
     (service, _, reads_at), kind = next(iter(form.to)).partition("."), WORKLOADS[form.workload.name]
+    if service in callees.copies:
+        text = f"got {service}, whose copies in the regions share no data; a workload checks one of them"
+        findings.add(form, ("to",), f"{text}; write e.g. {next(iter(callees.copies[service].values()))}")
+        return ()
     shard_map = callees.shard_maps.get(service)
     parts = dict(zip(shard_map.shards, shard_map.data_shares().tolist(), strict=True)) if shard_map else {service: 1.0}
     store = callees.stores.get(first := next(iter(parts)))

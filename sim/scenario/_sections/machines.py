@@ -6,6 +6,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Annotated, Any
 
+from pydantic import PrivateAttr
+
 from sim.core.distributions import Parameter
 from sim.model.forms import Form, MistakeError, show
 from sim.model.forms.base import InputProblem, unknown
@@ -70,18 +72,23 @@ class PoolForm(Form):
         "adds nodes for instances that find no room", "{max: 8, provision: 3min}"
     )
 
+    _node_zones: tuple[str, ...] = PrivateAttr(())
+    """The zone of each node, if the group is scaled in each region (`sim.scenario._resolution.regional_scalers`)."""
+
     @property
     def max_nodes(self) -> int:
         """The maximum number of nodes, with autoscaling."""
-        return max(self.count, self.autoscale.max if self.autoscale else 0)
+        return len(self._node_zones) or max(self.count, self.autoscale.max if self.autoscale else 0)
 
     def problems(self) -> Iterator[InputProblem]:
         if self.first_zone is not None and self.first_zone not in self.zones:
             yield InputProblem(("first_zone",), unknown("zone", self.first_zone, self.zones))
-        if self.autoscale is not None and self.autoscale.max < self.count:
+        if self.autoscale is None or self.autoscale.per:
+            return
+        if self.autoscale.max < self.count:
             text = f"got {self.autoscale.max}; must be at least the count, {self.count}"
             yield InputProblem(("autoscale", "max"), text)
-        elif self.autoscale is not None and self.autoscale.max == self.count:
+        elif self.autoscale.max == self.count:
             yield InputProblem(
                 ("autoscale",), "the group starts at its maximum size; raise max, or remove it", is_idle=True
             )

@@ -12,6 +12,7 @@ from sim.core.distributions import Parameter
 from sim.core.words import listed
 from sim.model import PluginChoice
 from sim.model._departures import CALLER_REACTIONS, CallerReaction
+from sim.model._regional_counts import region_of_each
 from sim.model.clients import MAX_COUNT
 from sim.model.forms import (
     CallPolicyForm,
@@ -346,7 +347,34 @@ class ServiceForm(Form):
     def instance_bounds(self) -> tuple[int, int]:
         """The minimum and maximum number of instances that may run at once."""
         scaler = self.autoscale.params if self.autoscale else {}
-        return scaler.get("min", self.instances), scaler.get("max", self.instances + self.spare)
+        regions = len(self._scaled_regions) or 1
+        least = scaler["min"] * regions if "min" in scaler else self.instances
+        return least, scaler["max"] * regions if "max" in scaler else self.instances + self.spare * regions
+
+    @property
+    def _is_scaled_per_region(self) -> bool:
+        return self.autoscale is not None and self.autoscale.params.get("per") == "region"
+
+    @property
+    def _scaled_regions(self) -> tuple[str, ...]:
+        """The regions that each have an autoscaler (`sim.scenario._resolution.regional_scalers`); none without
+        `per: region`."""
+        written = self.given.get("instances") if self._is_scaled_per_region else None
+        return tuple(written) if isinstance(written, Mapping) else ()
+
+    def _regions_of_instances(self, count: int) -> list[str]:
+        """Return the region of each of the first `count` instances, if the service is placed by region. Those that
+        never stop come first, and those that are off at the start come last."""
+        counts = self._counts_by_region
+        if not self._scaled_regions or self.autoscale is None:
+            return region_of_each(counts, count, always_on=min(self.instance_bounds[0], self.initial_instances))
+        params = self.autoscale.params
+        slots = [
+            (number >= initial, number >= params.get("min", initial), number, order, region)
+            for order, (region, initial) in enumerate(counts.items())
+            for number in range(params.get("max", initial + self.spare))
+        ]
+        return [slot[-1] for slot in sorted(slots)[:count]]
 
     @property
     def initial_instances(self) -> int:
@@ -501,10 +529,13 @@ class ServiceForm(Form):
         """Yield the conflicts between an autoscaler's `min` and `max`, and `instances` or `spare`."""
         if self.autoscale is None or "max" not in self.autoscale.params:
             return
-        least, most = self.instance_bounds
+        most = self.autoscale.params["max"]
+        least = self.autoscale.params.get("min", 0 if self._is_scaled_per_region else self.instances)
         if least > most:
             place = ("autoscale", *self.given["autoscale"])
             yield InputProblem(place, f"got min: {least} and max: {most}; must have min below max")
+        elif self._is_scaled_per_region:
+            pass  # the instances are checked once their regions are known
         elif self.initial_instances < least:
             text = f"its autoscaler starts with min: {least}; remove it, or lower min"
             yield InputProblem(("instances",), text, is_idle=True)

@@ -11,7 +11,16 @@ from sim.core.traffic import Keys, Trace
 from sim.core.traffic.keys import UniformKeys
 from sim.core.words import listed
 from sim.model import PluginChoice
-from sim.model.forms import ArrivalsField, CallPolicyForm, Form, KeysField, MistakeError, shares, show
+from sim.model.forms import (
+    ArrivalsField,
+    CallPolicyForm,
+    DistributionField,
+    Form,
+    KeysField,
+    MistakeError,
+    shares,
+    show,
+)
 from sim.model.forms._request_fields import DrawnFields
 from sim.model.forms.base import InputProblem, read_each
 from sim.model.forms.declared import KEY, read_parameterized
@@ -161,6 +170,11 @@ class TrafficForm(CallPolicyForm):
     priority: Priorities = declare_optional("an integer, higher is more important", "{0: 90%, 2: 10%}", "0")
     labels: Names = declare_optional("names for its requests", "[mobile, beta]", ())
     from_: FromForm | None = declare_optional("where the clients are", "{zone: a}", left_out="no network", alias="from")
+    latency: DistributionField | None = declare_optional(
+        "the one-way latency from the clients to the system, or to the region, zone or vertex in `from`",
+        "15ms",
+        left_out="only that of the network",
+    )
     slo: SloForm | None = declare_optional("the service-level objective", "{latency: 300ms}")
     tenants: KeysField | None = declare_optional("as `key`, and availability is counted for each", "uniform(1000)")
     long_lived: LongLivedForm | None = declare_optional(

@@ -16,7 +16,7 @@ from sim.model.forms.fields import read_identifier
 from sim.scenario._variants.dropped_keys import DroppedKeys, missing_keys
 from sim.scenario._variants.kinds import SchemaNode, scenario_node
 from sim.scenario._variants.renames import rename_path
-from sim.scenario._variants.shards import SECTIONS, add_shard_entry
+from sim.scenario._variants.shards import SECTIONS, add_copy_entry, add_shard_entry
 from sim.scenario._yaml.python_values import value_text
 from sim.scenario._yaml.reader import MAX_DEPTH, Problem, parse_yaml_value
 from sim.scenario._yaml.tree import (
@@ -218,6 +218,8 @@ def apply_override(tree: YamlMapping, key: str, value: Any, mark: SourceMark) ->
         part, rest = _split_first_key_part(here, rest)
         if rest and len(path) == 1 and path[0] in SECTIONS and isinstance(here, YamlMapping):
             add_shard_entry(here, str(part))
+        if rest and path == ("stores",) and isinstance(here, YamlMapping):
+            add_copy_entry(tree, str(part))
         if isinstance(part, str) and part not in here:
             part = node.canonical_key(part)
         if isinstance(here, YamlMapping) and (rest or value is not None):

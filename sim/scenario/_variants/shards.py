@@ -1,4 +1,4 @@
-"""Let the name of a shard, such as `db-s3`, stand for the entry of the service or store that it is a copy of."""
+"""Let the name of a shard (`db-s3`) or of a region's copy (`db-eu`) stand for the entry of its service or store."""
 
 from __future__ import annotations
 
@@ -6,7 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from sim.core.names import _ShardName
-from sim.scenario._yaml.tree import YamlMapping, copy_tree, without_keys
+from sim.model._regional_copies import copy_name
+from sim.scenario._yaml.tree import YamlMapping, copy_tree, value_at, without_keys
 
 SECTIONS = ("services", "stores")
 
@@ -17,8 +18,9 @@ class SectionWithShards(YamlMapping):
     def __init__(self, section: YamlMapping, entry_of: Mapping[str, str]) -> None:
         super().__init__(section.mark)
         self.update(section)
-        self._entry_of = {shard: name for shard, name in entry_of.items() if name in section}
-        self.marks = {shard: section.marks[name] for shard, name in self._entry_of.items()} | section.marks
+        added = {shard: name for shard, name in entry_of.items() if name in section}
+        self._entry_of: dict[str, str] = (section._entry_of if isinstance(section, SectionWithShards) else {}) | added
+        self.marks = {shard: section.marks[name] for shard, name in added.items()} | section.marks
 
     def __missing__(self, key: str) -> Any:
         return self[self._entry_of[key]]
@@ -27,7 +29,7 @@ class SectionWithShards(YamlMapping):
         return key in self.marks
 
     def group_of(self, name: str) -> str:
-        return self._entry_of.get(name, name)
+        return self.group_of(self._entry_of[name]) if name in self._entry_of else name
 
     def get(self, key: str, default: Any = None) -> Any:
         return self[key] if key in self.marks else default
@@ -41,7 +43,7 @@ def with_shard_names(document: YamlMapping, entry_of: Mapping[str, str]) -> Yaml
 
 
 def group_of(document: Mapping[str, object], name: str) -> str:
-    """Return the sharded service or store that a shard belongs to, given the document of a resolved form. Any other
+    """Return the service or store that a shard or a copy belongs to, given the document of a resolved form. Any other
     name stands for itself, even if it looks like a shard's."""
     for section in map(document.get, SECTIONS):
         if isinstance(section, SectionWithShards) and name in section:
@@ -61,3 +63,13 @@ def add_shard_entry(section: YamlMapping, name: str) -> None:
             settings.drop("shards")
             section.put(name, entry, section.marks[shard.group])
             return
+
+
+def add_copy_entry(document: YamlMapping, name: str) -> None:
+    """Likewise for the copy that a store with `per: region` has in one region."""
+    stores, regions = document["stores"], value_at(document, ("network", "regions"))
+    for store, entry in list(stores.items()) if name not in stores and isinstance(regions, YamlMapping) else ():
+        kinds = entry.values() if isinstance(entry, YamlMapping) else ()
+        is_regional = any(isinstance(settings, YamlMapping) and settings.get("per") for settings in kinds)
+        if is_regional and any(name == copy_name(store, region) for region in regions):
+            stores.put(name, copy_tree(entry), stores.marks[store])

@@ -108,7 +108,7 @@ def _find_pools(flows: ModelFlows) -> Iterator[_Pools]:
                 )
             pools = found[label, tcp]
             pools.attempts += attempts
-            pools.held_s += attempts * flows.times.attempt_latency(callers, edge.callee, edge.policy).mean.mean()
+            pools.held_s += attempts * flows.times.mean_attempt_s(callers, edge.callee, edge.policy)
             pools.endpoints = tuple(dict.fromkeys((*pools.endpoints, edge.callee)))
         for pools in found.values():
             tcp, accepting = pools.tcp, pools.server.accepting

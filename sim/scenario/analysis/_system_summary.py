@@ -47,6 +47,8 @@ class PartSummary:
     """Its attempts at the declared load. None if no counted call reaches it, but locks or other code may use it."""
     unused_endpoints: tuple[str, ...]
     """The endpoints of a service that no traffic reaches."""
+    copies: int = 1
+    """The number of independent copies of a store with `per: region`. Each has the number of `shards`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,6 +105,8 @@ class LockSummary:
     """The longest wait for the lock; None if it is unlimited."""
     round_trip_s: float | None
     """The mean round-trip time from the service to the servers of the store."""
+    is_per_region: bool = False
+    """Whether each region has its own copy of the store, and so its own locks."""
 
 
 @dataclass(frozen=True, slots=True)

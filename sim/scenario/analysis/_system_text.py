@@ -118,6 +118,8 @@ def _copies(part: PartSummary) -> str:
     if part.is_managed:
         return "managed"
     shards = f" in {part.shards:,} shards" if part.shards > 1 else ""
+    if part.copies > 1:
+        shards = f" in {part.copies:,} copies" + (f" of {part.shards:,} shards" if part.shards > 1 else "")
     most = f", up to {part.max_instances:,}" if part.max_instances > part.instances else ""
     reserve = f", {part.reserve_instances:,} in reserve" if part.reserve_instances else ""
     return f"{part.instances:,}{shards}{reserve}{most}"
@@ -168,7 +170,7 @@ def _part_sentences(system: SystemSummary) -> Iterator[str]:
         yield f"In no zone: {_names(unplaced, MOST_ROWS)}. No outage of a zone hits them, and {distance}."
     for part in system.parts:
         facts = [*_role_facts(part), *(f"{key}: {value}" for key, value in part.settings.items())]
-        if part.commit_s and part.instances > part.shards:
+        if part.commit_s and part.instances > part.shards * part.copies:
             facts.append(f"a commit takes at least {duration(part.commit_s)}")
         if facts:
             yield f"{part.name}: {'; '.join(facts)}."
@@ -182,7 +184,8 @@ def _role_facts(part: PartSummary) -> Iterator[str]:
         return "" if set(counts) == {DEFAULT_ZONE} else f" in {_names(counts)}"
 
     zones = Counter(part.primaries.values())
-    subject = f"the {part.primary_role} is" if len(part.primaries) == 1 else "the primaries are"
+    plural = "the leaders are" if part.primary_role == "leader" and part.copies > 1 else "the primaries are"
+    subject = f"the {part.primary_role} is" if len(part.primaries) == 1 else plural
     others = _counted(part.instances - len(part.primaries), "follower" if part.primary_role == "leader" else "replica")
     yield f"at the start, {subject} {compact_name_list(list(part.primaries))}{in_zones(zones)}"
     yield f"{others}{in_zones(Counter(part.zones) - zones)}"
@@ -243,6 +246,8 @@ def _lock_sentence(lock: LockSummary) -> str:
         "leader": "one lock, which elects the only instance that serves",
     }[lock.scope]
     facts = [scope]
+    if lock.is_per_region:
+        facts = [f"in each region, {scope.replace('global ', '')}", "regions do not exclude each other"]
     if lock.sources_without_keys:
         facts.append(f"the requests of {_names(lock.sources_without_keys)} have no keys, so they all take the same one")
     if lock.lease_s is not None:

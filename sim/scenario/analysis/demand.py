@@ -154,7 +154,11 @@ class ModelFlows:
         for endpoint, step, executions in uses:
             if step.begin is not None:
                 edge = AnalysedCallEdge(".".join(endpoint), endpoint[0], *step.begin.callee, step.begin.policy)
-                yield edge, executions, self.times.mean_steps_duration_s(endpoint[0], step.steps)
+                yield (
+                    edge,
+                    executions,
+                    self.times.mean_steps_duration_s(endpoint[0], step.steps, region=edge.policy._from_region),
+                )
 
     def busiest_share(self, edge: AnalysedCallEdge, callers: InstanceLocations) -> np.ndarray:
         """Return the share of an edge's attempts that the busiest server gets, for each source."""

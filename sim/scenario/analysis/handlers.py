@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from sim.core.distributions import Distribution
 from sim.model import CallPolicy, Model
@@ -157,16 +157,22 @@ def handler_demands(
 
 
 def source_edges(
-    name: str, mix: Mapping[EndpointName, float], policy: CallPolicy, failing: FailureRates, hits: Hits
+    name: str,
+    mix: Mapping[EndpointName, float],
+    policy: CallPolicy,
+    failing: FailureRates,
+    hits: Hits,
+    _regions: Mapping[str, str] | None = None,
 ) -> list[AnalysedCallEdge]:
     """Return the calls that a traffic source makes to its target endpoints, with the mean number of calls and attempts
-    per request."""
+    per request. `_regions` has the region of the clients that call each copy of a store."""
+    regions = _regions or {}
     edges = [
         AnalysedCallEdge(
             name,
             f"source {name}",
             *target,
-            policy,
+            replace(policy, _from_region=regions[target[0]]) if target[0] in regions else policy,
             share,
             missed * analyse_call_with_retries(failing[target], policy).attempts,
         )

@@ -77,12 +77,27 @@ class UncontendedLatency:
     def source_latency(self, source: Source, mix: Mapping[EndpointName, float]) -> Moments:
         """Return the latency of a source's requests, with shape (1,)."""
         client, places = self.client_locations(source), np.array([*source.sites.values()] or [1.0])
-        found = mixture(list(mix.values()), [self.call_latency(client, target, source.policy) for target in mix])
+        latencies = [self.call_latency(client, target, source.policy) for target in mix]
+        if regions := source._regions_by_copy:
+            callers = (self.routing.caller_shares(places, client, regions.get(service, "")) for service, _ in mix)
+            means = [
+                Moments(shares @ one.mean[:, None], shares @ one.second[:, None])
+                for shares, one in zip(callers, latencies, strict=True)
+            ]
+            return mixture(list(mix.values()), means)
+        found = mixture(list(mix.values()), latencies)
         return Moments(np.array([places @ found.mean]), np.array([places @ found.second]))
 
-    def mean_steps_duration_s(self, service: str, steps: Sequence[Step], items: int = 1) -> float:
-        """Return the mean duration of some steps in a service for a batch of `items`, averaged over its instances."""
-        return float(_StepTimer(self, self.locations[service], service, items).sequence_time(steps).mean.mean())
+    def mean_steps_duration_s(self, service: str, steps: Sequence[Step], items: int = 1, *, region: str = "") -> float:
+        """Return the mean duration of some steps in a service for a batch of `items`, averaged over its instances, or
+        over those in a `region`."""
+        means_s = _StepTimer(self, self.locations[service], service, items).sequence_time(steps).mean
+        return float(means_s[self.callers_in(service, region)].mean())
+
+    def callers_in(self, service: str, region: str) -> np.ndarray:
+        """Return a mask of a service's instances in a region; all of them if it is empty or has none."""
+        is_inside = self.routing.is_in_region(self.locations[service], region)
+        return is_inside if region and is_inside.any() else np.ones_like(is_inside)
 
     def round_trips_s(self, client: str, server: str) -> np.ndarray:
         """Return the mean round-trip times between the instances of two services, with shape (clients, servers)."""
@@ -110,6 +125,12 @@ class UncontendedLatency:
         if weights.ndim > 1:
             return Moments((mean * weights).sum(axis=1), (second * weights).sum(axis=1))
         return Moments(mean @ weights, second @ weights)
+
+    def mean_attempt_s(self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy) -> float:
+        """Return the mean of `attempt_latency` over the callers that make the call."""
+        means_s = self.attempt_latency(caller, callee, policy).mean
+        is_calling = self.routing.is_in_region(caller, policy._from_region) if policy._from_region else None
+        return float(means_s[is_calling].mean() if is_calling is not None and is_calling.any() else means_s.mean())
 
     def _attempt_moments(
         self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy
@@ -284,6 +305,11 @@ class _StepTimer:
 
     def choice_time(self, weights: Sequence[float], branches: Sequence[Moments]) -> Moments:
         return mixture(weights, branches)
+
+    def _regional_time(self, regions: Sequence[str], branches: Sequence[Moments]) -> Moments:
+        runs_in = [self.times.routing.is_in_region(self.locations, region) for region in regions]
+        means, seconds = zip(*((branch.mean, branch.second) for branch in branches), strict=True)
+        return Moments(np.select(runs_in, means), np.select(runs_in, seconds))
 
     def loop_time(self, steps: Sequence[Step], most: int) -> Moments:
         return _repeated_time(

@@ -77,7 +77,7 @@ def _connection_limits(flows: ModelFlows) -> Iterator[StationDemand]:
         if most := service.accepting.sessions or service.accepting.max_connections:
             for edge, callers, attempts in flows.calls_to(service.name):
                 if isinstance(tcp := edge.policy.transport, Tcp) and tcp.streams:
-                    held_s = flows.times.attempt_latency(callers, edge.callee, edge.policy).mean.mean() / tcp.streams
+                    held_s = flows.times.mean_attempt_s(callers, edge.callee, edge.policy) / tcp.streams
                     demand = attempts * flows.busiest_share(edge, callers) * held_s
                     yield StationDemand(
                         "connections", _servers_of(service, edge.endpoint), most, demand, (edge.callee,)

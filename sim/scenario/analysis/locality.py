@@ -7,8 +7,9 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.model import CallPolicy, Endpoint, Model, Node, PluginChoice, Service, clients_site
+from sim.model import CallPolicy, Endpoint, Model, Node, PluginChoice, Service
 from sim.model._entries import regional_entries
+from sim.model.filters.locality import OwnRegion
 from sim.model.services import _LEADER_ROLE, _NEAREST_ROLE
 from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.connections import max_reachable_servers
@@ -27,7 +28,8 @@ class InstanceRouting:
         self._shares: dict[tuple[bytes, EndpointName, bytes, int], tuple[CallPolicy, np.ndarray]] = {}
         """The results of `instance_shares`. Each keeps its policy alive, whose `id` is part of the key."""
         places = {site: (node.zone, node.region or "") for node in model.nodes for site in (node.zone, node.site)}
-        places |= {clients_site(region): ("", region) for source in model.sources for region, _ in source.regions}
+        places |= {one.zone: places[one._from_site] for one in model.sources if one.zone and one._from_site in places}
+        places |= {site: ("", region) for one in model.sources for site, region in one._regions_by_site.items()}
         self._places = np.array([places.get(site, (site, "")) for site in paths.all])
         """The zone and the region of each site."""
         nodes = {node.name: node for node in model.nodes}
@@ -53,8 +55,23 @@ class InstanceRouting:
         """Return whether calls go to all instances, wherever they come from."""
         by_level = bool(_supported_localities(policy))
         is_pinned = max_reachable_servers(policy, 1) < len(self._idle[callee])
-        is_regional = callee[0] in self._entered or callee in self._served_nearby
+        is_regional = callee[0] in self._entered or callee in self._served_nearby or policy._to_region
         return not (by_level or is_pinned or self._idle[callee].any() or is_regional)
+
+    def is_in_region(self, locations: InstanceLocations, region: str) -> np.ndarray:
+        """Return a mask of the instances or clients in a region."""
+        return np.asarray((locations.site >= 0) & (self._places[locations.site][:, 1] == region))
+
+    def caller_shares(self, work: np.ndarray, caller: InstanceLocations, region: str) -> np.ndarray:
+        """Return each caller's share of the calls that only those in `region` make, or all if that is empty.
+
+        `work` has the callers' shares of all the work of their service or traffic class.
+        """
+        if not region:
+            return work
+        is_inside = self.is_in_region(caller, region)
+        shares = work * is_inside if (work * is_inside).any() else is_inside
+        return np.asarray(shares / max(shares.sum(), 1e-300))
 
     def instance_shares(
         self, caller: InstanceLocations, callee: EndpointName, locations: InstanceLocations, policy: CallPolicy
@@ -75,6 +92,8 @@ class InstanceRouting:
         if self.is_evenly_distributed(callee, policy):
             return even
         usual = ~idle if not idle.all() else idle
+        if policy._to_region and (is_inside := self.is_in_region(locations, policy._to_region)).any():
+            usual = is_inside
         weighted = [use.params["weights"] for use in _supported_localities(policy) if "weights" in use.params]
         by_level = bool(_supported_localities(policy)) and not weighted
         rows = [
@@ -84,6 +103,7 @@ class InstanceRouting:
                 usual,
                 callee in self._served_nearby or self._enters_nearby(site, callee[0], policy),
                 by_level,
+                by_zone=all(use.name != OwnRegion.name for use in _supported_localities(policy)),
             )
             for site in caller.site
         ]
@@ -107,7 +127,7 @@ class InstanceRouting:
         return np.array([weights[order.index(zone)] / zones.count(zone) for zone in zones])
 
     def _nearby_server_mask(
-        self, site: int, servers: np.ndarray, usual: np.ndarray, by_name: bool, by_level: bool
+        self, site: int, servers: np.ndarray, usual: np.ndarray, by_name: bool, by_level: bool, *, by_zone: bool
     ) -> np.ndarray:
         """Return a boolean mask of the servers that callers at one network location use under locality-aware
         routing."""
@@ -120,14 +140,17 @@ class InstanceRouting:
             nearest = np.lexsort((regions != region, np.where(usual, distance, np.inf)))[0]
             usual = usual & (regions == regions[nearest])
         if by_level:
-            level = np.where(zones == zone, 0, np.where((regions == region) & (region != ""), 1, 2))
+            is_own_zone = (zones == zone) & (by_zone or not region)
+            level = np.where(is_own_zone, 0, np.where((regions == region) & (region != ""), 1, 2))
             usual = usual & (level == level[usual].min())
         return usual
 
 
 def _supported_localities(policy: CallPolicy) -> list[PluginChoice]:
     """Return the locality policies that the analysis supports, which are Envoy's."""
-    return [use for use in policy.filters.get("locality", ()) if use.name.startswith("envoy")]
+    return [
+        use for use in policy.filters.get("locality", ()) if use.name.startswith("envoy") or use.name == OwnRegion.name
+    ]
 
 
 def _standby_mask(service: Service, endpoint: Endpoint, nodes: Mapping[str, Node]) -> np.ndarray:

@@ -8,6 +8,7 @@ import numpy as np
 
 from sim.core.station_kinds import _lock_label
 from sim.core.traffic import Trace
+from sim.model.steps._by_region import callers_region
 from sim.model.steps.lock import Lock
 from sim.model.steps.mutex import Mutex
 from sim.model.steps.step import EndpointName, Step
@@ -32,6 +33,10 @@ def _hottest_row_share(flows: ModelFlows, endpoint: EndpointName, step: Step, ro
     return np.where(has_keys, flows.key_shares_at(endpoint, step).max(axis=1), 1.0)
 
 
+def _region_of(flows: ModelFlows, service: str, step: Lock | Transaction) -> str:
+    return callers_region(next(one for one in flows.model.services if one.name == service), step)
+
+
 def database_lock_demands(flows: ModelFlows) -> Iterator[StationDemand]:
     """Yield the demand on the hottest row of each table. An exclusive lock of the table holds that row too, and so
     does an optimistic transaction, since only one of those that overlap can commit."""
@@ -40,7 +45,7 @@ def database_lock_demands(flows: ModelFlows) -> Iterator[StationDemand]:
     for endpoint, step, executions in uses:
         share = _hottest_row_share(flows, endpoint, step, 1 if step.mode == "exclusive" else step.rows)
         name = _lock_label(step.table, step.store, is_row=(step.store, step.table) in with_rows)
-        held_s = flows.times.mean_steps_duration_s(endpoint[0], step.steps)
+        held_s = flows.times.mean_steps_duration_s(endpoint[0], step.steps, region=_region_of(flows, endpoint[0], step))
         unmeasured = (endpoint,) if step.mode == "optimistic" else ()
         yield StationDemand("lock", name, 1.0, executions * share * held_s, unmeasured)
 
@@ -49,9 +54,11 @@ def distributed_lock_demands(flows: ModelFlows) -> Iterator[StationDemand]:
     """Yield the demand on each lock of a store, or on that of the hottest key. A handover takes at least a round trip
     to the store and a commit."""
     for (service, endpoint), step, executions in flows.executions(Lock):
-        held_s = flows.times.mean_steps_duration_s(service, step.steps)
+        region = _region_of(flows, service, step)
+        held_s = flows.times.mean_steps_duration_s(service, step.steps, region=region)
         if step.store in flows.times.locations:
-            held_s += float(flows.times.round_trips_s(service, step.store).mean()) + flows.times.commit_s(step.store)
+            round_trips_s = flows.times.round_trips_s(service, step.store)[flows.times.callers_in(service, region)]
+            held_s += float(round_trips_s.mean()) + flows.times.commit_s(step.store)
         share = _hottest_row_share(flows, (service, endpoint), step, step._rows if step._is_per_key else 1)
         yield StationDemand(
             "lock", _lock_label(step.key, step.store), 1.0, executions * share * held_s, ((service, endpoint),)

@@ -112,7 +112,7 @@ class OperationalAnalysis:
         duration_s = model.run.duration_s
         self.mixes = [endpoint_mix(source, duration_s) for source in model.sources]
         self.roots = [
-            source_edges(source.name, mix, source.policy, self.failing, hits)
+            source_edges(source.name, mix, source.policy, self.failing, hits, source._regions_by_copy)
             for source, mix in zip(model.sources, self.mixes, strict=True)
         ]
         jobs = _BackgroundWork.of(model)
@@ -290,6 +290,7 @@ class OperationalAnalysis:
         else:
             source = self.model.sources[number_of]
             locations, callers = self.times.client_locations(source), np.array([*source.sites.values()] or [1.0])
+        callers = self.times.routing.caller_shares(callers, locations, edge.policy._from_region)
         return CallLoad(
             caller=edge.caller,
             callee=f"{edge.service}.{edge.endpoint}",

@@ -405,7 +405,7 @@ def _filter_sentences(found: Explanation) -> Iterator[str]:
             f"{others} are assumed to be empty: once they are warm, the services behind them get fewer calls than this."
         )
     pools = [f"limit: {name}" for name, limit in FILTERS["limit"].items() if limit.queues]
-    counted = "retry", "cache: ", "locality: envoy", *pools
+    counted = "retry", "cache: ", "locality: envoy", "locality: region", *pools
     names = sorted(name for name in used if not name.startswith(counted))
     if names:
         yield f"The effect of {listed(names)} on calls is not counted."

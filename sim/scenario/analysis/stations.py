@@ -243,7 +243,9 @@ def _consumer_stations(flows: ModelFlows) -> Iterator[tuple[QueueingStation, np.
                 )
                 if group:
                     steps = next(endpoint.steps for endpoint in reader.endpoints if endpoint.name == edge.callee[1])
-                    once_s = times.mean_steps_duration_s(edge.service, steps, how._batch_size)
+                    once_s = times.mean_steps_duration_s(
+                        edge.service, steps, how._batch_size, region=edge.policy._to_region
+                    )
                 slots = how._slots / how._most_batches if how._most_batches else how._batch_size  # of one run
                 held += np.nan_to_num(traffic.attempts_per_request(number), nan=0.0) * once_s * slots
         consumers = most // max(how._slots for _, how in readers.values())
@@ -267,11 +269,7 @@ def _pool_stations(flows: ModelFlows) -> Iterator[tuple[QueueingStation, np.ndar
         source = None if row is None else model.sources[row]
         for bound in client_bounds(limits, tcp.max_connections, tcp.streams, edge.policy.by_connection):
             locations = times.locations[edge.client] if source is None else times.client_locations(source)
-            once = (
-                1.0
-                if bound.is_rate
-                else open_s + float(times.attempt_latency(locations, edge.callee, edge.policy).mean.mean())
-            )
+            once = 1.0 if bound.is_rate else open_s + times.mean_attempt_s(locations, edge.callee, edge.policy)
             spread = np.atleast_2d(
                 times.routing.instance_shares(locations, edge.callee, times.locations[edge.service], edge.policy)
             )

@@ -48,11 +48,14 @@ class DesignVariable:
     is_capacity: bool
     linked_keys: tuple[str, ...] = ()
     """Keys that get the same value, such as the minimum of an autoscaler together with `instances`."""
+    linked_parts: int = 1
+    """The number of regions among which the linked keys divide that value."""
 
     def overrides(self, index: int) -> dict[str, str]:
         """Return the overrides that set the value at `index`; none if it is the file's own."""
         value = self.values[index]
-        return {} if value == self.current else dict.fromkeys((self.key, *self.linked_keys), value)
+        linked = value if self.linked_parts == 1 else str(int(value) // self.linked_parts)
+        return {} if value == self.current else {self.key: value, **dict.fromkeys(self.linked_keys, linked)}
 
 
 def design_overrides(variables: Sequence[DesignVariable], design: Design) -> dict[str, str]:
@@ -111,10 +114,12 @@ def _read_variable(key: str, given: Any, system: LintedSystem, varied: Mapping[s
     current = "" if written is None else to_inline_yaml(written)
     needed, most = None, None
     linked: tuple[str, ...] = ()
+    regions = 1
     if is_instances:
         service = system.services[path[1]]
         current = str(len(service.instances))
         needed = math.ceil(service.most * system.utilization(service.name) / TARGET_UTILIZATION)
+        regions = len(service._scaled_regions) or 1
         linked, most = _autoscaler_minimum(system, service.name, key.rpartition(".")[0], varied)
     try:
         values = _default_values(path[-1], current, needed, most) if given is None else _given_values(key, given)
@@ -129,7 +134,7 @@ def _read_variable(key: str, given: Any, system: LintedSystem, varied: Mapping[s
     current = next((value for value in ordered if amounts[value] == own), current)
     wanted = needed or own or amounts[ordered[len(ordered) // 2]]
     start = next((index for index, value in enumerate(ordered) if amounts[value] >= wanted), len(ordered) - 1)
-    return DesignVariable(key, tuple(ordered), current, start, path[-1] in CAPACITY_KEYS, linked)
+    return DesignVariable(key, tuple(ordered), current, start, path[-1] in CAPACITY_KEYS, linked, regions)
 
 
 def _autoscaler_minimum(

@@ -33,6 +33,7 @@ class StoreConnection(Generic[Settings]):
         self, life: Life, store: str, kind: type[Settings], create: Callable[[Cluster, Settings], StoreData] | None
     ) -> None:
         network = life.network
+        store = life.local_name(store) if isinstance(life, Life) and isinstance(store, str) else store
         model = network.env.tables.model
         components = *(one.settings for one in model.directories), *model.components
         known = {one.name: one for one in components if isinstance(one, kind)}

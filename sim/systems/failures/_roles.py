@@ -38,11 +38,16 @@ class NetworkRole:
 def instances_in_role(cluster: Cluster, name: str, role: RoleKind) -> list[str]:
     """Return the instances of a registry, store or service that have a role now; none while it has no leader.
 
-    The followers are the other members that are up, and `follower` is the first of them.
+    The followers are the other members that are up, and `follower` is the first of them. A service that elects a leader
+    in each region has these roles in each.
     """
     components = cluster.env.tables.model.components
-    elections = (one.name for one in components if isinstance(one, Election) and one.service == name)
-    group = cluster.component(next(elections, name))
+    elections = [one.name for one in components if isinstance(one, Election) and one.service == name]
+    return [member for component in elections or [name] for member in _members_in_role(cluster, component, role)]
+
+
+def _members_in_role(cluster: Cluster, name: str, role: RoleKind) -> list[str]:
+    group = cluster.component(name)
     if (leader := group.leader()) is None:
         return []
     if role == "leader":

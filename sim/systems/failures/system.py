@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Literal, NamedTuple, get_args
 
+from sim.core.names import _ShardName
 from sim.core.words import listed
 from sim.model import Instance, Network, Node, Service, Source, TargetKind
 from sim.model.forms import MistakeError, inside
@@ -152,8 +153,9 @@ class FaultTargetIndex:
         return [role._replace(cluster=shard) for shard in self._shards_or_self(role.cluster)]
 
     def _shards_or_self(self, name: str) -> list[str]:
-        """Return the shards of a sharded service or store. Any other name stands for itself."""
-        shards = [one for one in self.services if self._group_of.get(one) == name]
+        """Return the shards of a service or store, or its copies in the regions. Any other name stands for itself."""
+        parts = [one for one in self.services if self.is_shard(one)]
+        shards = [one for one in parts if name in (self._group_of[one], (_ShardName.parse(one) or [one])[0])]
         return shards if shards and name not in self.services else [name]
 
     def cluster(self, leader: LeaderName) -> tuple[str, tuple[str, ...]]:
@@ -259,9 +261,11 @@ class FaultTargetIndex:
         return hosts
 
     def sites_of(self, name: str) -> list[str]:
-        """Return the link endpoints that a name refers to: itself and, for a zone, its racks."""
+        """Return the link endpoints that a name refers to: itself and, for a zone, its racks and its clients' sites."""
         racks = () if self.network.routed else (node.site for node in self.nodes.values() if node.zone == name)
-        return list(dict.fromkeys([name, *racks]))
+        origins = ((site, site.removesuffix(one._site_suffix)) for one in self.sources.values() for site in one.sites)
+        users = () if self.network.routed else (site for site, origin in origins if origin == name)
+        return list(dict.fromkeys([name, *racks, *users]))
 
     def at_site(self, site: str) -> frozenset[str]:
         """Return the nodes and client groups located at a link endpoint."""

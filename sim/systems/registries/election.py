@@ -20,11 +20,14 @@ class Election(Component):
     service: str
     store: str
     lease_s: float
+    _region: str = ""
+    """The region whose instances take part, if each region elects its own leader."""
 
     def start(self, cluster: Cluster) -> None:
         from sim.systems.registries.candidate import ElectionCandidate
 
-        instances = cluster.instances_of(self.service)
+        regions = cluster.env.tables.model._instance_regions(self.service)
+        instances = [name for name, region in regions.items() if self._region in ("", region)]
         cluster.components[self.name] = _Candidates(
             (host, ElectionCandidate(cluster, host, self)) for host in instances
         )
@@ -32,6 +35,9 @@ class Election(Component):
 
 class _Candidates(dict[str, "ElectionCandidate"]):
     """The running candidates of an election, by instance."""
+
+    def replica_set(self) -> list[str]:
+        return list(self)
 
     def leader(self) -> str | None:
         """Return the live instance that holds the lock, or None. If two believe that they do, the later one wins."""

@@ -63,7 +63,11 @@ def read_registry(value: Any, info: ValidationInfo) -> System:
         kind = name.partition("@")[0]
         if kind in STORES and kind not in REGISTRIES:
             raise MistakeError(f"got {kind}, which does not provide service discovery; write stores: {{mine: {kind}}}")
-        return _read_kind_with_settings(REGISTRIES, "registry", name, given, info)
+        registry = _read_kind_with_settings(REGISTRIES, "registry", name, given, info)
+        if registry.per:
+            text = f"one registry serves all regions; remove it, or for locks write stores: {{locks: {{{kind}: …}}}}"
+            raise MistakesError([InputProblem(("per",), text)])
+        return registry
 
     return read_named_kind(value, "one kind of registry such as etcd", read)
 

@@ -5,10 +5,19 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING
 
+from sim.systems.scaling._regional_view import region_of_view
+
 if TYPE_CHECKING:
     import numpy as np
 
     from sim.engine.cluster import Cluster
+    from sim.model.messaging import Consumption
+
+
+def consumed_queues(cluster: Cluster, service: str) -> list[Consumption]:
+    """Return the queues that a service consumes. The autoscaler of one region ignores the copies of the others."""
+    region, consumer = region_of_view(cluster), cluster.env.tables.services[service]
+    return [one for one in consumer.consumes if not region or one._region in ("", region)]
 
 
 def reported_messages(gauges: np.ndarray, row: int) -> int:
@@ -21,7 +30,6 @@ class Backlog:
 
     def __init__(self, cluster: Cluster, service: str) -> None:
         tables = cluster.env.tables
-        consumer = next(one for one in tables.model.services if one.name == service)
         self._gauges = tables.state["instance"]
         self._queues = [
             (
@@ -30,7 +38,7 @@ class Backlog:
                 one.how._batch_size,
                 [cluster.hosts.find_host(name) for name in cluster.instances_of(one.broker)],
             )
-            for one in consumer.consumes
+            for one in consumed_queues(cluster, service)
             if one.broker in tables.broker_tables
         ]
 

@@ -12,6 +12,7 @@ invocations at first, and up to 300 more a minute; the same is assumed for the o
 consumer with a batch size of 1, and a function that consumes has no limit on its request rate.
 
 Departures: no limit on the scaling rate (1,000 instances in 10 s), and an attempt's `timeout` restarts after the boot.
+With `per: region`, callers move to another region as soon as all hosts of their nearest one are down.
 """
 
 from __future__ import annotations
@@ -28,6 +29,7 @@ from sim.kernel.rpc.hooked import compiled_hook_addresses
 from sim.kernel.state.codes import NONE
 from sim.model.limits.token_bucket import TokenBucket
 from sim.systems.scaling._backlog import Backlog
+from sim.systems.scaling._regional_view import region_of_view
 from sim.systems.scaling.scaler import Autoscaling, Scaler, register
 
 if TYPE_CHECKING:
@@ -70,41 +72,65 @@ class Lambda(Scaler):
             return (
                 f"a function cannot have a rollout, or nodes that are drained or added; remove those of {service.name}"
             )
-        if len(service.instances) > max(params["min"], 1):
-            return f"a function starts with its min; remove instances, or write min: {len(service.instances)}"
+        initial = max(service._counts_by_region.values()) if service._scaled_regions else len(service.instances)
+        if initial > max(params["min"], 1):
+            return f"a function starts with its min; remove instances, or write min: {initial}"
         return ""
 
     def __init__(self, cluster: Cluster, service: str, params: Mapping[str, Any]) -> None:
         self.every_s = params["idle"] / CHECKS_PER_IDLE_TIME
         super().__init__(cluster, service, params)
-        self._names = cluster.instances_of(service)
-        self._slots = self._add_slots()
+        tables, own = cluster.env.tables, set(cluster.instances_of(service))
+        self._names = [instance.name for instance in tables.services[service].all_instances]
+        self._ordinals = np.flatnonzero([name in own for name in self._names])
+        """The instances of this platform: all, or those of its region."""
+        row = [one.name for one in tables.model.services].index(service)
+        is_first = 0 in self._ordinals  # it sets up the kernel's rows for all regions
+        if is_first:
+            self._add_slots(row)
+        self._slots = function_slots(tables.state, row)
         if self.queues:
             self._backlog, self._allowed_starts = Backlog(cluster, service), _FIRST_POLLERS
             self.repeat(self._poll_queues, _POLL_S, "event source")
-        else:
+        elif is_first:
             self._add_rate_limit()
         self._last_use: dict[int, tuple[int, float]] = {}
         """For each running instance, its number of invocations and the time at which it was last seen in use."""
-        for name in self._names:
+        for name in own:
             cluster.cold_starters[cluster.env.tables.instance_row[name]] = partial(cluster.start_instance, name)
         cluster.spares.listeners.append(self._on_instance_change)
         if self.min == 0:  # every service begins with an instance, but a function begins cold
-            cluster.env.call_later(0.0, self._stop_instance, 0)
+            cluster.env.call_later(0.0, self._stop_instance, int(self._ordinals[0]))
 
-    def _add_slots(self) -> Any:
-        """Tell the kernel that the service is a function, and return the records of its instances."""
+    def _add_slots(self, row: int) -> None:
+        """Tell the kernel that the service is a function, and create the records of its instances."""
         from sim.engine._tables.devices import store_in_arena  # reading a scenario needs no engine
 
         tables, slots = self.cluster.env.tables, np.zeros(len(self._names), SLOT)
         slots["call"] = slots["task"] = NONE
-        slots["state"][: self.min or 1] = ON
-        row = [service.name for service in tables.model.services].index(self.service)
+        slots["state"][: len(tables.services[self.service].instances)] = ON
+        if region_of_view(self.cluster):
+            self._add_regions(slots)
         tables.state.service[row].function_slots = store_in_arena(tables.state, slots.view(np.int64))
-        return function_slots(tables.state, row)
+
+    def _add_regions(self, slots: np.ndarray) -> None:
+        """Give each slot its region, and the kernel the nearest region of each caller."""
+        from sim.engine._tables.devices import store_in_arena
+        from sim.systems.scaling._regional_demand import home_regions
+
+        tables, homes = self.cluster.env.tables, home_regions(self.cluster, self.service)
+        numbers = {region: n for n, region in enumerate(tables.services[self.service]._scaled_regions, 1)}
+        slots["region"] = [numbers[region] for region in tables.model._instance_regions(self.service).values()]
+        callers = [*(group.name for group, _ in reversed(tables.client_groups)), *tables.instance_row]
+        table = np.array([numbers.get(homes.get(caller, ""), 0) for caller in callers], np.int64)
+        slots["homes"] = store_in_arena(tables.state, table) + len(tables.client_groups)
+
+    def _in_state(self, *states: int) -> list[int]:
+        """Return the ordinals of the platform's instances that are in one of these states."""
+        return [int(one) for one in self._ordinals[np.isin(self._slots["state"][self._ordinals], states)]]
 
     def _add_rate_limit(self) -> None:
-        """Append one token bucket, which all instances share, to the service's own limits.
+        """Append one token bucket, which all instances of a platform share, to the service's own limits.
 
         The kernel expects a service's limits, and each instance's cells for them, in consecutive rows. So they are
         copied to unused rows. The bucket is outside the instances' own cells, and survives their restarts.
@@ -123,17 +149,18 @@ class Lambda(Scaler):
         state["limit"][first_limit:][:count] = state["limit"][service.limits :][:count]
         state.limit[first_limit + count].hook[:] = [hooks[name] for name in TokenBucket.hooks]
         service.limits, service.limit_count = first_limit, count + 1
-        cells, record = state["cell"], store_in_arena(state, bucket)
+        cells, regions = state["cell"], self._slots["region"].tolist()
+        records = {region: store_in_arena(state, bucket) for region in dict.fromkeys(regions)}
         for ordinal, instance in enumerate(instances):
             row = first_cell + ordinal * (count + 1)
             cells[row:][:count] = cells[instance.cells + instance.limit :][:count]
-            cells["client"][row + count] = record
+            cells["client"][row + count] = records[regions[ordinal]]
             instance.limit = row - instance.cells
 
     def _on_instance_change(self, service: str, name: str, is_up: bool) -> None:
         from sim.engine.loop import FUNCTION_STARTED
 
-        if service == self.service and is_up:
+        if service == self.service and is_up and self._names.index(name) in self._ordinals:
             self.cluster.env.apply_control_action(FUNCTION_STARTED, self.cluster.env.tables.instance_row[name])
 
     def _poll_queues(self) -> None:
@@ -142,11 +169,11 @@ class Lambda(Scaler):
         if not (wanted := self._backlog.concurrency()):
             return
         cluster, states = self.cluster, self._slots["state"]
-        for ordinal in np.flatnonzero(states == STOPPING):
-            self._release_if_off(int(ordinal))
-        started = (self._names[ordinal] for ordinal in np.flatnonzero(states == ON))
+        for ordinal in self._in_state(STOPPING):
+            self._release_if_off(ordinal)
+        started = (self._names[ordinal] for ordinal in self._in_state(ON))
         wanted -= sum(cluster.hosts.find_host(name).is_running or cluster.starts.is_booting(name) for name in started)
-        for ordinal in np.flatnonzero(states == OFF)[: max(min(wanted, int(self._allowed_starts)), 0)]:
+        for ordinal in self._in_state(OFF)[: max(min(wanted, int(self._allowed_starts)), 0)]:
             states[ordinal] = ON
             self._allowed_starts -= 1.0
             cluster.start_instance(self._names[ordinal])
@@ -154,7 +181,7 @@ class Lambda(Scaler):
     def look(self) -> None:
         """Stop the instances beyond `min` that have had no request for `idle`."""
         now_s, state = self.cluster.env.now, self.cluster.env.tables.state
-        for ordinal in map(int, np.flatnonzero(self._slots["state"] != OFF)):
+        for ordinal in self._in_state(ON, STOPPING):
             slot = self._slots[ordinal]
             invocations, used_s = self._last_use.get(ordinal, (NONE, now_s))
             if slot.state == STOPPING:
@@ -163,12 +190,12 @@ class Lambda(Scaler):
                 self._last_use.pop(ordinal, None)
             elif slot.invocations != invocations or (self.queues and self._is_needed_for_messages()):
                 self._last_use[ordinal] = int(slot.invocations), now_s
-            elif ordinal >= self.min and now_s - used_s >= self.idle - 1e-9:
+            elif ordinal not in self._ordinals[: self.min] and now_s - used_s >= self.idle - 1e-9:
                 self._stop_instance(ordinal)
 
     def _is_needed_for_messages(self) -> bool:
         """Return whether there is a message for each instance, even if a rebalance delays its delivery."""
-        return bool(self._backlog.concurrency() >= np.count_nonzero(self._slots["state"] == ON))
+        return self._backlog.concurrency() >= len(self._in_state(ON))
 
     def _stop_instance(self, ordinal: int) -> None:
         self._slots[ordinal].state = STOPPING

@@ -6,6 +6,8 @@ Source: `Scale` in `pkg/autoscaler/scaling/autoscaler.go` of Knative Serving 1.1
 Departures: means are over samples of 2 s, not of 1 s, and of all instances, not of some. The activator runs in each
 client: it holds attempts only while the client knows no instance, and their `timeout` restarts when they are released.
 Instances consume queues themselves, without an event source in between; an unhandled message keeps one running.
+With `per: region`, a region without instances does not hold its callers' requests while another region can serve them,
+but it wakes up for them. The time for which requests are held counts evenly for all regions.
 """
 
 from __future__ import annotations
@@ -20,6 +22,7 @@ import numpy as np
 from sim.core.distributions import Parameter
 from sim.core.parameters import words
 from sim.systems.scaling._backlog import Backlog
+from sim.systems.scaling._regional_view import region_of_view
 from sim.systems.scaling.kubernetes import target_parameter
 from sim.systems.scaling.scaler import Scaler, register
 
@@ -92,6 +95,12 @@ class Knative(Scaler):
         self._edges = [edge for edge in to_it if edge not in tables.probe_row.values()]
         """Kernel table indices of the call edges that lead to the scaled service, excluding health probes."""
         self._instances = [tables.instance_row[name] for name in cluster.instances_of(service)]
+        self._region_count = len(tables.services[service]._scaled_regions) or 1
+        self._demand, self._is_unserved = None, False
+        if region := region_of_view(cluster):
+            from sim.systems.scaling._regional_demand import RegionalDemand  # reading a scenario needs no engine
+
+            self._demand = RegionalDemand(cluster, service, region, list(map(int, self._edges)))
         self._before, self._wanted_s = self._read_counters(), 0.0
         self._is_asleep = False
         self._backlog = Backlog(cluster, service)
@@ -118,14 +127,15 @@ class Knative(Scaler):
         last = int(now.at_s - self._wanted_s <= TO_ZERO_S)
         self.scale_to(min(max(desired, self.min, last), self.max))
         if not self.running:
-            self._is_asleep = True
+            self._is_asleep, self._is_unserved = True, False
+            if self._demand:
+                self._demand.reset()
             self._poll_for_first_request()
 
     def _poll_for_first_request(self) -> None:
         """Poll for the first request or message while scaled to zero. The averaging window restarts with it."""
         env = self.cluster.env
-        sent = env.tables.state["edge"]["started"][self._edges].sum()  # by clients that still know an instance
-        if self._row.held_area == self._before.held_s and sent == self._before.sent and not self._backlog.concurrency():
+        if not self._has_requests() and not self._backlog.concurrency():
             env.call_later(WAKE_S, self._poll_for_first_request)
         else:
             self._is_asleep, self._wanted_s = False, env.now
@@ -133,15 +143,35 @@ class Knative(Scaler):
             self._recommender.reset_samples()
             self.scale_to(1)
 
+    def _has_requests(self) -> bool:
+        """Return whether a request needs the sleeping service, or this region of it."""
+        is_held = self._held_s != self._before.held_s
+        if self._demand is None:
+            sent = self.cluster.env.tables.state["edge"]["started"][self._edges].sum()
+            return bool(is_held or sent != self._before.sent)  # clients that still know an instance do not hold
+        # The requests of other regions wake this one only if their own has not woken up since the previous poll.
+        instances = self.cluster.env.tables.services[self.service].all_instances
+        hosts = (self.cluster.hosts.find_host(instance.name) for instance in instances)
+        was_unserved = self._is_unserved
+        self._is_unserved = is_held and not any(host.is_wanted and host.node_up for host in hosts)
+        if not self._is_unserved:
+            self._before = self._before._replace(held_s=self._held_s)
+        return (was_unserved and self._is_unserved) or self._demand.has_calls()
+
+    @property
+    def _held_s(self) -> float:
+        return float(self._row.held_area) / self._region_count
+
     def _read_counters(self) -> Counters:
         state, now_s = self.cluster.env.tables.state, self.cluster.env.now
-        instances, edges, held_s = (
-            state["instance"][self._instances],
-            state["edge"][self._edges],
-            float(self._row.held_area),
-        )
+        instances, edges, held_s = state["instance"][self._instances], state["edge"][self._edges], self._held_s
         served_s = float((instances["in_system_area"] + instances["in_system"] * (now_s - instances["settled"])).sum())
-        return Counters(now_s, int(edges["started"].sum()), int(edges["attempt"].sum()), held_s, held_s + served_s)
+        sent, ended = int(edges["started"].sum()), int(edges["attempt"].sum())
+        if self._demand:  # the edges count the attempts of all regions
+            count = len(self.cluster.env.tables.services[self.service].endpoints)
+            sent = sum(int(state["stat"]["offered"][first : first + count, 0].sum()) for first in instances["stats"])
+            ended = sent - int(instances["in_system"].sum())
+        return Counters(now_s, sent, ended, held_s, held_s + served_s)
 
 
 class Counters(NamedTuple):

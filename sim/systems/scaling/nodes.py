@@ -55,6 +55,8 @@ class ScalableNodeGroup:
     nodes: tuple[Node, ...]
     services: tuple[str, ...]
     growth: Growth
+    _region: str = ""
+    """The region of all its nodes, if it grows only for the pods that may run there."""
 
 
 class ClusterAutoscaler:
@@ -88,15 +90,18 @@ class ClusterAutoscaler:
             yield self._env.timeout(group.growth.scan_s)
 
     def _scale_up_group(self, group: ScalableNodeGroup) -> None:
-        requests = [service.request_cores for service in self._pods.pending if self._group_for(service) is group]
+        requests = [
+            one.request_cores for one, region in self._pods.pending_by_region() if self._group_for(one, region) is group
+        ]
         absent = [node.name for node in group.nodes if node.name in self._pods.absent]
         more = nodes_needed_for_pods(requests, group.nodes[0].cores) - len(self._coming.intersection(absent))
         for name in [name for name in absent if name not in self._coming][: max(more, 0)]:
             self._coming.add(name)
             self._env.process(self._provision_node(name, group.growth))
 
-    def _group_for(self, service: Service) -> ScalableNodeGroup | None:
+    def _group_for(self, service: Service, region: str) -> ScalableNodeGroup | None:
         able = (group for group in self._groups if service.name in group.services)
+        able = (group for group in able if not region or group._region in ("", region))
         able = (group for group in able if service.request_cores <= group.nodes[0].cores + SLACK)
         return next((group for group in able if any(node.name in self._pods.absent for node in group.nodes)), None)
 

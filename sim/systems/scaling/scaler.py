@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from sim.core.compiled.draws import draw, stream_key
 from sim.core.errors import PluginError
+from sim.core.parameters import Parameter
 from sim.kernel.rpc.hooked import HookPlugin, register_hook_plugin
 from sim.model import Component, PluginChoice, Service
-from sim.systems.scaling._backlog import reported_messages
+from sim.model._regional_copies import PER_REGION
+from sim.systems.scaling._backlog import consumed_queues, reported_messages
+from sim.systems.scaling._regional_view import RegionalView, region_of_view
 
 if TYPE_CHECKING:
     from sim.engine.clock import Process
@@ -18,6 +21,14 @@ if TYPE_CHECKING:
     from sim.model.messaging import Consumption
 
 SCALERS: dict[str, type[Scaler]] = {}
+_PER = Parameter(
+    "word",
+    "`region`: each region has its own autoscaler, with its own `min` and `max`",
+    "",
+    words=PER_REGION,
+    example="region",
+    left_out="one for all regions, which keep their proportion",
+)
 
 
 class Scaler(HookPlugin):
@@ -27,10 +38,17 @@ class Scaler(HookPlugin):
 
     `look()` is called every `every_s`, with a random phase. It may read the service's metrics
     (`self.cluster.load(self.service)`), and say how many instances should run (`self.scale_to(5)`).
+
+    Every autoscaler has the key `per`. With `per: region` there is one object for each region, whose `cluster` shows
+    only that region's instances of the service.
     """
 
     noun = "scaler"
     every_s: float = 15.0
+
+    def __init_subclass__(cls, **kwargs: Any) -> None:
+        super().__init_subclass__(**kwargs)
+        cls.parameters = {**cls.parameters, "per": cls.parameters.get("per", _PER)}
 
     def __init__(self, cluster: Cluster, service: str, params: Mapping[str, Any]) -> None:
         self.cluster, self.service = cluster, service
@@ -67,15 +85,12 @@ class Scaler(HookPlugin):
     @property
     def pending(self) -> int:
         """Number of pods that wait for a node."""
-        return self.cluster.pods.pending_pod_count(self.service)
+        return self.cluster.pods.pending_pod_count(self.service, region_of_view(self.cluster))
 
     @property
     def queues(self) -> list[tuple[str, str]]:
         """The broker and the name of each queue that the service consumes."""
-        service = next(
-            candidate for candidate in self.cluster.env.tables.model.services if candidate.name == self.service
-        )
-        return [(one.broker, one.queue) for one in service.consumes]
+        return [(one.broker, one.queue) for one in consumed_queues(self.cluster, self.service)]
 
     @property
     def messages(self) -> int | None:
@@ -84,8 +99,8 @@ class Scaler(HookPlugin):
         for broker, _ in self.queues:
             if not any(cluster.hosts.find_host(name).is_running for name in cluster.instances_of(broker)):
                 return None
-        service = next(candidate for candidate in tables.model.services if candidate.name == self.service)
-        return sum(self.messages_in(one) for one in service.consumes if one.broker in tables.broker_tables)
+        consumed = consumed_queues(cluster, self.service)
+        return sum(self.messages_in(one) for one in consumed if one.broker in tables.broker_tables)
 
     def messages_in(self, consumed: Consumption) -> int:
         """Return the number of messages in one queue, as its broker counts them."""
@@ -97,15 +112,16 @@ class Scaler(HookPlugin):
     def scale_to(self, count: int) -> None:
         """Scale the service to `count` instances, limited by the switched-off instances that it has in reserve. When
         scaling down, the last instances stop first."""
-        self.cluster.spares._resize(self.service, count)
+        self.cluster.spares._resize(self.service, count, region_of_view(self.cluster))
 
     def repeat(self, act: Callable[[], None], every_s: float, name: str) -> None:
         """Call `act` every `every_s`, with a random phase drawn from the stream `name`."""
         self.cluster.env.process(self._run(act, every_s, name))
 
     def _run(self, act: Callable[[], None], every_s: float, name: str) -> Process:
-        tables = self.cluster.env.tables
-        key = stream_key(tables.model.run.seed, tables.replication, f"{name}:{self.service}")
+        tables, region = self.cluster.env.tables, region_of_view(self.cluster)
+        stream = f"{name}:{self.service} in {region}" if region else f"{name}:{self.service}"
+        key = stream_key(tables.model.run.seed, tables.replication, stream)
         yield self.cluster.env.timeout(every_s * draw(key, 0))
         while True:
             act()
@@ -121,11 +137,13 @@ def register(kind: type[Scaler]) -> type[Scaler]:
 
 @dataclass(frozen=True)
 class Autoscaling(Component):
-    """The model component that autoscales one service."""
+    """The model component that autoscales one service, or its instances in one region."""
 
     name: str
     service: str
     scaler: PluginChoice
+    _region: str = ""
 
     def start(self, cluster: Cluster) -> None:
-        cluster.components[self.name] = SCALERS[self.scaler.name](cluster, self.service, self.scaler.params)
+        seen = cast("Cluster", RegionalView(cluster, self.service, self._region)) if self._region else cluster
+        cluster.components[self.name] = SCALERS[self.scaler.name](seen, self.service, self.scaler.params)

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
-from sim.core.parameters import SIZE, setting, words
+from sim.core.parameters import SIZE, setting
 from sim.model import Service
 from sim.model.forms.base import InputProblem, Location
 from sim.systems.stores.store import CacheStore, Store
@@ -51,37 +51,28 @@ class PlacedStore(Store):
         return [ServerRegion(self.region, ("region",))] * count if self.region else []
 
     def _placement_contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
+        yield from super()._placement_contradictions(given)
         if "cores" in given and "nodes" in given:
             yield InputProblem(("cores",), "its servers have the cores of their nodes; remove it", is_idle=True)
 
 
 @dataclass(frozen=True, kw_only=True)
 class RegionalCache(PlacedStore, CacheStore):
-    """A cache that can have an independent server in each region.
+    """A cache whose copies need no services of their own if each is a single server.
 
-    A caller uses only the server of its own region, even while that is down. Nothing is copied between the servers, so
-    a `delete` reaches only one of them.
+    With `per: region` these servers are the instances of one service, `hot-1`, `hot-2` …, which is how results and
+    faults name them. A caller uses only the server of its nearest region, even while that is down. All other stores
+    are replaced by their copies (`sim.scenario._resolution.regional_stores`).
     """
 
-    per: str | None = setting(
-        "word",
-        "`region`: an independent server in each region; callers use that of their own",
-        None,
-        words=words("region"),
-        example="region",
-        left_out="one cache for all callers",
-    )
+    @property
+    def _is_single_cache_server(self) -> bool:
+        return self.members == 1 and not getattr(self, "data", None)
 
     def _server_regions(self, count: int, regions: Sequence[str]) -> list[ServerRegion]:
         if self.per:
             return [ServerRegion(region, ("per",)) for region in regions]
         return super()._server_regions(count, regions)
-
-    def _placement_contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
-        yield from super()._placement_contradictions(given)
-        for key in ("region", "leader_region", "leader_zone", "data") if self.per else ():
-            if key in given:
-                yield InputProblem((key,), f"got {key} with per: region, which gives each region a server; remove one")
 
     def serving(self, servers: Service) -> Service:
         return replace(super().serving(servers), _is_per_region=bool(self.per))

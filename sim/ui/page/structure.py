@@ -10,6 +10,7 @@ from typing import Any, Literal
 
 from sim.core.names import NumberedName
 from sim.model import Directory, Instance, Model, Node, Service
+from sim.model._regional_copies import stores_by_copy
 from sim.model.steps._process import declared_calls_in
 from sim.scenario import scenario_of
 from sim.scenario._sections.machines import DEFAULT_ZONE
@@ -96,6 +97,8 @@ class SystemLayout:
     calls: tuple[CallArrow, ...]
     _listed: tuple[tuple[str, tuple[str, ...]], ...] = ()
     """Each registry with the services that it lists."""
+    _copies: tuple[tuple[str, str], ...] = ()
+    """Each copy of a store with `per: region`, with the name of that store."""
 
     def __repr__(self) -> str:
         return f"<SystemLayout: {', '.join(f'{call.caller} → {call.callee}' for call in self.calls)}>"
@@ -120,6 +123,7 @@ class SystemLayout:
             **parts,
             "calls": calls,
             "listed": dict(self._listed),
+            **({"copies": dict(self._copies)} if self._copies else {}),
             **groups,
             "unfolded": sorted(folding.groups_to_expand()),
         }
@@ -162,6 +166,7 @@ def build_structure(model: Model) -> SystemLayout:
         tuple(cell for number, machines in enumerate(rows) for cell in _row_cells(number, machines)),
         calls,
         tuple((one.name, one.services) for one in model.directories if one.services),
+        tuple(stores_by_copy(model._regional_copies).items()),
     )
 
 
@@ -205,10 +210,13 @@ def _columns_of_services(model: Model) -> dict[str, tuple[str, Kind]]:
 
 
 def _services_of_parts(model: Model) -> dict[str, list[str]]:
-    """Return the services of each part on the canvas. A shard such as `db-s3` also belongs to `db`, as in `view.ts`."""
+    """Return the services of each part on the canvas. A shard such as `db-s3`, or a copy such as `db-eu`, also belongs
+    to `db`, as in `view.ts`."""
     parts: dict[str, list[str]] = {}
+    stores = stores_by_copy(model._regional_copies)
     for service, (column, _) in _columns_of_services(model).items():
-        for part in dict.fromkeys([column, re.sub(r"-s\d+$", "", column)]):
+        whole = re.sub(r"-s\d+$", "", column)
+        for part in dict.fromkeys([column, whole, stores.get(whole, whole)]):
             parts.setdefault(part, []).append(service)
     return parts
 

@@ -156,7 +156,8 @@ class _NetworkDrawing:
             height = _height_in(place)
             left, at = x - BOX_IN / 2.0, y + height / 2.0 - 0.16
             self.boxes[name] = self.sheet.draw_box(left, y, BOX_IN, height, 0.06)
-            title = "clients" if name == clients_site(place.region) else f"zone {name}"
+            is_of_region = place.region and name.startswith(clients_site(place.region))
+            title = "clients" + name.removeprefix(clients_site(place.region)) if is_of_region else f"zone {name}"
             self.sheet.draw_text(left + 0.1, at, title, NORMAL, weight="bold", color=style.BLACK)
             for number, line in enumerate(place.lines, 1):
                 self.sheet.draw_text(left + 0.1, at - number * LINE_IN, line, color=style.BLACK)

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
 from sim.core.units import format_bit_rate
-from sim.model import Link, Model, clients_site
+from sim.model import Link, Model
 from sim.model.links import _latency_text
 from sim.scenario.analysis import Explanation, words
 
@@ -54,7 +54,7 @@ def zone_locations(model: Model) -> dict[str, NetworkLocation]:
     """Return the zones of nodes and clients, with a line for each rack and for the links inside the zone."""
     zone_of = {node.site: node.zone for node in model.nodes}
     regions = {node.zone: node.region or "" for node in model.nodes}
-    regions |= {clients_site(region): region for source in model.sources for region, _ in source.regions}
+    regions |= {site: region for source in model.sources for site, region in source._regions_by_site.items()}
     clients = [(zone_of.get(site, site), name) for site, name in _client_sites(model)]
     names = dict.fromkeys([*sorted(regions), *(zone for zone, _ in clients)])
     places = {name: NetworkLocation(name, region=regions.get(name, "")) for name in names}

@@ -24,9 +24,10 @@ CASES: dict[str, Case] = {
     "ServiceForm.provider": case(TEXT, "services.api.provider", "true", also=ZONE_FAILS),
     "PlacedStore.region": case(TEXT, "stores.hot.redis.region", "eu"),
     "PlacedStore.cores": case(TEXT, "stores.db.postgres.cores", "4"),
-    "RegionalCache.per": case(
+    "System.per": case(
         TEXT, "stores.hot.redis", "{per: region}", also="services.api.region=eu;stores.db.postgres.region=us"
     ),
+    "TrafficForm.latency": case(TEXT, "traffic.users.latency", "5ms"),
     "Postgres.primary": case(TEXT, "stores.db.postgres.primary", "eu"),
     "CachedSettingsForm.refills_in": case(TEXT, "services.api.steps.0.cached.refills_in", "1s"),
     "DefaultsForm.traffic": case(TEXT, "defaults.traffic", "{timeout: 10ms}"),

@@ -25,6 +25,7 @@ from sim.answer.answer import primary_measure_text
 from sim.core import distributions, traffic
 from sim.core.distributions import Parameter
 from sim.core.parameters import Settings
+from sim.core.parameters import parameters_of as declared_parameters
 from sim.core.plugins import load_plugin
 from sim.engine import Simulation
 from sim.engine.observed.run import Run
@@ -40,9 +41,10 @@ from sim.scenario._sections.profiles import AcceptedForm, ProfileForm
 from sim.scenario._sections.topologies import GeneratedForm
 from sim.scenario._sections.traffic import TrafficDefaultsForm
 from sim.scenario.resolved import model_to_plain_data
+from sim.systems.base import System
 from sim.systems.rollouts import STRATEGIES
 from sim.systems.scaling import SCALERS
-from sim.systems.stores._placement import PlacedStore, RegionalCache
+from sim.systems.stores._placement import PlacedStore
 from tests.scenario.language import inert_cases as cases
 from tests.scenario.language import inert_pods as pods
 from tests.scenario.language.inert_cases import PLAIN, Case, case
@@ -75,6 +77,7 @@ ELSEWHERE = {
     "ScenarioForm.profiles",
     *(f"{form.__name__}.{key}" for form in (ProfileForm, AcceptedForm) for key in fields_by_key(form)),
     "Static.ignore_empty",
+    "Growth.per",
     *NOTED,
     *(f"PricesForm.{key}" for key in ("currency", "nodes", "core", "memory", "across_zones", "requests")),
     *(f"PricesForm.{key}" for key in ("across_regions", "egress", "storage")),
@@ -114,7 +117,7 @@ def keys_of_forms() -> set[str]:
 
 def declaring_class(kind: type[Settings], key: str) -> type[Settings]:
     """The keys that place a store have one implementation, and so one case for all kinds."""
-    bases = (base for base in (PlacedStore, RegionalCache) if issubclass(kind, base) and key in base.parameters)
+    bases = (base for base in (System, PlacedStore) if issubclass(kind, base) and key in declared_parameters(base))
     return next(bases, kind)
 
 
@@ -124,7 +127,9 @@ def own(registry: Mapping[str, Any]) -> Mapping[str, Any]:
 
 
 def keys_of(registry: Mapping[str, Any]) -> set[str]:
-    return {key for name, cls in own(registry).items() for key in parameters_of(name, cls.parameters)}
+    keys = {key for name, cls in own(registry).items() for key in parameters_of(name, cls.parameters)}
+    # `tests/systems/test_regional_scaling.py` shows the effect of `per` for every autoscaler.
+    return keys - {f"{name}.per" for name in SCALERS} if registry is SCALERS else keys
 
 
 def inside(parameters: Ways) -> Ways:
@@ -165,6 +170,8 @@ RECORDED = "run.record=all;services.log=null;run.warmup=0s"
 SCALED = "run.duration=50s"
 """Autoscalers first look within 15 s, and metrics are up to 15 s old. The load is 64 % of one instance."""
 CRASHED = "failures.x.crash=a-1"
+TWO_REGIONS = "network+={regions: {us: [a], eu: [b]}, across_regions: {latency: 9ms}}"
+REGION_LOCALITY = {key.replace("envoy", "region"): ways for key, ways in cases.LOCALITIES.items()}
 CALL = "services.api.steps.0"
 RETURNS = (
     f"{CALL}.health={{haproxy@2.6: {{interval: 20ms, fall: 1, rise: 1}}}};"
@@ -188,6 +195,7 @@ PARAMETERS: tuple[tuple[Mapping[str, Any], Case, Ways], ...] = (
     (FILTERS["breaker"], case(cases.CALLING, f"{CALL}.breaker"), BREAKERS),
     (FILTERS["eject"], case(EJECTING, f"{CALL}.eject"), EJECTIONS),
     (FILTERS["locality"], case(cases.SPILLING, f"{CALL}.locality"), inside(cases.LOCALITIES)),
+    (FILTERS["locality"], case(cases.SPILLING, f"{CALL}.locality", also=TWO_REGIONS), inside(REGION_LOCALITY)),
     (FILTERS["locality"], case(cases.SPILLING, f"{CALL}.locality", also=CRASHED), inside(cases.WEIGHTED_LOCALITIES)),
     (FILTERS["locality"], case(cases.AWARE, f"{CALL}.locality", also=CRASHED), inside(cases.ZONE_AWARE)),
     (FILTERS["subset"], case(cases.CALLING, f"{CALL}.subset"), cases.SUBSETS),

@@ -3,6 +3,7 @@
 import { useViewportStore } from "@xyflow/react";
 import { useMemo, useState } from "react";
 import type { Page } from "../../state/page";
+import { rememberCopies } from "../../state/view";
 import { type Outcome, usePage } from "../hooks";
 import { graphOf } from "../model/graph";
 import { at, type Design, entries } from "../model/tree";
@@ -41,6 +42,7 @@ export function useScene({ page, design, outcome, automatic, selection, isRefere
   const withheld = usePage(page, () => (page.isPredicting ? page.last?.flows : undefined));
   const flows = (hasProcess && (outcome?.result.flows ?? withheld)) || [];
   const made = useStable(flows.map(({ from, to, by_source }) => ({ from, to, by_source })));
+  if (outcome) rememberCopies(outcome.structure);
   const whole = useMemo(() => graphOf(design, made), [design, made]);
   const early = usePage(page, () => (isFoldable(whole) ? page.structure : undefined));
   const structure = useStable(outcome?.structure ?? early);

@@ -40,7 +40,7 @@ class Variant:
 
     @cached_property
     def shards(self) -> dict[str, list[Service]]:
-        """The services of the model, by the name that the file gives them. Only a sharded one has several."""
+        """The services of the model, by the name that the file gives them. Shards and copies share one."""
         found: dict[str, list[Service]] = {}
         for service in self.model.services:
             found.setdefault(self.written_name(service.name), []).append(service)
@@ -52,8 +52,18 @@ class Variant:
         return {name: f"{group_of(self.form.given, helper.owner)}-{helper.role}" for name, helper in owned}
 
     def written_name(self, service: str) -> str:
-        """Return the name of a service without the number of its shard."""
+        """Return the name of a service without the number of its shard or the region of its copy."""
         return self._helpers.get(service) or group_of(self.form.given, service)
+
+    def copy_region(self, service: str) -> str:
+        """Return the region of a store's copy, or of one of its helpers; empty for any other service."""
+        helper = self.model._auxiliaries.get(service)
+        store = self.form.stores.get(helper.owner if helper else service)
+        return store._copy_region if store else ""
+
+    def copy_count(self, name: str) -> int:
+        """Return the number of regional copies of something that the file names: 1 without `per: region`."""
+        return len({self.copy_region(part.name) for part in self.shards[name]})
 
     def written_endpoint(self, endpoint: EndpointName) -> str:
         return f"{self.written_name(endpoint[0])}.{endpoint[1]}"

@@ -8,7 +8,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from sim.model import CallPolicy, clients_site
+from sim.model import CallPolicy
+from sim.model.steps._by_region import callers_region
 from sim.model.steps.lock import Lock
 from sim.scenario.analysis._system.context import Variant
 from sim.scenario.analysis._system_summary import RegionCrossing
@@ -34,7 +35,7 @@ class _Flow(NamedTuple):
 
 def _region_by_site(variant: Variant) -> dict[str, str]:
     model = variant.model
-    of_users = {clients_site(region): region for source in model.sources for region, _ in source.regions}
+    of_users = {site: region for source in model.sources for site, region in source._regions_by_site.items()}
     of_zones = variant.form.network.region_by_zone
     return dict(of_zones) | {node.site: node.region for node in model.nodes if node.region} | of_users
 
@@ -93,8 +94,11 @@ def _call_flows(variant: Variant, work_by_source: WorkShares) -> Iterator[_Flow]
     for number, work in work_by_source.items():
         source = model.sources[number]
         for row, attempts in traffic._attempts_of_source(number).items():
-            client = traffic.edges[row].client
+            client, region = traffic.edges[row].client, traffic.edges[row].policy._from_region
             shares = work[client] if client in work else np.array(list(source.sites.values()))
+            if region:
+                callers = times.locations[client] if client in work else times.client_locations(source)
+                shares = times.routing.caller_shares(shares, callers, region)
             callers_per_s[row] = callers_per_s.get(row, 0.0) + shares * attempts * analysis.rates[number]
     for number, rates in callers_per_s.items():
         if not rates.any():
@@ -126,7 +130,10 @@ def _lock_flows(variant: Variant, work_by_source: WorkShares) -> Iterator[_Flow]
             if isinstance(step, Lock) and step.store in times.locations:
                 sites = times.locations[step.store].site
                 is_estimate = len({by_site.get(times.paths.all[site]) for site in sites}) > 1
-                rates = np.outer(sum(visits_per_s) * executions, np.full(len(sites), 1 / len(sites)))
+                per_s = np.sum(visits_per_s, axis=0)
+                if region := callers_region(variant.services[service], step):
+                    per_s = per_s.sum() * times.routing.caller_shares(per_s, times.locations[service], region)
+                rates = np.outer(per_s * executions, np.full(len(sites), 1 / len(sites)))
                 lock = f"the lock {step.key} in {variant.written_name(step.store)}"
                 yield _Flow(
                     variant.written_name(service), lock, is_estimate, times.locations[service].site, sites, rates

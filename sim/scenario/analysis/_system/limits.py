@@ -162,13 +162,15 @@ def _describe_consumer(
         queue_settings | written_settings(consumed.how, CONSUMER_KEYS),
         retry.attempts if retry else None,
         (retry.backoff.initial_s, retry.backoff.max_s) if retry else None,
-        _job_retry_origins(variant.form.services[service.name].given, consumed) if retry else {},
+        _job_retry_origins(variant, service.name, consumed) if retry else {},
     )
 
 
-def _job_retry_origins(service: Mapping[str, object], consumed: Consumption) -> dict[str, str]:
+def _job_retry_origins(variant: Variant, consumer: str, consumed: Consumption) -> dict[str, str]:
+    service = variant.form.services[consumer].given
     written = value_at(service, ("consume",))
-    references = (f"{consumed.broker}.{consumed.queue}", consumed.queue, consumed.broker)
+    broker = variant.written_name(consumed.broker) if consumed._region else consumed.broker
+    references = (f"{broker}.{consumed.queue}", consumed.queue, broker)
     reference = next((one for one in references if isinstance(written, Mapping) and one in written), "")
     path = ("consume", reference, "retry")
     is_spelled_out = isinstance(value_at(service, path), Mapping)

@@ -52,7 +52,7 @@ def describe_parts(variant: Variant) -> Iterator[PartSummary]:
             owner=variant.written_name(helpers[first.name].owner) if first.name in helpers else "",
             is_managed=bool(form.provider) if form else any(node._is_managed for node in nodes),
             profile=(form.profile or "") if form else "",
-            shards=len(shards),
+            shards=len(shards) // variant.copy_count(name),
             instances=len(instances),
             max_instances=sum(shard.most for shard in shards),
             reserve_instances=sum(node.reserve for node in nodes) if form else 0,
@@ -71,6 +71,7 @@ def describe_parts(variant: Variant) -> Iterator[PartSummary]:
             commit_s=variant.analysis.times.commit_s(first.name),
             calls_per_s=None if may_be_used and not rates_per_s[name] else rates_per_s[name],
             unused_endpoints=tuple(one for one in endpoints if not any((shard.name, one) in used for shard in shards)),
+            copies=variant.copy_count(name),
         )
 
 

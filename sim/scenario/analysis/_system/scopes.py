@@ -10,6 +10,7 @@ import numpy as np
 
 from sim.core.traffic import Keys
 from sim.model import Source
+from sim.model.steps._by_region import callers_region
 from sim.model.steps._cached_block import CachedBlock
 from sim.model.steps._effects.reach import KeysInUse
 from sim.model.steps.cached import Cached
@@ -70,7 +71,6 @@ def _describe_lock(
         mode = "exclusive" if step.mode == "row" else step.mode
     uses_keys = scope == "key" and rows is None
     key_count = max((keys.keys for _, keys in sources if keys), default=None)
-    times = variant.analysis.times
     return LockSummary(
         name=step.table if isinstance(step, Transaction) else step.key,
         store=variant.written_name(step.store),
@@ -81,10 +81,18 @@ def _describe_lock(
         sources_without_keys=_without_keys(sources) if uses_keys else (),
         lease_s=None if isinstance(step, Transaction) else step.lease_s,
         wait_s=None if isinstance(step, Leads) else step.wait_s,
-        round_trip_s=float(times.round_trips_s(service, step.store).mean())
-        if step.store in times.locations and not isinstance(step, Transaction)
-        else None,
+        round_trip_s=None if isinstance(step, Transaction) else _round_trip_s(variant, service, step),
+        is_per_region=bool(variant.copy_region(step.store)),
     )
+
+
+def _round_trip_s(variant: Variant, service: str, step: Lock | Leads) -> float | None:
+    """Return the mean round-trip time to the store of a lock, from the instances that take it."""
+    times = variant.analysis.times
+    if step.store not in times.locations:
+        return None
+    callers = times.callers_in(service, callers_region(variant.services[service], step))
+    return float(times.round_trips_s(service, step.store)[callers].mean())
 
 
 def describe_caches(variant: Variant) -> list[CacheSummary]:
@@ -102,7 +110,7 @@ def describe_caches(variant: Variant) -> list[CacheSummary]:
 def _store_scope(variant: Variant, store: str) -> tuple[Literal["global", "region"], int]:
     shards = variant.shards[store]
     servers = sum(len(shard.instances) - shard.replicas for shard in shards)
-    return "region" if shards[0]._is_per_region else "global", servers
+    return "region" if shards[0]._is_per_region or variant.copy_count(store) > 1 else "global", servers
 
 
 def _origin_caches(variant: Variant) -> Iterator[CacheSummary]:

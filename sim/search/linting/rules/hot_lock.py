@@ -164,7 +164,8 @@ def _contention_fixes(system: LintedSystem, lock: _Lock) -> Iterator[LintFix]:
         if system.form.services[lock.owner].autoscale is None:
             yield LintFix(f"{count:,} instances, each with its own mutex", {f"{key}.instances": str(count)})
         else:
-            changes = system.component_overrides(f"{key}.autoscale", min=count, max=count)
+            bound = system.services[lock.owner]._autoscaler_bound(count)
+            changes = system.component_overrides(f"{key}.autoscale", min=bound, max=bound)
             yield LintFix(f"{count:,} instances, each with its own mutex", changes | {f"{key}.instances": str(count)})
         return
     rows = round(SPREAD_FACTOR * sum(use.rate_per_s for use in lock.uses) / lock.rate_per_s)

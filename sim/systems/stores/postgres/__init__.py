@@ -234,7 +234,10 @@ class Postgres(PlacedStore, ValueStore):
             yield InputProblem(
                 ("primary",), f"got {self.primary}, but leader_region is {self.leader_region}; remove one"
             )
-        if self._replica_regions and not (self.leader_region or self.region):
+        if self._replica_regions and self.per:
+            text = "got regions with per: region, which keeps each copy's replicas in its region; write their number"
+            yield InputProblem(("replicas",), text)
+        elif self._replica_regions and not (self.leader_region or self.region):
             yield InputProblem(("replicas",), "got regions, but the primary has none; write e.g. primary: us")
         if self.region and self.leader_region not in (None, self.region):
             text = f"got {self.region}, but the primary is in {self.leader_region}"

@@ -28,7 +28,6 @@ from sim.model.forms.base import InputProblem
 from sim.model.machines import EventLoop, Threads
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
-from sim.model.steps.lock import lock_steps_in
 from sim.model.steps.step import Step
 from sim.systems._data.value_store import ValueEndpoints, ValueStore
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
@@ -165,9 +164,6 @@ class RedisCache(RegionalCache, ValueStore):
             if count > self.replicas:
                 text = f"asks for {count} of {self.replicas} replicas, so every write would fail"
                 yield InputProblem((key,), f"{text}; write replicas: {count}, or remove it")
-        if self.per and self.members > 1:
-            key = "replicas" if self.replicas else "shards"
-            yield InputProblem((key,), f"got {key} with per: region, which gives each region one server; remove one")
         if self.shards == 2:
             yield InputProblem(("shards",), "got 2; must be 1, or at least 3, as Redis Cluster demands")
         if self.members > MAX_SERVERS:
@@ -248,13 +244,6 @@ class RedisCache(RegionalCache, ValueStore):
             self._access_class()  # imports redis-py and fakeredis, which must not happen in simulated code
         cluster.components[self.name] = RedisStoreDeployment(cluster, self)
         super().start(cluster)
-
-    def objections(self, services: Sequence[Service]) -> Iterator[str]:
-        yield from super().objections(services)
-        for service in services if self.per else ():
-            if any(lock.store == self.name for lock in lock_steps_in(service.steps)):
-                text = f"has a server in each region, so a lock of {service.name} would not exclude other regions"
-                yield f"{text}; add a store without `per` for the locks"
 
     @property
     def room_bytes(self) -> float:

@@ -25,7 +25,7 @@ class Blocked:
 
 def open_store(life: Life, store: str) -> tuple[StoreConnection[RedisCache], RedisData]:
     access = StoreConnection(life, store, RedisCache, RedisData)
-    data = life.network.commands.stores[store]
+    data = life.network.commands.stores[access.store]
     assert isinstance(data, RedisData)
     return access, data
 
