@@ -11,8 +11,8 @@ from tests.validation.neutral.compare import MEASURES, TOLERANCE, shifts
 from tests.validation.neutral.systems import CALLERS, PROFILES, PROXIES, system
 
 SEEDS = range(len(CALLERS))
-WITH_OTHER_DRAWS = ("traffic_split_into_classes",)
-"""These changes give the runs other arrivals, so their intervals are wider."""
+WITH_OTHER_DRAWS = ("traffic_split_into_classes", "fault_targets_split_into_entries")
+"""These changes give the runs other arrivals or faults, so their intervals are wider."""
 
 
 @pytest.mark.parametrize("change", CHANGES)
