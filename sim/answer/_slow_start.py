@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from sim.engine._recording.path_labels import SLOW_START
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._selection.breakdown.breakdown import SubjectBreakdown
 from sim.experiment._selection.breakdown.cohorts import Cohort
-from sim.model import _waits
 
 DECISIVE_SHARE = 0.5
 """The share of the difference in time from which slow start counts as its reason."""
@@ -22,12 +22,12 @@ def slow_start_note(results: Replications, subject: SubjectBreakdown, cohort: Co
     [with_bandwidth], [without] = limited, set(variants) - set(limited)
     rows = subject.times(cohort, "row")
     added_s = rows.values[with_bandwidth][0] - rows.values[without][0]
-    in_slow_start = [label.detail.startswith(_waits.SLOW_START) for label in rows.labels]
+    in_slow_start = [label.detail.startswith(SLOW_START) for label in rows.labels]
     if not 0.0 < DECISIVE_SHARE * added_s.sum() <= added_s[in_slow_start].sum():
         return ""
     return (
-        f"Note: most of this difference is TCP's slow start on idle paths, not bandwidth. Only {with_bandwidth} "
-        f"simulates it, because {without} has no bandwidth. Give both a bandwidth to compare them fairly."
+        f"Note: most of this difference is TCP's slow start on idle paths, not bandwidth. Only the variant "
+        f"“{with_bandwidth}” simulates it, because the other has no bandwidth. Give both one to compare them fairly."
     )
 
 

@@ -27,8 +27,6 @@ PAUSED = "paused"
 BACKGROUND = "earlier background work"
 OTHER = "other"
 """The time in a step that does not say what it waits for. The pair tests check that there is none."""
-SLOW_START = "slow start"
-"""The detail of NETWORK while the window of an idle path grows again."""
 
 
 class Wait(NamedTuple):

@@ -18,6 +18,8 @@ from sim.model._waits import Wait
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
+SLOW_START = "slow start"
+"""The detail of a wait in the network while the window of an idle path grows again."""
 WAITS = {
     kinds.COMPUTING: Wait(_waits.COMPUTING),
     kinds.CORE: Wait(_waits.CORE),
@@ -32,7 +34,7 @@ WAITS = {
     kinds.WINDOW: Wait(_waits.BATCH, "window"),
     kinds.NETWORK: Wait(_waits.NETWORK),
     kinds.BANDWIDTH: Wait(_waits.NETWORK, "bandwidth"),
-    kinds.SLOW_START: Wait(_waits.NETWORK, _waits.SLOW_START),
+    kinds.SLOW_START: Wait(_waits.NETWORK, SLOW_START),
     kinds.NO_RESPONSE: Wait(_waits.NO_RESPONSE),
     kinds.CONNECTION: Wait(_waits.CONNECTION),
     kinds.BACKOFF: Wait(_waits.BACKOFF),

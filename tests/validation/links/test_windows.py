@@ -120,8 +120,8 @@ SELDOM = {"traffic.users.arrivals": "constant(2/s)", "run.duration": "60s"}
 
 
 def test_a_note_says_that_a_verdict_rests_on_slow_start_in_one_variant():
-    assert "slow start on idle paths, not bandwidth. Only after simulates it" in notes(SELDOM, AMPLE)
-    assert "Only before simulates it" in notes(SELDOM | AMPLE, {f"{LINK}.bandwidth": None})
+    assert "slow start on idle paths, not bandwidth. Only the variant “after” simulates it" in notes(SELDOM, AMPLE)
+    assert "Only the variant “before” simulates it" in notes(SELDOM | AMPLE, {f"{LINK}.bandwidth": None})
 
 
 def test_there_is_no_such_note_if_both_have_a_bandwidth_or_if_it_is_the_limit():
