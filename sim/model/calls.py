@@ -130,9 +130,9 @@ class CallPolicy:
     _leaves_silently: bool = False
     """Whether the caller keeps its connection open after a timeout, so that no server can notice that it has left."""
     _from_region: str = ""
-    """For analyses: the region whose instances make the call, if those in other regions do not."""
+    """The region whose instances make the call, if those in other regions do not."""
     _to_region: str = ""
-    """For analyses: the region whose instances get the deliveries of a broker, if those in other regions do not."""
+    """The region whose instances get the deliveries of a broker, if those in other regions do not."""
 
     @property
     def _mirrored_to(self) -> list[tuple[str, str]]:

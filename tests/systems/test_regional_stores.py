@@ -48,6 +48,12 @@ USES = {
 """For each kind of store: its other keys, and a step that uses it."""
 BROKERS = [kind for kind, (_, step) in USES.items() if step == PUBLISH]
 WORKER = "services.worker={instances: {us: 1, eu: 2}, io: 1ms, consume: {data.jobs: {}}}"
+OUTBOX = (
+    "services.api.steps=[{transaction: {store: data, steps: [{outbox: relay}]}}]",
+    "services.relay={instances: {us: 1, eu: 1}, calls: {mail: {locality: region}}}",
+    "services.relay.steps=[{relay: {store: data, every: 50ms, steps: [{call: mail}]}}]",
+    "services.mail={instances: {us: 1, eu: 1}, io: 1ms}",
+)
 
 
 def with_store(kind: str, keys: str | None = None, step: str = "") -> list[str]:
@@ -154,6 +160,18 @@ def test_a_consumer_can_name_the_copy_of_another_region() -> None:
 def test_a_caller_can_name_the_copy_of_another_region() -> None:
     results = simulate("services.api.steps=[{call: data.read}, {call: data-us.write}]")
     assert measure(results, "p50", "us") < ONE_WAY_S < 2 * ONE_WAY_S < measure(results, "p50", "eu")
+
+
+def test_clients_in_a_zone_use_the_copy_of_its_region() -> None:
+    model = model_of("traffic.users={to: data.read, from: {zone: eu-a}, arrivals: poisson(1/s)}")
+    assert [target.service for target in model.sources[0].targets] == ["data-eu"]
+
+
+@pytest.mark.parametrize("keys", ["replicas: 0", "replicas: 0, shards: 2"])
+def test_each_copy_of_an_outbox_has_a_relay_in_its_region(keys: str) -> None:
+    (run,) = simulate(with_store("postgres", keys)[0], *OUTBOX).runs
+    assert served(run, "mail-1") == served(run, "api-1", "api-3") > 0
+    assert served(run, "mail-2") == served(run, "api-2", "api-4") > 0
 
 
 def test_each_region_elects_a_leader() -> None:
@@ -320,7 +338,8 @@ def test_explain_shows_no_call_across_regions(kind: str) -> None:
         ([*with_store("sqs"), "services.worker.instances={us: 1}"], "no consumer runs in eu"),
         ([*with_store("sqs"), "services.worker=null"], "write e.g. consume: {data.jobs:"),
         ([*with_store("sqs"), "services.worker={io: 1ms, consume: {data.jobs: {}}}"], "worker runs outside all"),
-        (["services.api.steps=[{relay: {store: data, steps: [{io: 1ms}]}}]"], "a relay cannot run in each region"),
+        ([*OUTBOX, "services.relay.instances={us: 1}"], "no relay reads the rows of data-eu"),
+        (["stores.data={per: region, postgres: {}}"], "put per among its keys: {postgres: {per: region}}"),
         (
             ["network=null", "services.api={steps: [{call: data.read}]}", "traffic.users.from=null"],
             "got region, but there are no regions",

@@ -7,9 +7,11 @@ from collections import Counter
 from collections.abc import Hashable, Iterable, Sequence
 from typing import Any
 
+import numpy as np
+
 from sim.core.compiled.draws import name_hash
 from sim.core.names import Endpoint
-from sim.engine._tables.devices import check_table_capacity
+from sim.engine._tables.devices import check_table_capacity, store_in_arena
 from sim.engine._tables.lowered import CallEdge
 from sim.kernel.state._effect_tables import MAX_PARTICIPANTS
 from sim.kernel.state.codes import NONE
@@ -81,6 +83,11 @@ class EffectTables:
         self.update(row, service=number, endpoint=ordinal, task=NONE, **settings)
         self.update(row, phase_salt=name_hash(f"{service}.{endpoint}/{store}"))
         return row
+
+    def keep_in_region(self, block: int, service: str, region: str) -> None:
+        """Let only the instances in one region run a relay."""
+        flags = [place == region for place in self._model._instance_regions(service).values()]
+        self.update(block, hosts=store_in_arena(self._state, np.array(flags, np.int64)))
 
     def update(self, block: int, **settings: Any) -> None:
         for name, value in settings.items():

@@ -158,13 +158,18 @@ def sleep(S, row, seconds):
     return WAITS
 
 
+@kernel(b1, STATE, i8)
+def takes_work(S, host):
+    return is_instance_up(S, host) and not is_paused(S, host) and not S.instance[host].closed
+
+
 @kernel(i8, STATE, i8, i8)
 def live_instance(S, service_row, first):
     """Return a running instance of a service, searching from the ordinal `first`; -1 if there is none."""
     service = S.service[service_row]
     for number in range(service.instance_count):
         host = service.first_instance + (first + number) % service.instance_count
-        if is_instance_up(S, host) and not is_paused(S, host) and not S.instance[host].closed:
+        if takes_work(S, host):
             return host
     return NONE
 

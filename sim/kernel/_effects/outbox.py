@@ -18,6 +18,7 @@ from sim.kernel._effects.log import (
     log_of,
     sleep,
     start_background_task,
+    takes_work,
     work_for,
 )
 from sim.kernel._effects.visibility import current_state
@@ -105,6 +106,18 @@ def is_checkpoint_due(S, relay):
     return relay.handled != relay.saved and S.now >= relay.saved_at + relay.checkpoint
 
 
+@kernel(i8, STATE, fx.BLOCK)
+def relay_host(S, relay):
+    """Return the first running instance that may run a relay; -1 if there is none."""
+    if relay.hosts == 0:
+        return live_instance(S, relay.service, 0)
+    service = S.service[relay.service]
+    for ordinal in range(service.instance_count):
+        if S.arena[relay.hosts + ordinal] and takes_work(S, service.first_instance + ordinal):
+            return service.first_instance + ordinal
+    return NONE
+
+
 @kernel(void, STATE, fx.BLOCK)
 def restart_relay(S, relay):
     """Start a relay on a live instance of its service, unless it is running. An idle one wakes for its checkpoint."""
@@ -113,7 +126,7 @@ def restart_relay(S, relay):
             relay.is_idle = 0
             wake_task(S, relay.task)
         return
-    host = live_instance(S, relay.service, 0)
+    host = relay_host(S, relay)
     if host != NONE:
         relay.task = start_background_task(S, host, 0, relay.restart)
         relay.generation = S.task[relay.task].generation

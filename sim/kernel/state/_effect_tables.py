@@ -92,6 +92,7 @@ BLOCK = row(
     ("restart", "i4"),  # instruction at which a recovery or a relay starts
     ("participants", "i4", (2 * MAX_PARTICIPANTS,)),  # 1 + service of each one's first and last shard; 0: none
     ("batch", "i4"),  # rows that a relay fetches at once; 0: this is no relay
+    ("hosts", "i4"),  # arena word from which a flag for each instance says whether it may run the relay; 0: all may
     ("task", "i4"),  # that runs the relay; -1
     ("generation", "i4"),
     ("is_idle", "i4"),  # 1: a log-tailing relay waits for the next commit

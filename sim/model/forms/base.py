@@ -206,7 +206,10 @@ def unknown(kind: str, given: str, known: Iterable[str], otherwise: str = "") ->
 def not_one_kind_message(value: Any, expected: str) -> str:
     """Return the error message for a value that should name exactly one kind."""
     text = f"got {show(value)}; must be {expected}"
-    if isinstance(value, Mapping) and len(value) > 1:
+    if isinstance(value, Mapping) and len(value) == 2 and isinstance(value.get("per"), str):
+        kind = next(key for key in value if key != "per")
+        text += f"; put per among its keys: {{{kind}: {{per: {value['per']}}}}}"
+    elif isinstance(value, Mapping) and len(value) > 1:
         text += "; keep one key"
     return text
 

@@ -19,6 +19,7 @@ from sim.kernel.state.traces import trace_event
 from sim.model.forms import STEP_FORMS
 from sim.model.steps import (
     _body,
+    _by_region,  # noqa: F401 — registers its kinds
     _cached_block,  # noqa: F401 — registers its form
     _crash,
     _items,  # noqa: F401 — registers its kind

@@ -67,6 +67,15 @@ class ByRegion(Step):
         program.defer(branches)
 
 
+@dataclass(frozen=True)
+class RelayPerRegion(ByRegion):
+    """The relays of the outboxes in a database's copies. Each runs by itself, on an instance in its region."""
+
+    def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:
+        for steps in self.branches:
+            program.emit_sequence(steps, path, level)
+
+
 def callers_region(service: Service, step: Step) -> str:
     """Return the region whose instances of a service run one of its steps, or an empty string if all of them do."""
     choices = (one for one in walk_steps(service.steps) if isinstance(one, ByRegion))
@@ -89,4 +98,4 @@ class RegionHook(hooked.HookedStep):
 
 
 register_hook_plugin(RegionHook, hooked.STEPS)  # type: ignore[misc]
-KINDS[ByRegion] = ByRegion
+KINDS |= {kind: kind for kind in (ByRegion, RelayPerRegion)}

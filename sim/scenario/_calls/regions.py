@@ -9,7 +9,7 @@ from typing import TypeVar
 
 from sim.model._regional_copies import RegionalCopies, in_region
 from sim.model.forms import Form, MistakeError, StepForm
-from sim.model.steps._by_region import ByRegion
+from sim.model.steps._by_region import ByRegion, RelayPerRegion
 from sim.model.steps.step import Step
 
 _STORE_KEYS = ("call", "calls", "publish", "scatter", "broadcast", "store", "stores", "log")
@@ -48,10 +48,8 @@ class RegionResolver:
         store = next((name for name in named if name in self._copies), None)
         if store is None:
             return resolve(form)
-        if form.kind == "relay" and len(self.regions_for(store)) > 1:
-            text = f"got {store}, which has a copy in each region, but a relay cannot run in each region"
-            raise MistakeError(f"{text}; use one database for the outbox")
-        return self._by_region(store, lambda region: resolve(self._localized(form, region)))
+        kind = RelayPerRegion if form.kind == "relay" else ByRegion
+        return self._by_region(store, lambda region: resolve(self._localized(form, region)), kind)
 
     def on_copy(self, store: str, step_for: Callable[[str], Step]) -> Step:
         """Return a step that runs `step_for(copy)` for the copy of each instance, or `step_for(store)` without any."""
@@ -59,7 +57,7 @@ class RegionResolver:
             return step_for(store)
         return self._by_region(store, lambda region: step_for(self._copies[store][region]))
 
-    def _by_region(self, store: str, step_for: Callable[[str], Step]) -> Step:
+    def _by_region(self, store: str, step_for: Callable[[str], Step], kind: type[ByRegion] = ByRegion) -> Step:
         regions = [self.branch] if self.branch else self.regions_for(store)
         if len(regions) == 1:
             return step_for(regions[0])
@@ -68,7 +66,7 @@ class RegionResolver:
             with self.inside(region):
                 branches.append((step_for(region),))
         weights = [self._counts[region] / self._counts.total() for region in regions]
-        return ByRegion(self._service, tuple(regions), tuple(branches), weights)
+        return kind(self._service, tuple(regions), tuple(branches), weights)
 
     def _localized(self, form: _Form, region: str) -> _Form:
         """Return a form that names the copies of a region. Its nested steps are left for their own turn."""

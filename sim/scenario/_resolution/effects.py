@@ -10,6 +10,7 @@ from sim.kernel.state._effect_tables import MAX_EFFECTS
 from sim.model import Endpoint, Service, Source
 from sim.model._effect_rules import EffectRules
 from sim.model.forms.base import unknown
+from sim.model.steps._by_region import RelayPerRegion
 from sim.model.steps._effects.base import EffectStep
 from sim.model.steps._effects.coordination import TwoPhaseCommit
 from sim.model.steps._effects.effect import Effect, Undo
@@ -25,7 +26,7 @@ from sim.scenario._variants.shards import group_of
 from sim.scenario.findings import Findings
 from sim.systems._sharding.steps import RelayPerShard
 
-RELAYS = Relay, RelayPerShard
+RELAYS = Relay, RelayPerShard, RelayPerRegion
 
 
 def resolve_effects(
@@ -146,17 +147,27 @@ def _step_errors(
             )
         for nested in step.nested_steps():
             inner = transaction_store(step) or store
-            yield from _step_errors(form, nested, handlers, names, inner, is_top=isinstance(step, RelayPerShard))
+            yield from _step_errors(
+                form, nested, handlers, names, inner, is_top=isinstance(step, RelayPerShard | RelayPerRegion)
+            )
 
 
 def _outbox_errors(form: ScenarioForm, step: Outbox, relayed: Sequence[str], store: str | None) -> Iterator[str]:
     name = ".".join(step.relay.callee)
     if not relayed:
         yield f"outbox: got {name}; must be an endpoint whose step is e.g. {{relay: {{store: db, steps: [...]}}}}"
+    elif store not in relayed and (region := _region_without_relay(form, store or "", relayed[0])):
+        yield f"outbox: no relay reads the rows of {store}; give {step.relay.service} instances in {region}"
     elif store not in relayed:
         wanted = group_of(form.given, relayed[0]) if len(set(relayed)) > 1 else relayed[0]
         example = f"{{transaction: {{store: {wanted}, steps: [{{outbox: {name}}}]}}}}"
         yield f"outbox: must be in a transaction of {wanted}, which {name} reads; write {example}"
+
+
+def _region_without_relay(form: ScenarioForm, store: str, relayed: str) -> str:
+    """Return the region of a store if it is a copy of the same database as a relayed one, or else an empty string."""
+    is_alike = store in form.stores and group_of(form.given, store) == group_of(form.given, relayed)
+    return form.stores[store]._copy_region if is_alike else ""
 
 
 def with_commit_steps(services: Sequence[Service]) -> tuple[Service, ...]:

@@ -409,7 +409,10 @@ def _resolve_source(
     sites: Sites,
     findings: Findings,
 ) -> Source:
-    targets = (workload_targets if form.workload else _resolve_targets)(form, callees, findings)
+    if form.workload:
+        targets = workload_targets(form, callees, findings)
+    else:
+        targets = _resolve_targets(form, sites.region_of.get((form.from_ and form.from_.zone) or ""), callees, findings)
     _check_trace(form, targets, findings)
     site: str | None = None
     regions: tuple[tuple[str, float], ...] = ()
@@ -466,8 +469,10 @@ def _check_trace(form: TrafficForm, targets: Iterable[Target], findings: Finding
             findings.add(form, ("to",), f"{text}; add it to the mix", ("services",))
 
 
-def _resolve_targets(form: TrafficForm, callees: EndpointDirectory, findings: Findings) -> tuple[Target, ...]:
-    """Return the targets of a source, with shares that sum to 1."""
+def _resolve_targets(
+    form: TrafficForm, region: str | None, callees: EndpointDirectory, findings: Findings
+) -> tuple[Target, ...]:
+    """Return the targets of a source, with shares that sum to 1. `region` is that of its zone, if it has one."""
     try:
         share = dict(zip(form.to, shares(list(form.to.values())), strict=True))
     except MistakeError as error:
@@ -476,7 +481,7 @@ def _resolve_targets(form: TrafficForm, callees: EndpointDirectory, findings: Fi
     targets: dict[tuple[str, str], Target] = {}
     for reference in form.to:
         try:
-            found = _targets_of(reference, share[reference], form, callees)
+            found = _targets_of(in_region(reference, callees.copies, region), share[reference], form, callees)
         except (MistakeError, MistakesError) as error:
             findings.add_error(form, error, "to", reference)
             continue
