@@ -73,9 +73,16 @@ def test_calls_stay_in_their_region_and_use_all_its_zones() -> None:
     assert not sim.explain(scenario).system.crossings
 
 
-def test_a_preference_for_the_region_is_noted_if_there_is_only_one() -> None:
-    scenario = sim.load_text(PARCEL, "parcel.yaml", ("services.shipments.instances={east: 4}",))
-    assert "shipments does not run in several regions" in "\n".join(map(str, scenario_notes(scenario)))
+@pytest.mark.parametrize(
+    "override, note",
+    [
+        ("services.shipments.instances={east: 4}", "shipments does not run in several regions"),
+        ("services.gateway.instances=null", "its caller runs in no region"),
+    ],
+)
+def test_a_preference_for_the_region_is_noted_if_it_has_no_effect(override: str, note: str) -> None:
+    scenario = sim.load_text(PARCEL, "parcel.yaml", (override,))
+    assert note in "\n".join(map(str, scenario_notes(scenario)))
 
 
 @pytest.mark.parametrize(

@@ -123,7 +123,7 @@ class ServerLocalities:
         def level(node: Node) -> int:
             if node.reserve:
                 return RESERVE
-            if node.zone == zone and (field != REGION_LEVEL or region is None):
+            if node.zone == zone and field != REGION_LEVEL:
                 return OWN_ZONE
             return OWN_REGION if region is not None and node.region == region else ELSEWHERE
 

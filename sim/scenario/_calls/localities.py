@@ -36,7 +36,7 @@ def check_localities(
             _check_weights(layer, callee[0], hosts.get(callee[0], ()), use, findings)
             text = f"only the primary of {callee[0]} answers {callee[1]}" if callee in primaries else ""
             # The panic threshold sends calls to unhealthy servers, whatever their zones.
-            can_panic = use.name == ZoneAware.name and (policy.health or policy.filters.get("eject"))
+            can_panic = use.name in (ZoneAware.name, OwnRegion.name) and (policy.health or policy.filters.get("eject"))
             if not text and not can_panic:
                 text = _why_locality_has_no_effect(use, hosts.get(callee[0], ()), hosts.get(place[1], ()), callee[0])
             findings.record_setting_effect(layer, ("locality",), not text, text)
@@ -62,6 +62,8 @@ def _why_locality_has_no_effect(use: PluginChoice, hosts: Sequence[Node], caller
         return f"{text}; write it in the calls of a service that has instances in two zones or more"
     if use.name == OwnRegion.name and len({(node.region, node.reserve) for node in hosts}) < 2:
         return f"{callee} does not run in several regions; write e.g. instances: {{us: 2, eu: 2}} there, or remove it"
+    if use.name == OwnRegion.name and callers and not any(node.region for node in callers):
+        return "its caller runs in no region; write e.g. region: us there, or remove it"
     if len({(node.zone, node.reserve) for node in hosts}) > 1:
         return ""
     return f"all instances of {callee} are in one zone; spread its nodes over zones: [a, b], or remove it"

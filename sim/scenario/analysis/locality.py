@@ -140,7 +140,7 @@ class InstanceRouting:
             nearest = np.lexsort((regions != region, np.where(usual, distance, np.inf)))[0]
             usual = usual & (regions == regions[nearest])
         if by_level:
-            is_own_zone = (zones == zone) & (by_zone or not region)
+            is_own_zone = (zones == zone) & by_zone
             level = np.where(is_own_zone, 0, np.where((regions == region) & (region != ""), 1, 2))
             usual = usual & (level == level[usual].min())
         return usual

@@ -150,6 +150,8 @@ eject:
 locality:
   fragment: {call: {locality: $value}}
   values: {envoy_weighted: {envoy_weighted: {weights: [1, 2, 3]}}, zone_aware: {zone_aware: {servers: 1}}}
+  features:
+    region: {call: {locality: region}, needs: [regions=two]}
 
 subset:
   fragment: {call: {subset: {$name: $value}}}
