@@ -184,7 +184,7 @@ class ProbeSummary:
 
     service: str
     kind: str
-    """`readiness`, `liveness` or `startup`; or `consul` or `dns` for the health check of that registry."""
+    """`readiness`, `liveness` or `startup`; or `health check` for that of a registry such as Consul or DNS."""
     origin: str
     """The key that sets it, such as `readiness_probe` or `registry`; empty if it is the registry's default."""
     endpoint: str | None

@@ -393,8 +393,6 @@ def _unlimited_sentences(calls: Sequence[CallLimits]) -> Iterator[str]:
 
 # Probes
 
-REGISTRY_CHECKS = {"consul": "Consul's health check", "dns": "DNS health check"}
-
 
 def _probe_table(probes: Sequence[ProbeSummary]) -> TextTable:
     def runs(probe: ProbeSummary) -> str:
@@ -404,7 +402,7 @@ def _probe_table(probes: Sequence[ProbeSummary]) -> TextTable:
 
     columns: dict[str, Callable[[list[ProbeSummary]], str]] = {
         "service": lambda group: _names((probe.service for probe in group), 3),
-        "probe": lambda group: REGISTRY_CHECKS.get(group[0].kind, group[0].kind),
+        "probe": lambda group: group[0].kind,
         "set by": lambda group: group[0].origin or "dsim's default",
         "runs": lambda group: runs(group[0]),
         "every": lambda group: duration(group[0].period_s),

@@ -35,8 +35,10 @@ class MachinesOrServicesForm(MachinesForm):
             return super()._parts(target, system)
         if target.kind is None and _is_node(target.name, system):
             return [target]
+        if system.is_shard(target.name):
+            return [TargetName("instance", name) for name in system.instances_of(target.name)]
         shards = system._shards_or_self(target.name)
-        if shards[0] in system.instances and not system.is_shard(target.name):
+        if shards[0] in system.instances:
             return [target._replace(name=name) for name in shards]
         return super()._parts(target, system)
 

@@ -56,13 +56,13 @@ def test_the_end_of_connections_is_named_and_only_a_missing_key_is_advised(backe
         (["registry=kubernetes", "services.web.readiness_probe=none"], []),
         (["registry=kubernetes", "services.web.readiness_probe={period: 3s}"], [("readiness", "readiness_probe", 3.0)]),
         (["services.web.liveness_probe={}"], [("liveness", "liveness_probe", 10.0)]),
-        (["registry=consul"], [("consul", "", 10.0)]),
-        (["services.web.registry={consul: {interval: 1s}}"], [("consul", "registry", 1.0)]),
+        (["registry=consul"], [("health check", "", 10.0)]),
+        (["services.web.registry={consul: {interval: 1s}}"], [("health check", "registry", 1.0)]),
         (["registry={consul: {check: false}}"], []),
         (["registry=etcd"], []),
-        ([IN_REGIONS], [("dns", "", 30.0)]),
-        ([IN_REGIONS, "services.web.registry={dns: {ttl: 5s}}"], [("dns", "", 30.0)]),
-        (["registry={dns: {health: haproxy}}"], [("dns", "registry", 2.0)]),
+        ([IN_REGIONS], [("health check", "", 30.0)]),
+        ([IN_REGIONS, "services.web.registry={dns: {ttl: 5s}}"], [("health check", "", 30.0)]),
+        (["registry={dns: {health: haproxy}}"], [("health check", "registry", 2.0)]),
     ],
 )
 def test_each_probe_says_who_set_it(changes: list[str], probes: list[tuple[str, str, float]]) -> None:

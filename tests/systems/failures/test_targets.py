@@ -155,6 +155,11 @@ def test_a_sharded_store_means_all_shards() -> None:
     assert targets("{leader: db}") == ["the leader of db-s1", "the leader of db-s2"]
 
 
+def test_a_slow_shard_means_its_instances_even_if_it_has_one() -> None:
+    sharded = "services.api={shards: 2, cpu: 1ms}", "traffic.users.key=uniform(10)"
+    assert model_with(entry("slow", "api-s1"), *sharded) == model_with(entry("slow", "api-s1-1"), *sharded)
+
+
 def test_services_may_share_nodes() -> None:
     assert model_with(entry("stress", "[api, cron]")) == model_with(entry("stress", "app"))
 

@@ -164,7 +164,7 @@ def test_pending_pods_are_given_up_first() -> None:
     "text, changes, message",
     [
         (DRAINED, {BUDGET: "{min_available: 1, max_unavailable: 1}"}, "only one of them"),
-        (DRAINED, {"failures.upgrade.drain": "api"}, "must be a group of nodes"),
+        (DRAINED, {"services.alone": "{cpu: 1ms}", "failures.upgrade.drain": "alone"}, "must be a group of nodes"),
         (DRAINED, {"failures.upgrade.drain": "app-9"}, "unknown node or group of nodes app-9"),
         (DRAINED, {"rollouts": "{two: {at: 1s, service: api}}"}, "a roll-out there is not supported yet"),
         (GROWING, {"services.api.instances": "3"}, "has 2 cores at first, but the first instances there request 3"),

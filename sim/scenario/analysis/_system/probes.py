@@ -15,6 +15,8 @@ from sim.systems.registries.consul import Consul
 from sim.systems.registries.dns import Dns
 from sim.systems.registries.kubernetes import Kubernetes
 
+HEALTH_CHECK = "health check"
+
 
 class _Check(NamedTuple):
     """The settings that all probes have. `endpoint` is empty for `health`, and None if a probe sends no request."""
@@ -47,10 +49,12 @@ def _registry_probes(variant: Variant, service: Service, registry: Directory) ->
             yield _summary(variant, service, "readiness", check, origin)
         case Consul(check=True) as consul:
             check = _consul_check(consul)
-            yield _summary(variant, service, "consul", check, "" if check == _consul_check(Consul()) else "registry")
+            yield _summary(
+                variant, service, HEALTH_CHECK, check, "" if check == _consul_check(Consul()) else "registry"
+            )
         case Dns(health=health) if health is not None:
             check = _Check(health.endpoint, health.interval_s, health.timeout_s, health.fall)
-            yield _summary(variant, service, "dns", check, "registry" if _names_health(variant, service) else "")
+            yield _summary(variant, service, HEALTH_CHECK, check, "registry" if _names_health(variant, service) else "")
 
 
 def _consul_check(consul: Consul) -> _Check:
