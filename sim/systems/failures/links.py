@@ -96,7 +96,7 @@ def _links_of_switch(target: _SwitchForm, system: FaultTargetIndex) -> tuple[tup
 def _sites_at(end: str, system: FaultTargetIndex) -> list[str]:
     """Return the sites that the end of a link names: a site, the racks of a zone, or all sites of a region."""
     in_region = [] if system.network.routed else [node.site for node in system.nodes.values() if node.region == end]
-    return list(dict.fromkeys([*system.sites_of(end), *in_region, clients_site(end)]))
+    return list(dict.fromkeys([*system.sites_of(end), *in_region, *system.sites_of(clients_site(end))]))
 
 
 def _links_between(ends: tuple[str, str], system: FaultTargetIndex) -> list[tuple[str, str]]:

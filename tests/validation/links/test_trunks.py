@@ -85,6 +85,15 @@ def test_a_fault_of_two_zones_slows_only_their_own_traffic():
     assert carried_mbps(finished) == pytest.approx(4 * 20.0, rel=0.1)  # a quarter of the calls takes that pair
 
 
+@pytest.mark.parametrize("own_latency", [None, "15ms"])
+def test_users_lose_the_other_region_when_the_link_of_the_regions_is_down(own_latency):
+    users = {"to": "archive", "from": {"region": "west"}, "arrivals": "constant(5/s)", "timeout": "1s"}
+    cut = {"failures.cut": {"at": "1s", "link_down": {"between": ["east", "west"]}}}
+    changes = {"traffic.users": users | ({"latency": own_latency} if own_latency else {}), "traffic.copy.timeout": "1s"}
+    cohort = run(WAN, changes | cut).scope("source", "users").cohort
+    assert cohort.offered > 0 and cohort.outcomes["ok"] == 0
+
+
 def test_the_trunk_has_its_bandwidth_again_after_a_fault():
     fault = slowed(["east-a", "west-a"])
     fault["failures.slow"]["for"] = "2s"
