@@ -14,6 +14,7 @@ from sim.core.errors import ScenarioErrors
 from sim.engine.observed.run import Run
 from sim.model import Endpoint, Model, Service
 from sim.scenario import Scenario
+from sim.scenario.analysis.connections import connection_hazards
 from sim.scenario.analysis.operational import analyse_model
 from sim.scenario.diagnostics import scenario_notes
 from sim.systems.base import STORES, RegistryScope
@@ -232,7 +233,7 @@ def test_a_process_has_the_data_of_its_region(keys: str) -> None:
 
 def test_a_process_publishes_to_the_copy_of_its_region() -> None:
     api = "services.api={instances: {us: 1, eu: 1}, process: regional_publisher}"
-    results = simulate(*with_store("kafka"), api)
+    results = simulate(*with_store("kafka"), api, "network.regions.ap=[ap-a]")  # nothing runs in ap
     assert_stays_in_its_region(results)
     assert served(results.runs[0], "worker-1") == 2 * served(results.runs[0], "api-1")
 
@@ -281,6 +282,16 @@ def test_a_call_policy_for_the_store_applies_to_each_copy_unless_that_has_its_ow
     (step,) = scenario.resolve("baseline").services[0].steps
     assert [call.policy.timeout_s for (call,) in step.branches] == [1.0, 3.0]
     assert not scenario_notes(scenario)
+
+
+def test_a_copy_has_only_the_clients_of_its_region() -> None:
+    pools = "services.api.calls={data: {transport: {tcp: {max_connections: 60}}}}"
+    assert [hazard.fact for hazard in connection_hazards(model_of(pools)) if hazard.kind == "too_many"] == [
+        f"An instance of data-{region} serves 100 connections, and 2 clients (api) may open 120"
+        for region in ("us", "eu")
+    ]
+    (run,) = simulate("stores.data.postgres.replicas=1").runs
+    assert {line.subject for line in run.logged("view") if line.detail.startswith("data-eu")} == {"api-2", "api-4"}
 
 
 def test_an_override_changes_all_copies_or_one() -> None:

@@ -35,8 +35,6 @@ from sim.systems.scaling.scaler import Autoscaling
 
 _GRACE_MARGINS = 1.25, 4.0
 """The grace periods that are tried for a consumer, as multiples of its longest job."""
-
-
 _BOUNDS = ("min", "max")
 
 
@@ -50,9 +48,8 @@ def _autoscaled(account: Account) -> Iterator[tuple[str, Service, Mapping[str, A
 
     These numbers are for all regions together. With `per: region`, each region counts as the busiest one.
     """
-    for name, scaler in {
-        one.service: one.scaler for one in account.model.components if isinstance(one, Autoscaling)
-    }.items():
+    scalers = {one.service: one.scaler for one in account.model.components if isinstance(one, Autoscaling)}
+    for name, scaler in scalers.items():
         if service := account.services.get(name):
             regions, count = account.model._instance_regions(name), len(service._scaled_regions) or 1
             groups = [[one for one in regions if regions[one] == region] for region in service._scaled_regions]

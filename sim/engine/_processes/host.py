@@ -76,9 +76,8 @@ class Life:
 
     def local_name(self, name: str) -> str:
         """Return the copy that this process uses of a store with `per: region`. Any other name stands for itself."""
-        if (local := in_region(name, self._copies, self._region)) == name and (
-            store := Endpoint.parse(name).service
-        ) in self._copies:
+        local = in_region(name, self._copies, self._region)
+        if (store := Endpoint.parse(local).service) in self._copies:
             advice = f"give its service a region, or name one copy, such as {next(iter(self._copies[store].values()))}"
             end_run(DsimError(f"{store} has a copy in each region, but {self.name} runs outside all regions; {advice}"))
         return local

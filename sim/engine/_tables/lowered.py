@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
@@ -25,7 +25,7 @@ from sim.model import CallPolicy, ClientGroup, Model, Service
 from sim.model.cache_protection import CacheProtection
 from sim.model.messaging import BrokerRules
 from sim.model.steps.lock import lock_steps_in
-from sim.model.steps.step import Step
+from sim.model.steps.step import Step, calls_in
 
 
 @dataclass
@@ -152,10 +152,21 @@ class KernelTables:
     def clients_by_callee(self) -> dict[str, list[str]]:
         """For each called service, its callers among `clients`."""
         found: dict[str, list[str]] = {}
+        unused = set(self._copies_of_other_regions()) if self.model._regional_copies else set()
         for client, callees in self.clients.items():
-            for callee in callees:
+            for callee in (view for view in callees if (client, view.partition("/")[0]) not in unused):
                 found.setdefault(callee, []).append(client)
         return found
+
+    def _copies_of_other_regions(self) -> Iterator[tuple[str, str]]:
+        """Yield each instance with each callee that only its service's instances in other regions call."""
+        for service in self.model.services:
+            calling: dict[str, set[str]] = {}
+            for call in calls_in(service.steps):
+                calling.setdefault(call.service, set()).add(call.policy._from_region)
+            regional = {callee: regions for callee, regions in calling.items() if "" not in regions}
+            for name, region in self.model._instance_regions(service.name).items() if regional else ():
+                yield from ((name, callee) for callee, regions in regional.items() if region not in regions)
 
     @cached_property
     def lock_users(self) -> dict[str, list[Service]]:

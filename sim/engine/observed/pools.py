@@ -104,11 +104,33 @@ def all_client_calls(model: Mapping[str, Any], steps: Steps) -> list[tuple[Any, 
         service["name"]: len(service["instances"]) + len(service["spare"]) - (service.get("standby") or 0)
         for service in model["services"]
     }
-    calls = [("call", client, counts[client], call) for client, call in steps]
+    steps = list(steps)
+    counts_by_callee = _regional_client_counts(model, steps)
+    calls = [("call", name, counts_by_callee.get((name, call["service"]), counts[name]), call) for name, call in steps]
     for source in model["sources"]:
         groups = RESOLVERS * len(source["regions"]) or 1
         calls += [("request", source["name"], groups, to | {"policy": source["policy"]}) for to in source["targets"]]
     return calls
+
+
+def _regional_client_counts(model: Mapping[str, Any], steps: Steps) -> dict[tuple[str, str], int]:
+    """Return the maximum number of calling instances for each (client, callee) that only some regions call."""
+    if not model.get("_regional_copies"):
+        return {}
+    calling: dict[tuple[str, str], set[str]] = {}
+    for client, call in steps:
+        calling.setdefault((client, call["service"]), set()).add(call["policy"]["_from_region"])
+    region_of, places = {node["name"]: node["region"] for node in model["nodes"]}, {}
+    for service in model["services"]:
+        instances = [*service["instances"], *service["spare"]]
+        places[service["name"]] = [
+            region_of[one["node"]] for one in instances[: len(instances) - (service["standby"] or 0)]
+        ]
+    return {
+        (client, callee): max(sum(place in regions for place in places[client]), 1)
+        for (client, callee), regions in calling.items()
+        if "" not in regions
+    }
 
 
 def find_client_limits(model: Mapping[str, Any], steps: Steps) -> tuple[ClientLimit, ...]:

@@ -46,9 +46,8 @@ class CallPolicyResolver:
     ) -> None:
         """Create a resolver of call policies. `caches` names the cache stores; `balances` holds the balancing policy
         that each store requires."""
-        self.caches = list(
-            dict.fromkeys([*map(callees.written_name, caches), *(n for c in caches for n in callees.names_of(c))])
-        )
+        names = (name for cache in caches for name in callees.names_of(cache))
+        self.caches = list(dict.fromkeys([*map(callees.written_name, caches), *names]))
         self.balances = balances or {}
         self.transport = transport
         self.defaults = defaults

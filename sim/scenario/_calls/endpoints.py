@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from sim.core.words import listed
 from sim.model._regional_copies import RegionalCopies, stores_by_copy
@@ -38,6 +38,8 @@ class EndpointDirectory:
         self.findings = findings
         self.shard_maps: Mapping[str, ShardMap] = {}
         self.copies: RegionalCopies = {}
+        self.regions: Mapping[str, Sequence[str | None]] = {}
+        """The region of each instance of each service."""
         self.stores: Mapping[str, System] = {}
         self.key_names: set[str] = set()
         """The names under `keys` of all traffic classes."""
@@ -76,8 +78,13 @@ class EndpointDirectory:
         return next(iter(endpoints)) if len(endpoints) == 1 else MAIN if MAIN in endpoints else ""
 
     def _consumers_of(self, broker: str, queue: str) -> dict[str, str]:
-        references = (key for name in self.names_of(broker) for key in (name, f"{name}.{queue}"))
-        return {name: named for key in references for name, named in self._consumers.get(key, {}).items()}
+        def naming(store: str) -> dict[str, str]:
+            return self._consumers.get(store, {}) | self._consumers.get(f"{store}.{queue}", {})
+
+        if (store := self.written_name(broker)) not in self.copies:
+            return naming(broker)
+        region = self.stores[broker]._copy_region
+        return {name: named for name, named in naming(store).items() if region in self.regions[name]} | naming(broker)
 
     def check_job(self, broker: str, queue: str, job: str) -> None:
         """Raise MistakeError unless a consumer has the endpoint `job`, and all others have it or name their own."""

@@ -98,6 +98,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     callees = EndpointDirectory(form.services, store_endpoints(form), findings, broker_stores(form))
     callees.shard_maps, callees.copies, callees.stores = shards.maps, shards.copies, form.stores
     callees.key_names = {name for traffic in form.traffic.values() for name in traffic.keys}
+    callees.regions = {name: [placement.nodes[i.node].region for i in own] for name, own in placement.instances.items()}
     callees.effect_names = effects_in_rules(form)
     for name, count in placement.standby.items():
         callees.sets[name].append(count)
@@ -120,9 +121,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     def scope_of(name: str, service: ServiceForm) -> CallerScope:
         contention = contention_factor(service, placement.instances[name], placement.nodes)
         wait = cpu_wait_factor(service, placement.instances[name], placement.nodes)
-        regions = RegionResolver(
-            name, [placement.nodes[one.node].region for one in placement.instances[name]], shards.copies
-        )
+        regions = RegionResolver(name, callees.regions[name], shards.copies)
         return CallerScope(
             name,
             service,
