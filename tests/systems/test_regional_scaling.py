@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from itertools import permutations, product
 
 import pytest
@@ -102,7 +102,9 @@ def test_an_autoscaler_keeps_the_proportion_up_and_down(hosts: tuple[str, ...]) 
 
 
 def test_every_autoscaler_is_tested() -> None:
-    assert set(SETTINGS) == {name for name, kind in SCALERS.items() if kind.__module__.endswith(name.split("@")[0])}
+    assert set(SETTINGS) == {
+        name for name, kind in SCALERS.items() if kind.__module__.startswith("sim.systems.scaling")
+    }
 
 
 @pytest.mark.parametrize(
@@ -150,15 +152,14 @@ def test_a_function_throttles_each_region_at_its_own_limit() -> None:
     assert errors["us"] == 0.0 and errors["eu"] > 0.2
 
 
-class ByRequests(sim.Autoscaler):
-    max = 3
-
-    def decide(self, metrics: sim.ServiceMetrics) -> float:
-        return metrics.requests_per_s / 5
-
-
 @pytest.fixture
-def plugin_scaler() -> Iterator[None]:
+def plugin_scaler() -> None:
+    class ByRequests(sim.Autoscaler):
+        max = 3
+
+        def decide(self, metrics: sim.ServiceMetrics) -> float:
+            return metrics.requests_per_s / 5
+
     @register
     class Busy(Scaler):
         name = "busy"
@@ -166,9 +167,6 @@ def plugin_scaler() -> Iterator[None]:
         def look(self) -> None:
             if any(one.busy > 0.5 for one in self.cluster.load(self.service).values()):
                 self.scale_to(self.running + 1)
-
-    yield
-    del SCALERS["busy"]
 
 
 @pytest.mark.usefixtures("plugin_scaler")

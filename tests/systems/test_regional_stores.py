@@ -19,6 +19,7 @@ from sim.scenario.analysis.operational import analyse_model
 from sim.scenario.diagnostics import scenario_notes
 from sim.systems.base import STORES, RegistryScope
 from sim.systems.stores.store import Store
+from sim.ui.page.structure import _services_of_parts, build_structure
 
 SYSTEM = """
 run: {duration: 4s, warmup: 1s, replications: 1, window: 1s}
@@ -330,6 +331,12 @@ def test_explain_shows_no_call_across_regions(kind: str) -> None:
     (store,) = (part for part in system.parts if part.name == "data")
     assert not system.crossings and store.copies == 2
     assert all(lock.is_per_region and not lock.round_trip_s for lock in system.locks)
+
+
+def test_the_page_counts_the_copies_as_one_part() -> None:
+    model = model_of(*with_store("postgres", "shards: 2, replicas: 0"))
+    assert build_structure(model).to_dict()["copies"] == {"data-us": "data", "data-eu": "data"}
+    assert _services_of_parts(model)["data"] == ["data-us-s1", "data-us-s2", "data-eu-s1", "data-eu-s2"]
 
 
 @pytest.mark.parametrize(
