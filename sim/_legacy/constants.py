@@ -36,3 +36,5 @@ SAME_LOAD, NOTABLE_LAG_S = 0.01, 1.0
 SWEEP_RANKING = {"availability": -1.0, "answered_share": -1.0, "throughput_per_s": -1.0, "latency_p99_s": 1.0}
 SWEEP_UNKNOWN = Estimate(math.nan)
 MOST_VERDICTS = 8
+NGINX_NOT_READ = ("limit_req", "limit_conn", "hash", "ip_hash")
+"""The directives of nginx that `dsim fit` named as unread, up to 0.7.0."""
