@@ -59,7 +59,7 @@ def _file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Cavea
         model = scenario.models[variant]
         network = scenario.forms[variant].network
         notes = *load_file_caveats(model), *matrix_notes(network, model), *_shared_zone_link_notes(network, model)
-        notes += tuple(_unlinked_provider_notes(network, model))
+        notes += (*_unlinked_provider_notes(network, model), *_unlimited_link_notes(network))
         notes += tuple(_calls_to_all_regions(scenario.forms[variant], model))
         notes += tuple(retries_without_a_server(scenario.forms[variant], model))
         notes += tuple(refused_values(scenario.forms[variant]))
@@ -81,6 +81,20 @@ def _unlinked_provider_notes(network: NetworkForm, model: Model) -> Iterator[Cav
             regions = ", ".join(sorted((first, second)))
             text = f"network.between links zones of {regions}, but providers and the edge are in none of these zones"
             yield Caveat(text, "", f"To give their calls that latency too, link the regions: zones: [{regions}]")
+
+
+def _unlimited_link_notes(network: NetworkForm) -> Iterator[Caveat]:
+    """Yield a note on each entry of `between` that gives two zones a link without their usual bandwidth."""
+    for between in (entry for entry in network.between if entry.bandwidth is None):
+        ends = between.pairs()[0]
+        regions = {network.region_by_zone.get(zone) for zone in ends} - {None}
+        key = "across_regions" if len(regions) == 2 and network.across_regions else "across_zones"
+        usual = getattr(network, key)
+        if usual and usual.bandwidth and ends[0] != ends[1] and network.regions.keys().isdisjoint(ends):
+            text = f"network.between gives {ends[0]} and {ends[1]} a link of their own, without the bandwidth of {key}"
+            yield _Clarification(
+                text, "", f"To limit it, write e.g. bandwidth: {format_bit_rate(usual.bandwidth)} there"
+            )
 
 
 def _shared_zone_link_notes(network: NetworkForm, model: Model) -> Iterator[Caveat]:

@@ -106,7 +106,8 @@ def _link_attributes(link: Plain) -> dict[str, Any]:
         "loss": link.get("loss", 0.0),
         "bandwidth_bps": link.get("bandwidth_bps") or math.inf,
         **dict.fromkeys(("carried_bps", *LOADS), math.nan),
-        **({"shared_as": tuple(shared)} if (shared := link.get("trunk") or link.get("shared_as")) else {}),
+        **({"shared_as": tuple(link["shared_as"])} if link.get("shared_as") else {}),
+        **({"trunk": tuple(link["trunk"]), "trunk_utilization": math.nan} if link.get("trunk") else {}),
     }
 
 
@@ -171,6 +172,10 @@ def _add_loads(graph: nx.DiGraph, model: Plain, gauge_of: Mapping[Pair, str], me
             link = graph.edges[ends]
             link.update(zip(LOADS, (weights @ [one.means[gauge] for one in measured]).tolist(), strict=True))
             link["carried_bps"] = math.nan if gauge in slowed else link["utilization"] * link["bandwidth_bps"]
+    for *_, link in graph.edges(data=True):
+        if "trunk" in link:
+            means = weights @ [one.means[" → ".join(link["trunk"])] for one in measured]
+            link["trunk_utilization"] = dict(zip(LOADS, means.tolist(), strict=True))["utilization"]
     graph.graph["from_s"] = min(float(one.starts_s[0]) for one in measured)
     graph.graph["to_s"] = max(float(one.ends_s[-1]) for one in measured)
 

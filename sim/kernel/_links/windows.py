@@ -10,14 +10,22 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
+from sim.kernel.rpc.latency import network_site
 from sim.kernel.state._link_tables import PATH_WINDOW
 from sim.kernel.state.codes import NONE, TCP
-from sim.kernel.state.tables import CAPACITY, STATE, annex
-from sim.kernel.transport import _routes
+from sim.kernel.state.tables import CAPACITY, NODES, STATE, annex
 
 ROW_MASK = CAPACITY["path_window"] - 1
 PROBES = 16
 """The rows in which a path is looked for. If all of them belong to other busy paths, it starts slowly."""
+
+
+@kernel(u8, STATE, i8, i8, inline=True)
+def end_key(S, location, instance):
+    """Return the hash of one end of a path. The clients at a site count as one caller, so that their windows do not
+    depend on how they are divided into traffic classes and client groups."""
+    place = location if location < NODES else NODES + 1 + network_site(S, location)
+    return derive(derive(S.lookup_key, np.uint64(place)), np.uint64(instance + 1))
 
 
 @kernel(u8, STATE, i8, inline=True)
@@ -25,10 +33,10 @@ def path_key(S, p):
     """Return the hash of a packet's path. The body that an unbuffered worker moves over TCP has that of its
     connection, so that it starts slowly on a new one."""
     packet, envelope = S.packet[p], annex(S).envelope[p]
-    key = derive(_routes.pair_key(S, packet.sender, packet.receiver), np.uint64(envelope.sender_instance + 1))
+    key = end_key(S, packet.sender, envelope.sender_instance)
     if S.transport[packet.transport].kind == TCP and packet.task != NONE and S.task[packet.task].connection >= 0:
         key = derive(key, annex(S).connection[S.task[packet.task].connection].key)
-    return derive(key, np.uint64(envelope.receiver_instance + 1))
+    return derive(derive(key, np.uint64(0)), end_key(S, packet.receiver, envelope.receiver_instance))
 
 
 @kernel(b1, PATH_WINDOW, f8, inline=True)

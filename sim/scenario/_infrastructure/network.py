@@ -14,7 +14,7 @@ from sim.scenario._infrastructure.regions import edge_zone, managed_zone
 from sim.scenario._infrastructure.sites import NodePosition, Sites, node_zones
 from sim.scenario._infrastructure.trunks import on_trunk, with_named_trunks
 from sim.scenario._sections.document import ScenarioForm
-from sim.scenario._sections.links import BetweenForm, merge_link_layers
+from sim.scenario._sections.links import BetweenForm, LinkKeys, merge_link_layers
 from sim.scenario._sections.machines import DEFAULT_ZONE, PoolForm
 from sim.scenario._sections.traffic import FromForm
 from sim.scenario.findings import Findings
@@ -162,11 +162,19 @@ class ZoneSites(Sites):
         entries = [(pair, between) for between in self.form.network.between for pair in between.pairs()]
         links: dict[tuple[str, str], Link] = {}
         for (sender, receiver), between in sorted(entries, key=lambda entry: -len(regions.intersection(entry[0]))):
-            link = merge_link_layers(between)
+            link = merge_link_layers(*self._inherited_bandwidth(between, sender, receiver), between)
             if sender != receiver and self.form.network.regions.keys() & {sender, receiver}:
                 link = on_trunk(link, (sender, receiver))
             links |= dict.fromkeys(product(sites.get(sender, ()), sites.get(receiver, ())), link)
         return links
+
+    def _inherited_bandwidth(self, between: BetweenForm, sender: str, receiver: str) -> list[LinkKeys]:
+        """Return the bandwidth of `across_regions` as a layer below an entry that gives two regions none."""
+        network = self.form.network
+        is_between_regions = sender != receiver and {sender, receiver} <= network.regions.keys()
+        if not is_between_regions or network.across_regions is None or between.bandwidth is not None:
+            return []
+        return [network.across_regions.model_copy(update={"jitter": None, "loss": None})]
 
     def _link_kinds(self, sender: str, receiver: str, site_zones: dict[str, str]) -> tuple[str, ...]:
         """Return the `network` keys that may apply between two sites, the most specific first."""

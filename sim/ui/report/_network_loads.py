@@ -52,6 +52,7 @@ def simulated_loads(graph: nx.DiGraph, title: str) -> style.Picture:
 
 
 def draw_loads(graph: nx.DiGraph, title: str, subtitle: str) -> style.Picture:
+    graph = _with_loads_of_trunks(graph)
     drawing = _LoadDrawing(load_content(graph))
     drawing.draw_heading(title, subtitle, _busiest_link(graph))
     drawing.draw_links()
@@ -61,14 +62,24 @@ def draw_loads(graph: nx.DiGraph, title: str, subtitle: str) -> style.Picture:
     return drawing.sheet.figure
 
 
+def _with_loads_of_trunks(graph: nx.DiGraph) -> nx.DiGraph:
+    """Return a copy in which each pair of zones that uses a trunk is as busy as that, since it waits there."""
+    shown = graph.copy()
+    for *_, link in shown.edges(data=True):
+        if "trunk" in link and link["utilization"] > 0.0:
+            link["utilization"] = link["trunk_utilization"]
+    return shown
+
+
 def _busiest_link(graph: nx.DiGraph) -> str:
     measured = [(a, b, link) for a, b, link in graph.edges(data=True) if link["utilization"] > 0.0]
     if not measured:
         return "No link with a bandwidth carries traffic."
     a, b, link = max(measured, key=lambda edge: edge[2]["utilization"])
     bandwidth = f" of {format_bit_rate(link['bandwidth_bps'], 3)}" if math.isfinite(link["bandwidth_bps"]) else ""
-    name = " → ".join(link.get("shared_as", (a, b)))
-    return f"Busiest link: {name}, {format_percentage(link['utilization'])}{bandwidth}"
+    name = " → ".join(link.get("trunk") or link.get("shared_as", (a, b)))
+    sharing = ", which all arrows between these regions share" if "trunk" in link else ""
+    return f"Busiest link: {name}, {format_percentage(link['utilization'])}{bandwidth}{sharing}"
 
 
 def _colour(utilization: float) -> str:

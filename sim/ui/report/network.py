@@ -88,6 +88,8 @@ def _large_network(model: Model, graph: nx.DiGraph, found: Explanation) -> style
     for a, b, link in graph.edges(data=True):
         if math.isfinite(link["bandwidth_bps"]):
             link["utilization"] = utilizations.get(" → ".join(link.get("shared_as", (a, b))), 0.0)
+        if "trunk" in link:
+            link["trunk_utilization"] = utilizations.get(" → ".join(link["trunk"]), 0.0)
     subtitle = f"{model.scenario}, variant {model.variant}; computed utilization at the declared load"
     return draw_loads(graph, model.title or model.scenario, subtitle)
 

@@ -7,6 +7,7 @@ from itertools import product
 import pytest
 
 import sim
+from sim.scenario.diagnostics import scenario_notes
 from tests.validation.links.runs import mean_s, results, run, utilizations
 
 WAN = """
@@ -27,6 +28,7 @@ SPELLINGS = {
     "between": {"network.across_regions": None, "network.between": [{"zones": ["east", "west"], **LINK}]},
     "regions": {"network.across_regions": None, "network.between": [{"regions": ["east", "west"], **LINK}]},
     "one way": {"network.across_regions.bandwidth": None, "network.between": [{"from": "east", "to": "west", **LINK}]},
+    "only a latency": {"network.between": [{"regions": ["east", "west"], "latency": "4ms"}]},
     "first_come": {"network.across_regions.sharing": "first_come"},
     "tcp": {"network.transport": "tcp"},
     "racks": {
@@ -117,6 +119,18 @@ def test_explain_and_the_graph_give_the_load_of_the_trunk():
     steady = {"traffic.copy.arrivals": "constant(20/s)"}
     stations = sim.explain(sim.load_text(WAN, "wan").changed(steady)).stations
     assert next(one for one in stations if one.name == "east → west").utilization == pytest.approx(0.8)
-    edge = results(WAN, steady).network_graph().edges["east-a", "west-b"]
-    assert edge["shared_as"] == ("east", "west")
-    assert edge["utilization"] == pytest.approx(0.8, abs=0.01)
+    edges = results(WAN, steady).network_graph().edges
+    on_trunk = [link for *_, link in edges(data=True) if link.get("trunk") == ("east", "west")]
+    assert edges["east-a", "west-b"]["trunk_utilization"] == pytest.approx(0.8, abs=0.01)
+    assert sum(link["carried_bps"] for link in on_trunk) == pytest.approx(160e6, rel=0.01)
+
+
+def test_a_note_says_that_the_link_of_two_zones_has_lost_the_bandwidth_of_their_regions():
+    def notes(entry):
+        scenario = sim.load_text(WAN, "wan").changed({"network.between": [entry]})
+        return " ".join(map(str, scenario_notes(scenario)))
+
+    text = "gives east-a and west-a a link of their own, without the bandwidth of across_regions"
+    assert text in notes({"zones": ["east-a", "west-a"], "latency": "4ms"})
+    assert "link of their own" not in notes({"zones": ["east-a", "west-a"], **LINK})
+    assert "link of their own" not in notes({"regions": ["east", "west"], "latency": "4ms"})

@@ -70,6 +70,21 @@ def ample_bandwidth_of_a_link(tree, seed):
 
 
 @neutral
+def ample_bandwidth_to_regional_users(tree, seed):
+    call = _call(tree)
+    del tree["services"]["front"]
+    tree["traffic"]["users"] |= {"to": "api", "transport": call.get("transport", "ideal")}
+    return ample_bandwidth_of_a_link(tree, seed)
+
+
+@neutral
+def latency_of_two_regions_repeated(tree, seed):
+    before = deepcopy(tree)
+    tree["network"]["between"] = [{"regions": ["east", "west"], "latency": _link(tree)["latency"]}]
+    return before, tree
+
+
+@neutral
 def ample_bandwidth_of_an_interface(tree, seed):
     before = _without_bandwidth(tree)
     tree["services"]["api"]["bandwidth"] = AMPLE
