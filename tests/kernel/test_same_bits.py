@@ -17,6 +17,7 @@ from sim.engine._recording.tracer import Tracer
 from sim.engine.observed.traces import Tracing
 from sim.experiment import run_scenario
 from sim.model.steps import KINDS
+from sim.model.steps._by_region import ByRegion, RelayPerRegion
 from sim.model.steps._cached_block import CachedBlock, MergeVersions
 from sim.model.steps._commands import ServeCommand
 from sim.model.steps._crash import Crash
@@ -44,6 +45,8 @@ from tests.kernel.fingerprint import (
 from tests.tiers.meter import shared
 
 NEED_A_STORE = (
+    ByRegion,
+    RelayPerRegion,
     HeldConnection,
     Guard,
     RelayPerShard,

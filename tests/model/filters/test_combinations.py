@@ -14,7 +14,7 @@ from tests.model.filters.test_hedge import Told
 HEDGES = {"hedge": "{after: 100ms, attempts: 5}", "envoy": "{envoy: {after: 100ms, attempts: 5}}", "tied": "tied"}
 SUBSETS = {name: f"{{{name}: {{size: 4}}}}" for name in ("random", "deterministic", "shards", "shuffle")}
 SUBSETS["cells"] = "{cells: {count: 3}}"
-LOCALITIES = {name: name for name in ("envoy", "prefer_close", "kubernetes")}
+LOCALITIES = {name: name for name in ("envoy", "prefer_close", "kubernetes", "region")}
 LOCALITIES |= {"zone_aware": "{zone_aware: {servers: 2}}", "envoy_weighted": "{envoy_weighted: {weights: [1, 1, 1]}}"}
 ZONES = """
 scenario: s

@@ -17,7 +17,7 @@ from tests.search.causes.planted import MECHANISMS, score, tally
 CANNOT_DELAY = {
     "scenario": " ".join([*TEXTS, *FILE_ONLY, "scenario run judge_by prices invariants recorded include design"])
     + " nodes defaults profiles services stores",  # their own keys are checked
-    "service": "calls endpoints profile steps stored",  # likewise; `stored` has only a price
+    "service": "calls endpoints profile steps stored free_egress_within",  # likewise; the last two only affect prices
     "step": "read_model",  # it only counts stale reads
     "store": "flush hint_window retention_check tables data stored",  # they concern data, not requests
 }
