@@ -25,6 +25,7 @@ from sim.scenario._profiles.refusals import refused_values
 from sim.scenario._resolution.estimates import ADVICE, estimate_caveats
 from sim.scenario._resolution.load_files import load_file_caveats
 from sim.scenario._resolution.resolver import DEFAULT_BYTES
+from sim.scenario._resolution.unplaced_clients import unreached_client_caveats
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.machines import NetworkForm
 from sim.scenario.notes import Caveat, Note, _Clarification
@@ -62,6 +63,7 @@ def _file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Cavea
         notes += (*_unlinked_provider_notes(network, model), *_unlimited_link_notes(network))
         notes += tuple(_calls_to_all_regions(scenario.forms[variant], model))
         notes += tuple(retries_without_a_server(scenario.forms[variant], model))
+        notes += tuple(unreached_client_caveats(scenario.forms[variant], model))
         notes += tuple(refused_values(scenario.forms[variant]))
         for note in dict.fromkeys(notes):
             affected.setdefault(note, []).append(variant)

@@ -15,7 +15,7 @@ from sim.core.words import listed
 from sim.scenario._yaml.tree import Path, path_text
 
 MAX_PRINTED = 3
-"""Maximum number of notes printed below a result, unless further ones are warnings."""
+"""Maximum number of notes printed with a result, unless further ones are warnings."""
 NAMED_SECTIONS = ("nodes", "services", "traffic", "stores", "failures", "rollouts")
 
 

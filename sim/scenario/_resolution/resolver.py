@@ -64,6 +64,7 @@ from sim.scenario._resolution.registries import (
     store_endpoints,
 )
 from sim.scenario._resolution.shards import ShardPlan
+from sim.scenario._resolution.unplaced_clients import check_unreached_clients, with_reachable_clients
 from sim.scenario._resolution.unused import check_unused_settings
 from sim.scenario._resolution.used_endpoints import used_endpoints
 from sim.scenario._resolution.versions import RolloutResolver
@@ -164,8 +165,10 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     check_route_factor(form, network, findings)
     unmoved, node_sites = sources, {node.site for node in placement.nodes.values()}
     sources, network = with_user_latencies(form, sources, network, node_sites, findings)
+    sources, network = with_reachable_clients(form, sources, network, node_sites)
     system = fault_targets(form, placement, everything, sources, network, added)
     faults, chaos = resolve_faults(form, run, system, findings)
+    check_unreached_clients(form, faults, everything, sources, findings)
     check_clients(form, services, sources, findings)
     check_auto_warmup(form, findings)
     check_closed_users(form, sources, findings)
