@@ -133,6 +133,16 @@ def test_options_that_change_the_profile(tmp_path):
     assert (transport.max_idle, transport.connect_timeout_s) == (16, 2.0)
 
 
+@pytest.mark.parametrize("slow", ["", "proxy_http_version 1.1;"])
+@pytest.mark.parametrize("root", ["", "proxy_http_version 1.1;"])
+def test_keepalive_is_called_unread_only_if_the_scenario_lacks_it(root, slow, tmp_path):
+    locations = f"{root} }} location /slow {{ proxy_pass http://app; {slow}"
+    result = fitted(tmp_path, nginx(locations, "keepalive 16;"))
+    is_written = proxy_and_policy(result)[1].transport.max_idle == 16
+    assert is_written == bool(root)
+    assert any("keepalive at" in note for note in sim.fit(tmp_path / "nginx.conf").notes) != is_written
+
+
 @pytest.mark.parametrize(
     "command, profile",
     [

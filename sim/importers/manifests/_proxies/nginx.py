@@ -15,7 +15,7 @@ from sim.core.errors import DsimError
 from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests._calls.calls import HostResolver, address_stem
 from sim.importers.manifests._proxies.nginx_cache import merged_validity_directives, parse_cache
-from sim.importers.manifests._proxies.nginx_policy import Addresses, Settings, call_policy, unread_directives
+from sim.importers.manifests._proxies.nginx_policy import Addresses, Settings, call_policy, usable_keepalive
 from sim.importers.manifests._proxies.nginx_unread import unread_notes
 from sim.importers.manifests._roles.containers import Container
 from sim.importers.manifests._syntax.nginx_syntax import Directive, expand_includes, is_nginx, parse
@@ -35,6 +35,7 @@ def nginx_links(
     root, unread = _read_configuration(container, notes)
     upstreams = _upstreams(root)
     links: dict[str, ServiceLink] = {}
+    keepalives, used_keepalives = list[Directive](), list[Directive | None]()
     zones = [item for item in root.walk() if item.name.endswith("_cache_path")]
     passes = sorted(_proxy_directives(root, {}), key=lambda found: not _is_root_location(found[1]))
     _add_client_abort(part, passes, unread)
@@ -44,8 +45,9 @@ def nginx_links(
         is_computed = host not in upstreams and f"//{host}$" in directive.arguments[0]  # as in api_$request_method
         candidates = [item for name, item in upstreams.items() if is_computed and name.startswith(host)] or [upstream]
         servers = [server for item in candidates for server in _servers(item, hosts, unread)]
-        cache = parse_cache(directive.name.removesuffix("_pass"), settings, zones, unread)
-        unread += unread_directives(directive, settings, upstream)
+        module = directive.name.removesuffix("_pass")
+        cache = parse_cache(module, settings, zones, unread)
+        keepalives += [item for item in upstream.block if item.name == "keepalive"]
         pool = "" if is_computed else upstream.where
         counts = {name: hosts.parts[name].instance_count if resolves_replicas else 1 for name in servers}
         for callee, count in counts.items():
@@ -61,6 +63,9 @@ def nginx_links(
                 notes.append(f"{link.why} caches {callee} differently; the settings of {first.why} were used.")
             if callee != part.name and _fact_values(links.setdefault(callee, link).keys) != _fact_values(keys):
                 notes.append(f"{link.why} has other settings for {callee}; those of {links[callee].why} were used.")
+            if links.get(callee) is link:
+                used_keepalives.append(usable_keepalive(module, settings, upstream))
+    unread += [item for item in keepalives if item not in used_keepalives]
     notes += unread_notes(root, unread)
     return list(links.values())
 

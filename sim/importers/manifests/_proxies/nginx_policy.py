@@ -54,12 +54,6 @@ def call_policy(directive: Directive, settings: Settings, upstream: Directive, a
     return {key: fact for key, fact in keys.items() if fact}
 
 
-def unread_directives(directive: Directive, settings: Settings, upstream: Directive) -> list[Directive]:
-    """Return a `keepalive` whose effect depends on nginx's version, or on further directives."""
-    is_read = _keepalive(directive.name.removesuffix("_pass"), settings, upstream)
-    return [] if is_read else [item for item in upstream.block if item.name == "keepalive"]
-
-
 def _duration(directive: Directive | None) -> Fact | None:
     if directive and (seconds := parse_seconds("".join(directive.arguments))):
         return Fact(format_duration(seconds), f"{directive.where} {directive.name}")
@@ -116,7 +110,7 @@ def _balancing_policy(upstream: Directive) -> Fact | None:
     return None
 
 
-def _keepalive(module: str, settings: Settings, upstream: Directive) -> Directive | None:
+def usable_keepalive(module: str, settings: Settings, upstream: Directive) -> Directive | None:
     """Return the upstream's `keepalive`, if the location speaks a protocol that can use it."""
     version = settings.get("proxy_http_version")
     can_reuse = module == "grpc" or (
@@ -127,7 +121,7 @@ def _keepalive(module: str, settings: Settings, upstream: Directive) -> Directiv
 
 def _transport(module: str, settings: Settings, upstream: Directive) -> Fact | None:
     facts = {"connect_timeout": _duration(settings.get(f"{module}_connect_timeout"))}
-    if keepalive := _keepalive(module, settings, upstream):
+    if keepalive := usable_keepalive(module, settings, upstream):
         facts["max_idle"] = Fact(_count(keepalive), f"{keepalive.where} keepalive")
         facts["idle_timeout"] = _duration(
             next((one for one in upstream.block if one.name == "keepalive_timeout"), None)
