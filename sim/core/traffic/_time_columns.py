@@ -1,4 +1,4 @@
-"""Find what the numbers in a column of times mean: the unit that its header names, or dates without separators."""
+"""Find what the numbers in a column of times mean: the unit that its header names, or compact dates and times."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ import numpy as np
 if TYPE_CHECKING:
     import pandas as pd
 
-DAY_S = 86_400.0
+MINUTE_S, HOUR_S, DAY_S = 60.0, 3600.0, 86_400.0
 _UNITS_S = {
-    "minute|minutes|min|mins": 60.0,
-    "hour|hours|hr|hrs": 3600.0,
+    "minute|minutes|min|mins": MINUTE_S,
+    "hour|hours|hr|hrs": HOUR_S,
     "day|days|weekday": DAY_S,
     "week|weeks": 7 * DAY_S,
     "second|seconds|sec|secs": 1.0,
@@ -21,27 +21,27 @@ _UNITS_S = {
     "microsecond|microseconds|micros|usec": 1e-6,
     "nanosecond|nanoseconds|nanos|nsec": 1e-9,
 }
-_LETTERS_S = {"h": 3600.0, "d": DAY_S}
+_LETTERS_S = {"h": HOUR_S, "d": DAY_S}
 """Abbreviations that count only at the end of a name, as in `t_h`."""
 _WITHOUT_FIXED_LENGTH = frozenset(("date", "month", "months", "quarter", "year", "years"))
 _DATE_FORMATS = {6: "%Y%m", 8: "%Y%m%d", 10: "%Y%m%d%H", 12: "%Y%m%d%H%M", 14: "%Y%m%d%H%M%S"}
 """The formats of dates without separators, by their number of digits."""
 
 
-def _words(name: str) -> list[str]:
+def name_words(name: str) -> list[str]:
     return re.findall(r"[a-z]+", re.sub(r"(?<=[a-z])(?=[A-Z])", " ", name).lower())
 
 
 def named_unit_s(name: str) -> float | None:
     """Return the shortest unit among the words of a column's name: an hour for `hour_of_day` and `Time (h)`."""
-    words = _words(name)
+    words = name_words(name)
     units_s = [unit_s for spellings, unit_s in _UNITS_S.items() if not set(spellings.split("|")).isdisjoint(words)]
     return min(units_s, default=_LETTERS_S.get(words[-1]) if words else None)
 
 
 def names_calendar(name: str) -> bool:
     """Return whether a column's name says that it holds dates, months or years, which are never a count of seconds."""
-    words = _words(name)
+    words = name_words(name)
     return not _WITHOUT_FIXED_LENGTH.isdisjoint(words) and "time" not in words
 
 
@@ -62,3 +62,17 @@ def compact_dates(numbers: np.ndarray, name: str) -> pd.Series | None:
     )
     # The parser would read the hour 24 or the second 61 as the start of the next day or minute.
     return dates if (dates.dt.strftime(_DATE_FORMATS[len(first)]).astype(float) == numbers).all() else None
+
+
+def compact_clock_times(numbers: np.ndarray, *, are_padded: bool = False) -> np.ndarray | None:
+    """Return numbers such as 930 as seconds since midnight, if they look like clock times without a colon.
+
+    Unless they were written with leading zeros, they must be on a grid of five minutes and reach 1:00, so that a plain
+    count of hours is not taken for them.
+    """
+    if not ((numbers >= 0) & (numbers <= 2400)).all():
+        return None
+    hours, minutes = np.divmod(numbers, 100)
+    if (minutes >= 60).any() or (minutes % (1 if are_padded else 5)).any() or not (are_padded or hours.any()):
+        return None
+    return np.asarray(hours * HOUR_S + minutes * MINUTE_S)

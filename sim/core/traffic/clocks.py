@@ -9,9 +9,18 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from sim.core.distributions.cells import header_unit
-from sim.core.distributions.files import cell_error, read_quantities
+from sim.core.distributions.files import cell_error, load_table, read_quantities
 from sim.core.errors import DsimError
-from sim.core.traffic._time_columns import DAY_S, compact_dates, named_unit_s, names_calendar
+from sim.core.traffic._time_columns import (
+    DAY_S,
+    HOUR_S,
+    MINUTE_S,
+    compact_clock_times,
+    compact_dates,
+    name_words,
+    named_unit_s,
+    names_calendar,
+)
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -31,7 +40,6 @@ _SERIAL_DAYS = (36_526, 73_051)
 """Spreadsheet serial day numbers (days since 1900) of the years 2000 to 2099."""
 _HAS_UNIT = r"[A-DF-Za-df-zµμ:]"
 """Matches a cell that is more than a number, such as `12 ms` or `0:00:12`."""
-_MINUTE_S = 60.0
 
 
 def read_timestamps(frame: pd.DataFrame, path: Path, column: str, scale: float | None, from_zero: bool) -> np.ndarray:
@@ -48,10 +56,12 @@ def read_timestamps(frame: pd.DataFrame, path: Path, column: str, scale: float |
         return elapsed_s
     times = read_quantities(frame, path, column, 1.0, at_least=lowest)
     # A column named `hour` or `day` often holds the date or the Unix time at which each hour or day starts.
-    may_be_absolute = unit_s is None or unit_s >= _MINUTE_S
+    may_be_absolute = unit_s is None or unit_s >= MINUTE_S
     if may_be_absolute and (dates := compact_dates(times, column)) is not None:
         _check_counted_from_zero(path, column, from_zero)
         return _elapsed_seconds(dates)
+    if scale is None and (clock_s := _clock_times_s(frame, path, column, times, unit_s)) is not None:
+        return np.asarray(clock_s - clock_s[0]) if from_zero else clock_s
     if scale is None and may_be_absolute:
         if _are_serial_days(times, is_date=unit_s is None and names_calendar(column)):
             return _days_to_seconds(times - times[0] if from_zero else times)
@@ -61,6 +71,28 @@ def read_timestamps(frame: pd.DataFrame, path: Path, column: str, scale: float |
         raise cell_error(frame, path, column, _first_invalid_date(times, column), allowed)
     times_s: np.ndarray = (times - times[0] if from_zero else times) * (unit_s or 1.0)
     return times_s
+
+
+def _clock_times_s(
+    frame: pd.DataFrame, path: Path, column: str, numbers: np.ndarray, unit_s: float | None
+) -> np.ndarray | None:
+    """Return the seconds since midnight, if a column named like `hour` or `time` has clock times such as 0930.
+
+    Raises: DsimError for hours that could be either clock times or a count.
+    """
+    is_hour = unit_s == HOUR_S
+    if not (is_hour or (unit_s is None and "time" in name_words(column))):
+        return None
+    if (clock_s := compact_clock_times(numbers, are_padded=is_hour)) is None:
+        return None
+    written = load_table(path, as_written=True) if frame.attrs.get("layout") else frame
+    cells = written.get(column, frame[column]).astype(str).str.strip()
+    if cells.str.fullmatch("[0-9]{4}").all() and cells.str.startswith("0").any():
+        return clock_s
+    if is_hour and compact_clock_times(numbers) is not None:
+        text = "may be a time of day or a number of hours; write times of day as 09:00, or else write unit: h"
+        raise cell_error(frame, path, column, int(np.argmax(numbers >= 100)), text)
+    return None
 
 
 def _check_counted_from_zero(path: Path, column: str, from_zero: bool) -> None:

@@ -108,3 +108,54 @@ def test_dates_may_be_strings_in_json(tmp_path: Path) -> None:
     rows = (f'{{"date": "{date}", "requests": 86400}}\n' for date in (20260131, 20260201))
     (tmp_path / "load.jsonl").write_text("".join(rows), "utf-8")
     assert read(tmp_path, "", "rate_table: {file: load.jsonl, counts: requests}").rates_per_s[0] == 1
+
+
+@pytest.mark.parametrize(
+    "header, rows, step_s",
+    [
+        ("date,hour", "2026-01-12,22|2026-01-12,23|2026-01-13,0", HOUR_S),
+        ("Hour (UTC),Date", "23,20260112|24,20260112|1,20260113", HOUR_S),
+        ("date,hour", "2026-01-12,2300|2026-01-13,0000|2026-01-13,0100", HOUR_S),
+        ("date,hour", "2026-01-12,11 PM|2026-01-13,12 AM|2026-01-13,1 AM", HOUR_S),
+        ("day,hour_of_day", "1,23|2,0|2,1", HOUR_S),
+        ("date,time", "2026-01-12,23:30|2026-01-13,00:00|2026-01-13,00:30:00", 1800),
+        ("date,time", "13.01.2026,2330|14.01.2026,0000|14.01.2026,0030", 1800),
+        ("date,minute", "2026-01-12,1439|2026-01-13,0|2026-01-13,1", 60),
+        ("date,hour,minute", "2026-01-12,23,45|2026-01-13,0,0|2026-01-13,0,15", 900),
+        ("date,hour,minute", "2026-01-12,23:45,45|2026-01-13,0:00,0|2026-01-13,0:15,15", 900),
+        ("hour,minute", "9,30|10,0|10,30", 1800),
+        ("hour", "0900|1000|1100", HOUR_S),
+        ("time", "0930|1000|1030", 1800),
+        # In these tables, one column has the whole time.
+        ("date,hour", "2026-01-12 09:00,9|2026-01-12 10:00,10|2026-01-12 11:00,11", HOUR_S),
+        ("timestamp,day,hour", "1768176000,1,0|1768176060,1,0|1768176120,1,0", 60),
+        ("day,time", "Monday,09:00|Monday,10:00|Monday,11:00", HOUR_S),
+        ("date,min", "2026-01-12,5|2026-01-13,9|2026-01-14,2", DAY_S),
+        ("hour", "100|101|102", HOUR_S),
+        ("time", "900|1000|1100", 100),
+    ],
+)
+def test_dates_and_times_of_day(tmp_path: Path, header: str, rows: str, step_s: float) -> None:
+    rates = read(tmp_path, f"{header},requests\n" + "".join(f"{row},600\n" for row in rows.split("|")))
+    assert rates.rates_per_s == pytest.approx([600 / step_s] * 3 + [0]) and not rates.warnings
+
+
+@pytest.mark.parametrize("keys", ["", ", counts: '*'", ", column: date", ", column: hour"])
+def test_no_part_of_the_time_is_taken_for_load(tmp_path: Path, keys: str) -> None:
+    table = "date,hour,count\n20260112,23,3600\n20260113,0,7200\n20260113,1,3600\n"
+    assert list(read(tmp_path, table, f"rate_table: {{file: load.csv{keys}}}").rates_per_s) == [1, 2, 1, 0]
+
+
+@pytest.mark.parametrize(
+    "table, message",
+    [
+        ("date,hour,requests\n2026-01-12,9,1\n2026-01-12,25,1\n", "got 25; must be an hour from 0 to 24.* line 3"),
+        ("date,hour,requests\n2026-01-12,9,1\n2026-01-12,,1\n", "got nothing; must be an hour"),
+        ("date,hour,requests\n2026-01-12,9,1\n2026-01-12,9,1\n", "must differ from the other times"),
+        ("hour,minute,requests\n9,0,1\n9,75,1\n", "got 75; must be a minute from 0 to 60"),
+        ("hour,requests\n900,1\n1000,1\n", "got 900; may be a time of day or a number of hours"),
+    ],
+)
+def test_a_wrong_or_ambiguous_time_of_day_is_named(tmp_path: Path, table: str, message: str) -> None:
+    with pytest.raises(DsimError, match=message):
+        read(tmp_path, table)

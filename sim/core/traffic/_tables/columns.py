@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import re
+from collections.abc import Collection
 from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
@@ -43,9 +44,13 @@ _AMOUNT = re.compile(
 _ALLOWED = "must be a number of at least 0"
 
 
+def names_time(name: str) -> bool:
+    return bool(_TIME_NAME.fullmatch(name))
+
+
 def time_column(frame: pd.DataFrame, path: Path, given: str | None) -> str:
     """Return the column of the times: the given one, the one that is named like it, or the first. Raises: DsimError."""
-    named = [name for name in frame.columns if _TIME_NAME.fullmatch(name)]
+    named = list(filter(names_time, frame.columns))
     if not named and not named_unit_s(frame.columns[0]):
         named = [name for name in frame.columns if _PERIOD_NAME.fullmatch(name)]
     if given is None and len(named) <= 1:
@@ -61,25 +66,25 @@ def has_guessed_unit(frame: pd.DataFrame, column: str, times_s: np.ndarray) -> b
 
     That is so if they rise in steps of 1, and the header names neither a unit nor a time.
     """
-    is_named = _TIME_NAME.fullmatch(column) or named_unit_s(column) or header_unit(column, "duration")
+    is_named = names_time(column) or named_unit_s(column) or header_unit(column, "duration")
     is_small = frame[column].dtype.kind in "iuf" and frame[column].max() < _FIRST_UNIX_TIME_S
     return bool(not is_named and is_small and len(times_s) > 1 and np.diff(times_s).min() == 1.0)
 
 
-def numeric_columns(frame: pd.DataFrame, times: str) -> list[str]:
-    """Return the columns, other than that of the times, that have numbers among their first cells."""
-    return [name for name in frame.columns if name != times and any(map(_AMOUNT.fullmatch, _sample(frame, name)))]
+def numeric_columns(frame: pd.DataFrame, times: Collection[str]) -> list[str]:
+    """Return the columns, other than those of the times, that have numbers among their first cells."""
+    return [name for name in frame.columns if name not in times and any(map(_AMOUNT.fullmatch, _sample(frame, name)))]
 
 
-def matching_columns(frame: pd.DataFrame, path: Path, times: str, pattern: str) -> list[str]:
+def matching_columns(frame: pd.DataFrame, path: Path, times: Collection[str], pattern: str) -> list[str]:
     """Return the column with a name, or those that match it if it has a `*`. Raises: DsimError if there is none."""
-    series = [name for name in frame.columns if name != times]
+    series = [name for name in frame.columns if name not in times]
     if pattern not in series:
         if "*" in pattern and (found := [name for name in series if fnmatchcase(name, pattern.replace("[", "[[]"))]):
             return found
         if len(found := [name for name in series if name.partition("{")[0] == pattern]) == 1:
             return found
-    if (column := pick_column(frame, path, pattern)) == times:
+    if (column := pick_column(frame, path, pattern)) in times:
         raise DsimError(f"{path}: column {column!r} cannot hold both the load and the times; name the times as column")
     return [column]
 

@@ -29,7 +29,7 @@ def table_warning(
     frame: pd.DataFrame, path: Path, times: str, times_s: np.ndarray, used: Collection[str]
 ) -> FileWarning | None:
     """Return a warning if a column that is not `used` seems to hold the load. `times` is the column of `times_s`."""
-    unused = [name for name in numeric_columns(frame, times) if name not in used]
+    unused = [name for name in numeric_columns(frame, [times]) if name not in used]
     suspects = [name for name in unused if stated_meaning(frame, name)]
     gaps_s = np.diff(np.unique(times_s))
     if unused and len(gaps_s) > 1:

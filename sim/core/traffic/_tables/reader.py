@@ -13,6 +13,7 @@ from sim.core.traffic._tables import columns
 from sim.core.traffic._tables.columns import Meaning
 from sim.core.traffic._tables.exports import is_json, load_export, value_error, with_numeric_times
 from sim.core.traffic._tables.rows import JITTER, FileWarning, count_text, order_warnings, usual_period_s
+from sim.core.traffic._tables.split_times import read_split_times
 from sim.core.traffic.clocks import read_timestamps
 
 RateSteps = tuple[np.ndarray, np.ndarray]
@@ -28,9 +29,14 @@ class TableReader:
 
     def __init__(self, path: Path, column: str | None, unit_s: float | None) -> None:
         frame = load_export(path)
-        self._path, self._times = path, columns.time_column(frame, path, column)
-        frame = with_numeric_times(frame, self._times) if is_json(path) else frame
-        times_s = read_timestamps(frame, path, self._times, unit_s, from_zero=True)
+        self._path = path
+        if split := read_split_times(frame, path, column, unit_s):
+            self._time_columns, times_s = split
+        else:
+            column = columns.time_column(frame, path, column)
+            frame = with_numeric_times(frame, column) if is_json(path) else frame
+            self._time_columns, times_s = [column], read_timestamps(frame, path, column, unit_s, from_zero=True)
+        self._times = self._time_columns[-1]
         self.warnings = list(order_warnings(frame, path, times_s))
         order = np.argsort(times_s, kind="stable")
         self._frame, self._times_s = frame.iloc[order], times_s[order] - times_s.min()
@@ -43,7 +49,7 @@ class TableReader:
 
     def stated_load(self) -> tuple[Meaning, str]:
         """Return the meaning and the name of the column with the load, if the file leaves no doubt about them."""
-        names = columns.numeric_columns(self._frame, self._times)
+        names = columns.numeric_columns(self._frame, self._time_columns)
         if len(names) == 1 and (meaning := columns.stated_meaning(self._frame, names[0])):
             return meaning, names[0]
         raise DsimError(
@@ -53,7 +59,7 @@ class TableReader:
 
     def read_load(self, meaning: Meaning, pattern: str, period_s: float | None, per_s: float | None) -> RateSteps:
         """Return the total rate of the columns that match a pattern."""
-        names = columns.matching_columns(self._frame, self._path, self._times, pattern)
+        names = columns.matching_columns(self._frame, self._path, self._time_columns, pattern)
         series = np.array([columns.read_amounts(self._frame, self._path, name, meaning, per_s) for name in names])
         if np.isnan(series).all():
             raise DsimError(f"{self._path}: column {pattern!r} is empty; export a time range that has data")
