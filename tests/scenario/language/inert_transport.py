@@ -58,7 +58,7 @@ PROBING = {
 }
 ALSO = {"rto_max": "defaults.calls.timeout=none;traffic.users.timeout=none;network.across_zones.loss=30%"}
 # The first probe matters if it finds a restarted host, which has lost a request that it had acknowledged.
-ALSO["keep_alive"] = LONGER.replace("host.for=4s", "host.for=20ms")
+ALSO["keep_alive"] = LONGER.replace("host.for=4s", "host.for=20ms").replace("io=300ms", "io=1s")
 PLACE = "network.transport"
 DIALLING = WIRED.replace("TRANSPORT", "{tcp: {max_idle: 0}}").rpartition("  host:")[0]
 RESOLVED = DIALLING + "  x: {at: 800ms, dns_outage: db, for: 1s}\n"
