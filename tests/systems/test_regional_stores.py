@@ -33,6 +33,8 @@ traffic:
 """
 ONE_WAY_S = 0.4
 LOCK = "{lock: {store: data, key: order, lease: 20s, steps: [{io: 1ms}]}}"
+GUARD = "{guard: {resource: ledger, fencing: true}}"
+GUARDED = LOCK.replace("{io: 1ms}", GUARD)
 CACHED = "{cached: {in: data, hits: 50%, steps: [{io: 1ms}]}}"
 PUBLISH = "{publish: data.jobs}"
 USES = {
@@ -88,6 +90,12 @@ def assert_stays_in_its_region(results: sim.Results) -> None:
     for region in ("us", "eu"):
         assert measure(results, "errors", region) == 0.0
         assert measure(results, "p99", region) < ONE_WAY_S
+
+
+def test_a_guard_accepts_the_writes_of_all_regions_under_the_lock_of_one_copy() -> None:
+    step = GUARDED.replace("store: data", "store: data-us")
+    results = simulate(*with_store("etcd", "", step), "network.across_regions.latency=1ms")
+    assert [measure(results, "errors", region) for region in ("us", "eu")] == [0.0, 0.0]
 
 
 def test_every_kind_of_store_is_tested() -> None:
@@ -357,6 +365,9 @@ def test_the_page_counts_the_copies_as_one_part() -> None:
         ([*with_store("sqs"), "services.worker=null"], "write e.g. consume: {data.jobs:"),
         ([*with_store("sqs"), "services.worker={io: 1ms, consume: {data.jobs: {}}}"], "worker runs outside all"),
         ([*OUTBOX, "services.relay.instances={us: 1}"], "no relay reads the rows of data-eu"),
+        (with_store("etcd", "", GUARDED), "got a guard of ledger under the locks of data-us and data-eu"),
+        (with_store("postgres", "", GUARDED.replace("lease: 20s, ", "")), "such as store: data-us"),
+        ([*with_store("etcd", "", GUARD), "services.api.leader_elected={store: data}"], "got a guard of ledger"),
         (["stores.data={per: region, postgres: {}}"], "put per among its keys: {postgres: {per: region}}"),
         (
             ["network=null", "services.api={steps: [{call: data.read}]}", "traffic.users.from=null"],

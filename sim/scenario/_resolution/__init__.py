@@ -32,6 +32,7 @@
 - `freshness`: Check named keys and the steps `read_model` and `purge` against the rest of the scenario.
 - `parts`: Put the parts of a service or store in its place: its shards, or its copies in the regions.
 - `regional_stores`: Replace each store that has `per: region` by an independent copy in each region.
+- `regional_guards`: Refuse a `guard` whose locks come from several copies of a store with `per: region`.
 - `regional_scalers`: Work out the regions of each autoscaler that has `per: region`, and how many instances or nodes
   each starts with.
 - `shards`: Replace each sharded service or store by its shards, and add what routes requests to them and moves their

@@ -50,6 +50,7 @@ from sim.scenario._resolution.faults import fault_targets, resolve_faults
 from sim.scenario._resolution.fields import check_fields
 from sim.scenario._resolution.freshness import check_named_keys, check_purges, resolve_read_models
 from sim.scenario._resolution.plan import check_auto_warmup, check_closed_users, run_plan
+from sim.scenario._resolution.regional_guards import check_regional_guards
 from sim.scenario._resolution.registries import (
     add_kubelets,
     applicable_invariants,
@@ -186,6 +187,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     costs.check(everything, findings)
     check_cached_blocks(callees, everything, sources, findings)
     refills = resolve_refills(callees, everything, faults, findings)
+    check_regional_guards(form, services, shards.copies, findings)
     check_purges(form, services, findings)
     check_named_keys(form, everything, sources, findings)
     check_fields(form, everything, findings)
