@@ -8,9 +8,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from sim.answer._tables.demand import analysed_names
+from sim.answer._tables.demand import ROWS, analysed_names
 from sim.answer._tables.members import calls_at
 from sim.answer._tables.usage import Usage
+from sim.core.names import Endpoint
 from sim.engine.observed._link_usage import COMPONENT, LINK_USAGE
 from sim.engine.observed._more_windows import recorded_total
 from sim.engine.observed.peaks import arrivals_per_window
@@ -41,7 +42,7 @@ def main_holder(
 
     `names` has the short name of each flow.
     """
-    if (station := _station(usage)) is None:
+    if (station := _station(usage) or _station_of_copy(usage)) is None:
         return Holder(demand.main_source, demand.main_share, True) if demand else None
     is_saturated = any(mask.any() for mask in saturated)
     use = _use(usage, station, saturated if is_saturated else usage.windows.grid.masks(usage.windows.whole), MOST_RUNS)
@@ -64,8 +65,9 @@ def mean_wait_s(usage: Usage, demand: Demand | None) -> float:
 def _arrivals(usage: Usage, demand: Demand | None, measured_s: float) -> float:
     family, windows = usage.family, usage.windows
     runs, masks = windows.grid.runs, windows.grid.masks(windows.whole)
-    if family.kind == "link" and (link := _station(usage)):  # the wait is per message
-        return measured_s * sum(share.arrivals_per_s for share in _use(usage, link, masks, MOST_RUNS).by_flow.values())
+    if counted := (_station(usage) if family.kind == "link" else _station_of_copy(usage)):  # per message or call
+        shares = _use(usage, counted, masks, MOST_RUNS).by_flow.values()
+        return measured_s * sum(share.arrivals_per_s for share in shares)
     if family.kind in WITHOUT_USERS:  # the wait is per user request of the traffic classes that need it
         sources = [source.name for source in windows.outline.sources]
         share = demand.traffic_share if demand else float(len(sources) == 1)
@@ -90,6 +92,21 @@ def _use(usage: Usage, station: MeasuredStation, masks: Sequence[np.ndarray], mo
     chosen = [(one, mask) for one, mask in zip(usage.windows.activities, masks, strict=True) if mask.any()][:most_runs]
     weights = [activity.lengths_s * mask for activity, mask in chosen]
     return ResourceUse(station, activities([activity.run for activity, _ in chosen], usage.windows.outline, weights))
+
+
+def _station_of_copy(usage: Usage) -> MeasuredStation | None:
+    """Return a lock or a disk of a store's copy. The calculated demand divides it as if all regions used it."""
+    family, regions = usage.family, usage.windows.outline._regions
+    if not regions:
+        return None
+    if family.kind == "disk" and family.services and regions.copies.issuperset(family.services):
+        members = tuple(usage.members[0])
+        return MeasuredStation(str(family.key), 1.0, math.nan, kind="disk", members=members, services=family.services)
+    store, key = family.key.owner.rpartition(" at ")[2], family.lock_name.removeprefix(ROWS)
+    if family.kind == "lock" and store in regions.copies and key and (handlers := regions.users_of(store, key)):
+        services = tuple(dict.fromkeys([store, *(Endpoint.parse(name).service for name in handlers)]))
+        return MeasuredStation(str(family.key), 1.0, math.nan, kind="lock", members=(key,), services=services)
+    return None
 
 
 def _station(usage: Usage) -> MeasuredStation | None:

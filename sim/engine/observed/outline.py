@@ -15,6 +15,7 @@ import numpy as np
 
 from sim.core.equality import equal_nan
 from sim.core.names import BacklogName, Endpoint, _ShardName
+from sim.engine.observed._regions import RegionOutline, outline_regions
 from sim.engine.observed.amplifiers import (
     CacheOutline,
     ClientCalls,
@@ -237,6 +238,7 @@ class Outline:
     """The (caller, service) pairs with optional calls that add nothing to an answer, such as writes of keys."""
     _copying_shards: frozenset[str] = field(default=frozenset(), compare=False, kw_only=True)
     """The shards that send their data to others during a resharding."""
+    _regions: RegionOutline | None = field(default=None, compare=False, kw_only=True)
 
     def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
         """Restore a pickle. Up to 0.5.0 this class had slots, so its pickles list the values of the fields."""
@@ -331,6 +333,7 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
         _call_cpu_s=_cpu_by_call(model["services"], _calls_by_handler(model["services"]), costed) if costed else {},
         _internal_calls=frozenset((caller, call["service"]) for caller, call in calls if call.get("_is_internal")),
         _copying_shards=_resharded_services(model),
+        _regions=outline_regions(model),
         sites={node["name"]: node.get("site", "") for node in model["nodes"]},
     )
 

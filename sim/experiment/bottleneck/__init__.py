@@ -5,8 +5,8 @@
 `_resources` adds those that processes have named, `_relays` those of outboxes, and `locks` the locks.
 
 `_table` is the table of who holds each resource and who waits for it. It reads the calls in flight (`_activity`), their
-division among a service's endpoints (`_handlers`) and the measurement of each kind of resource (`_occupancy`).
-`_choice` picks the resource that the summary names.
+division among a service's endpoints (`_handlers`) and regions (`_regional_calls`), and the measurement of each kind of
+resource (`_occupancy`). `_choice` picks the resource that the summary names.
 """
 
 from sim.engine.observed.utilization import cores_busy, mean_utilization, utilization_by_run, workers_busy

@@ -17,6 +17,7 @@ from sim.core.names import CallName, Endpoint, _FlowName
 from sim.engine.observed._link_usage import LinkUser, link_users
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Run, Scope
+from sim.experiment.bottleneck._regional_calls import shares_by_region
 from sim.model.steps.transaction import TRANSACTION_ENDPOINT
 
 PROBES = "probes"
@@ -108,7 +109,8 @@ class Activity:
         self.run, self.outline, self.weights = run, outline, weights
         self.lengths_s = window_lengths_s(run)
         self._series: dict[tuple[str, str], CallSeries] = {}
-        self._mixes: dict[str, dict[str, float]] = {}
+        self._mixes: dict[tuple[str, str], dict[str, float]] = {}
+        self._regional_shares: dict[str, dict[str, np.ndarray]] = {}
 
     def mean(self, series: np.ndarray) -> float:
         """Return this run's part of the weighted mean of a series."""
@@ -154,43 +156,70 @@ class Activity:
     def job_flows(self) -> dict[_FlowName, Scope]:
         return {_FlowName.parse(scope.name): scope for scope in self.run.scopes if scope.kind == "flow"}
 
-    def flows_of_calls(self, calls: CallSeries) -> dict[str, float]:
-        """Return the share of each flow in some calls."""
+    def region_of(self, instances: Iterable[str]) -> str:
+        """Return the region in which all of some instances run, or an empty string."""
+        return self.outline._regions.common_region(instances) if self.outline._regions else ""
+
+    def callers_region(self, handler: str, store: str, region: str = "") -> str:
+        """Return the region whose instances of a handler use a store, or its servers in `region`; empty if all do."""
+        if not (regions := self.outline._regions):
+            return ""
+        return region if store in regions.caches else regions.of_callers.get((handler, store), "")
+
+    def shares_in(self, service: str, region: str) -> np.ndarray:
+        """Return the share of each of `calls_to(service)` that was served in a region; 1 if `region` is empty."""
+        calls, regions = self.calls_to(service), self.outline._regions
+        if not (calls and regions and region) or self.region_of(self.outline.service(service).all_instances):
+            return np.ones(len(calls))
+        if service not in self._regional_shares:
+            scopes = [one.scope for one in calls]
+            self._regional_shares[service] = shares_by_region(self.run, regions, self.outline.service(service), scopes)
+        return self._regional_shares[service].get(region, np.zeros(len(calls)))
+
+    def flows_of_calls(self, calls: CallSeries, region: str = "") -> dict[str, float]:
+        """Return the share of each flow in some calls, or in those of them that are served in a region."""
         caller, to = calls.name.caller, calls.name.to
         if caller.probe and caller.client == to.service:  # a store's servers ask each other on behalf of its clients
             requests = [one for one in self.calls_to(to.service) if not one.name.caller.probe]
-            if mix := self._mix_of(requests):
+            if mix := self._mix_of(dict.fromkeys(requests, 1.0), region):
                 return mix
         if caller.probe or calls.scope.kind == "request":
             return {str(_FlowName(PROBES if caller.probe else caller.client, (to,))): 1.0}
         for flow in self.job_flows:
             if to in flow.handlers and flow.origin in (str(caller), "outbox"):
                 return {str(flow): 1.0}
-        mix, traced = self.flows_of_handler(str(caller)), self.run._handler_time_of.get(str(caller))
+        mix = self.flows_of_handler(str(caller), self.callers_region(str(caller), to.service, region))
+        traced = self.run._handler_time_of.get(str(caller))
         factors = {
             name: factor for callee, name, factor in (traced.uneven_calls if traced else ()) if callee == str(to)
         }
         if not factors:
             return mix
-        origins = {flow: _FlowName.origin_of(flow) for flow in mix}
-        return _shares({flow: share * factors.get(origins[flow], 1.0) for flow, share in mix.items()}) or mix
+        # The factors of the calls to a copy already reflect its region, so they apply to the mix of all regions.
+        measured = self.flows_of_handler(str(caller)) if self.callers_region(str(caller), to.service) else mix
+        origins = {flow: _FlowName.origin_of(flow) for flow in measured}
+        uneven = {flow: share * factors[origins[flow]] for flow, share in measured.items() if origins[flow] in factors}
+        return _shares(mix | uneven) or mix
 
-    def flows_of_handler(self, handler: str) -> dict[str, float]:
-        """Return the share of each flow in the requests of an endpoint, or in the items of channel workers. Other
-        work, such as that of a process in the background, is a flow with the handler's name."""
-        if handler not in self._mixes:
-            self._mixes[handler] = {}  # a cycle of calls adds no flow
-            incoming = [one for one in self.calls_to(Endpoint.parse(handler).service) if str(one.name.to) == handler]
+    def flows_of_handler(self, handler: str, region: str = "") -> dict[str, float]:
+        """Return the share of each flow in the requests of an endpoint, or in the items of channel workers, in all
+        regions or in one. Other work, such as that of a process in the background, has the handler's name."""
+        if (key := (handler, region)) not in self._mixes:
+            self._mixes[key] = {}  # a cycle of calls adds no flow
+            service = Endpoint.parse(handler).service
+            served = zip(self.calls_to(service), self.shares_in(service, region).tolist(), strict=True)
+            incoming = {one: share for one, share in served if str(one.name.to) == handler}
             jobs = {str(name): one for name, one in self.job_flows.items() if handler in map(str, name.handlers)}
             of_jobs = _shares({name: scope.total.offered for name, scope in jobs.items()})
-            self._mixes[handler] = self._mix_of(incoming) or of_jobs or {handler: 1.0}
-        return self._mixes[handler]
+            self._mixes[key] = self._mix_of(incoming, region) or of_jobs or {handler: 1.0}
+        return self._mixes[key]
 
-    def _mix_of(self, incoming: Sequence[CallSeries]) -> dict[str, float]:
+    def _mix_of(self, incoming: Mapping[CallSeries, float], region: str) -> dict[str, float]:
+        """Return the share of each flow in some calls, given the share of each that is served in `region`."""
         amounts = defaultdict[str, float](float)
-        for calls in incoming:
-            count = calls.attempts_per_call * (self.mean(calls.started) + TINY * calls.scope.total.offered)
-            for flow, share in self.flows_of_calls(calls).items():
+        for calls, served in incoming.items():
+            count = served * calls.attempts_per_call * (self.mean(calls.started) + TINY * calls.scope.total.offered)
+            for flow, share in self.flows_of_calls(calls, region).items():
                 amounts[flow] += share * count
         return _shares(amounts)
 

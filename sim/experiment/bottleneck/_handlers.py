@@ -24,7 +24,7 @@ class ServiceLoad:
 
     def __init__(self, activity: Activity, name: str) -> None:
         self._activity, self._service = activity, activity.outline.service(name)
-        self.run, self.calls = activity.run, activity.calls_to(name)
+        self.name, self.run, self.calls = name, activity.run, activity.calls_to(name)
 
     def instances_at(self, kind: str, names: Sequence[str]) -> list[str]:
         """Return those of its instances that have one of some names, or run on one of some nodes."""

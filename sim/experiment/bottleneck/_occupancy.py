@@ -11,7 +11,7 @@ from typing import Literal, NamedTuple
 
 import numpy as np
 
-from sim.core.names import BacklogName
+from sim.core.names import BacklogName, Endpoint
 from sim.core.station_kinds import _PROCESS_RESOURCE, resource_kind
 from sim.engine.observed._more_windows import (
     CORES,
@@ -61,13 +61,52 @@ def measure_occupancy(activity: Activity, station: MeasuredStation) -> Occupancy
     return (measure and measure(activity, station)) or _by_requests(activity, station)
 
 
-def _parts(activity: Activity, calls: Sequence[CallSeries], held: np.ndarray, waiting: np.ndarray) -> Iterator[Part]:
-    """Yield the part of each of some calls, given arrays of shape (calls, windows)."""
+def _parts(
+    activity: Activity, calls: Sequence[CallSeries], held: np.ndarray, waiting: np.ndarray, region: str = ""
+) -> Iterator[Part]:
+    """Yield the part of each of some calls that reach a region, given arrays of shape (calls, windows)."""
     for one, own_held, own_waiting in zip(calls, held, waiting, strict=True):
         per_s = one.attempts_per_call * activity.mean(one.started / activity.lengths_s)
-        yield Part(
-            one.handler, activity.flows_of_calls(one), activity.mean(own_held), activity.mean(own_waiting), per_s
-        )
+        flows = activity.flows_of_calls(one, region)
+        yield Part(one.handler, flows, activity.mean(own_held), activity.mean(own_waiting), per_s)
+
+
+def _region(activity: Activity, station: MeasuredStation) -> str:
+    """Return the region of a resource whose instances or nodes are all in one, or an empty string."""
+    if station.kind == "lock":
+        users = {Endpoint.parse(name).service: region for name, region in _users_of_copy(activity, station).items()}
+        regions = {users.get(name, "") for name in station.services[1:]}
+        return regions.pop() if len(regions) == 1 else ""
+    members, services = set(station.members), (one for one in activity.outline.services if one.name in station.services)
+    places = (place for service in services for place in service.all_placed_instances)
+    return activity.region_of(place.name for place in places if place.name in members or place.node in members)
+
+
+def _users_of_copy(activity: Activity, lock: MeasuredStation) -> dict[str, str]:
+    """Return the handlers that take a lock in their own region's copy of a store, each with that region."""
+    if not (regions := activity.outline._regions) or not lock.services:
+        return {}
+    return regions.users_of(lock.services[0], lock.members[0]) or regions.users_of(lock.services[0])
+
+
+def _served_parts(
+    activity: Activity,
+    station: MeasuredStation,
+    loads: Sequence[ServiceLoad],
+    totals: tuple[np.ndarray, np.ndarray],
+    amounts: tuple[np.ndarray, np.ndarray],
+) -> Iterator[Part]:
+    """Divide a resource among the calls that are served in its region. Both pairs are (held, waiting): `totals` is
+    for the resource, and `amounts` has shape (calls, windows) and is for the services' instances in all regions."""
+    region = _region(activity, station)
+    calls = [one for load in loads for one in load.calls]
+    served = np.concatenate([activity.shares_in(load.name, region) for load in loads])
+    if station.kind == "lock" and region:
+        served *= [one.handler in _users_of_copy(activity, station) for one in calls]
+    held, waiting = (total * proportions(each * served[:, None]) for total, each in zip(totals, amounts, strict=True))
+    for part, share in zip(_parts(activity, calls, held, waiting, region), served.tolist(), strict=True):
+        if share > 0.0:
+            yield part._replace(arrivals_per_s=share * part.arrivals_per_s)
 
 
 def _instances_in_use(activity: Activity, services: Sequence[str], present: np.ndarray) -> np.ndarray:
@@ -91,7 +130,7 @@ def _workers(activity: Activity, station: MeasuredStation) -> Occupancy | None:
 
     def parts() -> Iterator[Part]:
         if (load := ServiceLoad(activity, service.name)).calls:
-            yield from _parts(activity, load.calls, held * proportions(load.in_service), waiting * load.queue_shares)
+            yield from _served_parts(activity, station, [load], (held, waiting), (load.in_service, load.queue_shares))
 
     means = map(activity.mean, (capacities * np.ones(len(held)), held, waiting))
     return Occupancy(next(means), next(means), next(means), "sampled", parts)
@@ -183,8 +222,8 @@ def _cores(activity: Activity, station: MeasuredStation) -> Occupancy | None:
 
     def parts() -> Iterator[Part]:
         if loads:
-            shares = proportions(np.concatenate([load.cpu_work for load in loads]))
-            yield from _parts(activity, [one for load in loads for one in load.calls], busy * shares, waiting * shares)
+            work = np.concatenate([load.cpu_work for load in loads])
+            yield from _served_parts(activity, station, loads, (busy, waiting), (work, work))
 
     capacity = cores * _instances_in_use(activity, station.services, present)
     return Occupancy(activity.mean(capacity), activity.mean(busy), activity.mean(waiting), "apportioned", parts)
@@ -276,7 +315,8 @@ def _lock(activity: Activity, station: MeasuredStation) -> Occupancy | None:
         for endpoint, held_s, waited_s, requests in rows:
             per_s = float(activity.weights.sum()) * requests / length_s
             own = held * held_s / all_held_s, waiting * waited_s / all_waited_s
-            yield Part(endpoint, activity.flows_of_handler(endpoint), *own, per_s)
+            region = _users_of_copy(activity, station).get(endpoint, "")
+            yield Part(endpoint, activity.flows_of_handler(endpoint, region), *own, per_s)
 
     return Occupancy(float(activity.weights.sum()), held, waiting, "counted", parts)
 
@@ -335,7 +375,10 @@ def _by_requests(activity: Activity, station: MeasuredStation, calls: Sequence[C
         if kind == "lock" and any(is_session := [one.is_session for one in users]):  # only transactions lock a row
             amounts = amounts * np.array(is_session)[:, None]
         shares = proportions(amounts + TINY * (amounts @ activity.weights)[:, None])
-        yield from _parts(activity, users, held * shares, waiting * shares)
+        if calls:
+            yield from _parts(activity, calls, held * shares, waiting * shares)
+        else:
+            yield from _served_parts(activity, station, loads, (held, waiting), (shares, shares))
 
     return Occupancy(activity.mean(capacity * ones), activity.mean(held), activity.mean(waiting), "apportioned", parts)
 

@@ -111,6 +111,7 @@ def distributed_lock_stations(inputs: StationInputs) -> Iterator[MeasuredStation
             if len(gaps) > 1 and (span_s := gaps[-1].free_s - gaps[0].free_s):
                 free.setdefault(lock, []).append(sum(gap.takes_s for gap in gaps[:-1]) / span_s)
     limits = {limit.name: limit for limit in inputs.computed_limits(only_if_shown=True)}
+    copies = inputs.outline._regions.copies if inputs.outline._regions else frozenset()
     for (store, key), shares in free.items():
         limit = limits.get(_lock_label(key, store))
         endpoints = limit.endpoints if limit else ()
@@ -122,7 +123,7 @@ def distributed_lock_stations(inputs: StationInputs) -> Iterator[MeasuredStation
         if full_at > 0.0:
             rate = min(inputs.load.arrived_per_s(endpoints), full_at)
             yield MeasuredStation(
-                f"lock {key}",
+                f"lock {key} at {store}" if store in copies else f"lock {key}",
                 rate / full_at,
                 rate,
                 kind="lock",
