@@ -9,6 +9,8 @@ import { curve, kept, line, windowAt } from "./curves";
 import { fadeContext, MARGINS, timeScale, visibleTimes } from "./period";
 import { timeSeriesCharts } from "./time-series";
 
+/** The room beside a title for the value at the current time. */
+const READING_REM = 3;
 const FORMATS = {
   count: briefRate,
   share: (value: number) => `${Math.round(100 * value)} %`,
@@ -34,6 +36,14 @@ export function allCharts(root: HTMLElement, page: Page, horizon_s = Infinity, a
   page.on("period", draw);
   page.on("clock", () => followers.map((follow) => follow()));
   new ResizeObserver(() => requestAnimationFrame(draw)).observe(root);
+}
+
+/** Cut off the end of a text that is too wide, and keep all of it as a tooltip. */
+function shorten(text: SVGTextElement, width: number) {
+  const whole = text.textContent ?? "";
+  for (let length = whole.length - 1; length > 0 && text.getComputedTextLength() > width; length--)
+    text.textContent = `${whole.slice(0, length)}…`;
+  if (text.textContent !== whole) svg("title", {}, text, whole);
 }
 
 /** Draw a chart, with the previous state on the same scale. Return the function that moves its time marker. */
@@ -72,7 +82,8 @@ export function drawDesignChart(
     svg("path", { class: name, d }, picture);
   }
 
-  svg("text", { class: "title", y: 1.1 * rem }, picture, title);
+  const heading = svg("text", { class: "title", y: 1.1 * rem }, picture, title) as SVGTextElement;
+  shorten(heading, right - READING_REM * rem);
   for (const value of ticks(limit, isTall ? by : limit)) {
     svg("path", { class: "rule", d: `M${left} ${y(value)}H${right}` }, picture);
     svg("text", { class: "tick end", x: left - 0.5 * rem, y: y(value) + 0.3 * rem }, picture, format(value));
