@@ -207,6 +207,12 @@ def test_a_region_starts_with_at_least_its_min() -> None:
     assert "starts with min: 2 in eu" in "\n".join(map(str, scenario_notes(scenario)))
 
 
+def test_a_plain_number_below_the_min_gets_one_note_on_the_key_that_was_written() -> None:
+    scenario = load("services.api={instances: 3, cores: 1, cpu: 1ms}", HPA, "services.api.autoscale.kubernetes.min=2")
+    (note,) = (text for text in map(str, scenario_notes(scenario)) if "starts with min" in text)
+    assert "instances of api" in note and "min: 2 in each region" in note
+
+
 @pytest.mark.parametrize(
     "overrides, message",
     [

@@ -48,6 +48,9 @@ def _with_counts(form: ScenarioForm, name: str, service: ServiceForm, findings: 
         if most is not None and count > most:
             text = f"got {count} in {region}; must be at most {most}, the max of its autoscaler in each region"
             findings.add(service, ("instances",), text)
+        elif count < least and not service._counts_by_region:  # divided evenly, so no region is above the minimum
+            text = f"its autoscaler starts with min: {least} in each region; remove it, or lower min"
+            findings.record_setting_effect(service, ("instances",), False, text)
         elif count < least:
             text = f"its autoscaler starts with min: {least} in {region}; write more there, or lower min"
             findings.record_setting_effect(service, ("instances",), False, text, part=region)
