@@ -140,3 +140,9 @@ fails without faults:
     rows:
       # This row also has an autoscaler that empties a subset.
       - arrivals=once + autoscale=knative@1.18 + balance=join_shortest_queue + block=mutex + breaker=hystrix@1.5 + call=deadline + client limit=envoy + code=process + eject=grpc + entry=process + fault=memory_pressure + fields=drawn + hedge=envoy + jobs=concurrent + key=uniform + limit=fixed + locality=envoy_weighted + queue=rabbitmq + registry=redis + retry=envoy + rollout=recreate@1.35 + service=liveness_probe + shards=range + step=send + store=redlock + subset=cells + transport=ideal + workload=key_value
+  - reason: >-
+      With an autoscaler in each region, a broadcast goes to more instances than the caller's bulkhead admits at once.
+    smallest: autoscale=kubernetes@1.35 + client limit=resilience4j@2.4 + entry=broadcast + regions=two + scaling=per region
+    remedy: {services: {front: {calls: {api: {limit: {resilience4j@2.4: {concurrent: 100}}}}}}}
+    rows:
+      - arrivals=ramp + autoscale=kubernetes@1.35 + balance=ring_hash + bandwidth=regions + block=transaction + client limit=resilience4j@2.4 + copies=stores + entry=broadcast + fault=loss + limit=codel + proxy=sizes + regions=two + registry=per service + rollout=reshard + scaling=per region + service=concurrency + shards=directory + step=read_model + store=postgres + transport=grpc-go@1.60 + users=latency

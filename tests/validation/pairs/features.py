@@ -8,6 +8,7 @@ A feature is called `dimension=name`. Its fragment in `features.yaml` is a merge
     steps, around       further steps of `api`; a step that contains all of them as `$steps`
     fault               an entry of `failures`
     if_store            further patches, by the kind of the store `s`
+    per_region          `stores` or `autoscaler`: gives `per: region` to all stores, or to the autoscaler of `api`
     needs               features that are added unless the system has another one of their dimension
     excludes            dimensions or features that write the same keys, or with which dsim refuses it
 
@@ -145,6 +146,17 @@ def store_kind(row: Row) -> str:
     return next((kind for one in row if dimension_of(one) == "store" for kind in FRAGMENTS[one]["stores"]["s"]), "")
 
 
+def per_region(tree: dict[str, Any], parts: str) -> dict[str, Any]:
+    """Return the patch that gives `per: region` to the stores or the autoscaler, of whichever kind they are."""
+
+    def patch(part: str | dict[str, Any]) -> dict[str, Any]:
+        return {part if isinstance(part, str) else next(iter(part)): {"per": "region"}}
+
+    if parts == "stores":
+        return {"stores": {name: patch(store) for name, store in tree["stores"].items()}}
+    return {"services": {"api": {"autoscale": patch(tree["services"]["api"]["autoscale"])}}}
+
+
 def patch_for(key: str, value: Any, row: Row) -> dict[str, Any]:
     match key:
         case "api" | "front":
@@ -159,7 +171,7 @@ def patch_for(key: str, value: Any, row: Row) -> dict[str, Any]:
             return {"failures": {"fault": {"at": "5s", "for": "6s"} | value}}
         case "if_store":
             return value.get(store_kind(row), {})
-        case "needs" | "excludes":
+        case "needs" | "excludes" | "per_region":
             return {}
     return {key: value}
 
@@ -173,6 +185,8 @@ def tree_of(features: Iterable[str]) -> dict[str, Any]:
     for fragment in fragments:
         for key, value in fragment.items():
             tree = merged(tree, patch_for(key, value, row))
+    for parts in filter(None, (fragment.get("per_region") for fragment in fragments)):
+        tree = merged(tree, per_region(tree, parts))
     return tree
 
 

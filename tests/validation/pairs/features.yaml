@@ -102,6 +102,22 @@ regions:
     two: {network: &regions {regions: {eu: [a, c], us: [b]}, across_regions: {latency: 5ms}}}
     users: {network: *regions, users: {from: {zone: null, region: {eu: 60%, us: 40%}}}}
 
+copies:
+  features:
+    stores: {per_region: stores, needs: [regions=two, store=postgres]}
+
+scaling:
+  features:
+    per region: {per_region: autoscaler, needs: [regions=two, autoscale=kubernetes@1.35]}
+
+users:
+  features:
+    latency: {users: {latency: 15ms}}
+
+proxy:
+  features:
+    sizes: {front: {forwards_sizes: true}, needs: [bandwidth=calls]}
+
 bandwidth:
   features:
     links: {network: {same_zone: {bandwidth: 1Gbps}, across_zones: {bandwidth: 100Mbps, buffer: 100kB}}, api: &large {request: 40kB, response: 60kB}}
@@ -110,6 +126,7 @@ bandwidth:
     instances: {api: {<<: *large, bandwidth: 100Mbps}}
     calls: {call: {bandwidth: 50Mbps}, users: {bandwidth: 5Mbps}, api: *large}
     unbuffered: {call: {bandwidth: 50Mbps}, api: {<<: *large, buffering: false}}
+    regions: {network: {across_regions: {bandwidth: 100Mbps}}, api: *large, needs: [regions=two]}
     iops: {nodes: {app: {disk: {access: 1ms, throughput: 1GB/s, iops: 3000}}}, steps: [{disk: 3MB}]}
 
 transport:

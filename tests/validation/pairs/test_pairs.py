@@ -34,7 +34,10 @@ WITHOUT_EFFECT: dict[str, tuple[str, ...]] = {
     # These are the defaults, or differ from them only when messages are lost.
     "": ("registry=static", "transport=ideal", "transport=udp", "balance=round_robin"),
     # With one client for each traffic class, these begin at the same server as the default.
-    "entry=direct": ("balance=envoy_round_robin", "balance=haproxy_roundrobin", "balance=nginx_round_robin"),
+    "entry=direct": (
+        *("balance=envoy_round_robin", "balance=haproxy_roundrobin", "balance=nginx_round_robin"),
+        "proxy=sizes",  # the users bypass the proxy, and its other callers have no limit on their bandwidth
+    ),
 }
 """The features that rightly change nothing: anywhere, or in one context."""
 
