@@ -14,6 +14,7 @@
 - `store_users`: Index the users of all stores in one pass, so that resolving a store does not search every service.
 - `fields`: Note the fields of requests that no process takes.
 - `faults`: Resolve `failures` and `chaos` into injected faults with their times and targets.
+- `sources`: Resolve a traffic class into a `Source`: its targets, its location and its call policy.
 - `unplaced_clients`: Let network faults reach the clients of traffic classes without `from`.
 - `versions`: Resolve the new versions of services that rollouts release: their behaviour, and the placement of their
   instances.

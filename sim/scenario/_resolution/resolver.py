@@ -5,13 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from sim.core.traffic import Trace
 from sim.core.traffic.keys import MOST_LABELS
-from sim.core.words import listed
 from sim.kernel.state.codes import LOOP_DEPTH
-from sim.model import Component, Endpoint, Model, ServerConnectionLimits, Service, Source, Target
-from sim.model._regional_copies import in_region
-from sim.model.forms import MistakeError, MistakesError, shares
+from sim.model import Component, Endpoint, Model, ServerConnectionLimits, Service
 from sim.model.forms._sizes import mean_bytes, varying_sizes
 from sim.model.limits import bounded
 from sim.model.steps._body import BodyTransfer
@@ -19,7 +15,7 @@ from sim.model.steps._process import BACKGROUND
 from sim.model.steps.step import Step, max_loop_depth
 from sim.scenario._calls.cached_blocks import check_cached_blocks, resolve_refills
 from sim.scenario._calls.caller_scope import CallerScope, contention_factor, cpu_wait_factor
-from sim.scenario._calls.calls import CallPolicyResolver, iter_calls_with_policies, shared_caches
+from sim.scenario._calls.calls import CallPolicyResolver, iter_calls_with_policies
 from sim.scenario._calls.channels import channel_programs, report_deadlock
 from sim.scenario._calls.cycles import unconditional_call_cycles
 from sim.scenario._calls.elections import leadership_steps, resolve_elections
@@ -35,7 +31,6 @@ from sim.scenario._infrastructure.billing import check_prices, with_billing
 from sim.scenario._infrastructure.network import ZoneSites
 from sim.scenario._infrastructure.placement import Placement
 from sim.scenario._infrastructure.resources import check_clocks, check_disks, check_memory
-from sim.scenario._infrastructure.sites import Sites
 from sim.scenario._infrastructure.user_latency import with_user_latencies
 from sim.scenario._infrastructure.vertices import GraphSites
 from sim.scenario._resolution.clients import check_clients, with_connection_keys
@@ -65,19 +60,18 @@ from sim.scenario._resolution.registries import (
     store_endpoints,
 )
 from sim.scenario._resolution.shards import ShardPlan
+from sim.scenario._resolution.sources import resolve_source
 from sim.scenario._resolution.unplaced_clients import check_unreached_clients, with_reachable_clients
 from sim.scenario._resolution.unused import check_unused_settings
 from sim.scenario._resolution.used_endpoints import used_endpoints
 from sim.scenario._resolution.versions import RolloutResolver
-from sim.scenario._resolution.workloads import resolve_workloads, with_time_for_final_reads, workload_targets
+from sim.scenario._resolution.workloads import resolve_workloads, with_time_for_final_reads
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.processors import requested_cores
 from sim.scenario._sections.service_parts import EndpointParts
 from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
-from sim.scenario._sections.traffic import TrafficForm
 from sim.scenario.analysis._region_shares import fill_region_shares
 from sim.scenario.findings import Findings
-from sim.systems._sharding.maps import request_shares
 from sim.systems._speed_variation import VaryingSpeed
 from sim.systems.scaling import SCALERS, Autoscaling
 
@@ -152,7 +146,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     _check_cycles(form, services, findings)
     load = form.run.load
     sources = tuple(
-        _resolve_source(name, f, load, callees, policies, sites, findings) for name, f in form.traffic.items()
+        resolve_source(name, f, load, callees, policies, sites, findings) for name, f in form.traffic.items()
     )
     sources = tuple(with_upstreams(form, services, source, findings) for source in with_connection_keys(sources))
     added = resolve_registries(form, placement, services, sources, findings)
@@ -402,119 +396,3 @@ def _check_cycles(form: ScenarioForm, services: Iterable[Service], findings: Fin
         findings.add(
             form, ("services", service, "endpoints", endpoint), text, *(("services", name) for name, _ in cycle)
         )
-
-
-def _resolve_source(
-    name: str,
-    form: TrafficForm,
-    load: float,
-    callees: EndpointDirectory,
-    policies: CallPolicyResolver,
-    sites: Sites,
-    findings: Findings,
-) -> Source:
-    if form.workload:
-        targets = workload_targets(form, callees, findings)
-    else:
-        targets = _resolve_targets(form, sites.region_of.get((form.from_ and form.from_.zone) or ""), callees, findings)
-    _check_trace(form, targets, findings)
-    site: str | None = None
-    regions: tuple[tuple[str, float], ...] = ()
-    if form.from_:
-        try:
-            if form.from_.region is None:
-                site = sites.client_site(form.from_)
-            else:
-                regions = sites.regions_of_clients(form.from_)
-        except (MistakeError, MistakesError) as error:
-            findings.add_error(form, error, "from")
-    policy = policies.for_source(name, form, [(target.service, target.endpoint) for target in targets])
-    if policy.filters.get("locality") and form.from_ is None:
-        text = (
-            "these clients have no location, so no server is nearer than another; write from: {zone: a}, or remove it"
-        )
-        findings.record_setting_effect(form, ("locality",), False, text)
-        policy = replace(policy, filters={stage: uses for stage, uses in policy.filters.items() if stage != "locality"})
-    if shared_caches(policy):
-        text = "got shared, which only services can use; write it under calls: of a service"
-        findings.add(form, ("cache",), text)
-    return Source(
-        name=name,
-        arrivals=form.arrivals if load == 1.0 else form.arrivals.scaled(load),
-        keys=form.main_keys,
-        _named_keys=tuple(form.keys.items()),
-        _main_key=form.main_key_name,
-        _has_workload=form.workload is not None,
-        _fields=tuple(form.fields.items()),
-        has_tenants=form.tenants is not None,
-        long_lived=form.long_lived.resolve() if form.long_lived else None,
-        over=form.over,
-        _is_keyed_by_connection=form._is_keyed_by_connection,
-        priorities=form.priority,
-        labels=form.labels,
-        targets=targets,
-        zone=site,
-        regions=regions,
-        policy=policy,
-        slo_latency_s=form.slo.latency if form.slo else None,
-        slo_availability=form.slo.availability if form.slo else None,
-    )
-
-
-def _check_trace(form: TrafficForm, targets: Iterable[Target], findings: Findings) -> None:
-    """Check that a trace of arrivals names only endpoints that are targets of its source."""
-    if isinstance(form.arrivals, Trace) and form.arrivals.endpoints is not None:
-        known = {f"{target.service}.{target.endpoint}" for target in targets}
-        unlisted = [name for name in form.arrivals.endpoint_names if name not in known]
-        if unlisted:
-            text = (
-                f"{form.arrivals.origin} has requests to {unlisted[0]}; must be among {listed(sorted(known)) or 'to:'}"
-            )
-            findings.add(form, ("to",), f"{text}; add it to the mix", ("services",))
-
-
-def _resolve_targets(
-    form: TrafficForm, region: str | None, callees: EndpointDirectory, findings: Findings
-) -> tuple[Target, ...]:
-    """Return the targets of a source, with shares that sum to 1. `region` is that of its zone, if it has one."""
-    try:
-        share = dict(zip(form.to, shares(list(form.to.values())), strict=True))
-    except MistakeError as error:
-        findings.add(form, ("to",), error.text)
-        share = dict.fromkeys(form.to, 0.0)
-    targets: dict[tuple[str, str], Target] = {}
-    for reference in form.to:
-        try:
-            found = _targets_of(in_region(reference, callees.copies, region), share[reference], form, callees)
-        except (MistakeError, MistakesError) as error:
-            findings.add_error(form, error, "to", reference)
-            continue
-        for target in found:
-            if (endpoint := (target.service, target.endpoint)) in targets:
-                findings.add(form, ("to", reference), f"got {'.'.join(endpoint)} a second time; remove one of the two")
-            targets[endpoint] = target
-    return tuple(targets.values())
-
-
-def _targets_of(reference: str, share: float, form: TrafficForm, callees: EndpointDirectory) -> list[Target]:
-    """Return the target of one entry of `to`, or one for each shard. Raises: MistakeError or MistakesError."""
-    name = reference.partition(".")[0]
-    regions = (form.from_ and form.from_.region) or {}
-    if name in callees.copies and regions and regions.keys() <= callees.copies[name].keys():
-        return [
-            replace(target, _region=region)
-            for region, part in regions.items()
-            if part > 0.0
-            for target in _targets_of(in_region(reference, callees.copies, region), share * part, form, callees)
-        ]
-    if name in callees.copies:
-        region, copy = next(iter(callees.copies[name].items()))
-        text = f"got {name}, which has a copy in each region of network.regions, but these clients are not in them"
-        raise MistakeError(f"{text}; write e.g. from: {{region: {region}}}, or name one copy, such as {copy}")
-    if (shard_map := callees.shard_maps.get(name)) is None:
-        return [Target(*callees.resolve_endpoint(reference), share)]
-    if form.long_lived or form.over:
-        text = f"got {name}, whose shards traffic cannot call directly with long-lived connections"
-        raise MistakeError(f"{text}; add a service with the step {{call: {reference}}}, and send the traffic there")
-    weights = zip(shard_map.shards, request_shares(shard_map, form.main_keys).tolist(), strict=True)
-    return [Target(*callees.resolve_endpoint(reference, {name: shard}), share * part, name) for shard, part in weights]
