@@ -187,9 +187,22 @@ def with_delayed_batches(tree: Tree) -> Tree:
     return tree
 
 
+def with_delayed_responses(tree: Tree) -> Tree:
+    """Return a system whose `front` waits briefly before it responds, if all nodes of a zone share one link.
+
+    Its response can otherwise join that link's queue at the same instant as a response of `api`, and a block around
+    the steps of `api` changes which of them comes first.
+    """
+    tree = substitute(tree)
+    if "bandwidth" in tree["network"].get("same_zone", {}):
+        tree["services"]["front"]["endpoints"]["main"].append({"io": "1us"})
+    return tree
+
+
 def differences(first: Tree, second: Tree) -> list[object]:
     one_caller = {"services": {"front": {"instances": 1}}}  # a second one starts its round robin at random
-    one, other = (measurements(run_tree(merged(with_delayed_batches(tree), one_caller))) for tree in (first, second))
+    without_ties = (with_delayed_responses(with_delayed_batches(tree)) for tree in (first, second))
+    one, other = (measurements(run_tree(merged(tree, one_caller))) for tree in without_ties)
     return [(name, one.get(name), other.get(name)) for name in one | other if one.get(name) != other.get(name)]
 
 
