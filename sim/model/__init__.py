@@ -46,7 +46,7 @@ from sim.model.calls import (
     Retry,
 )
 from sim.model.clients import HealthCheck, Ideal, ServerConnectionLimits, Tcp, Transport, Udp
-from sim.model.faults import ChaosDraw, Fault, Once, Renewal, TargetKind, Undo, When, all_of
+from sim.model.faults import ChaosDraw, Fault, Once, Recorded, Renewal, TargetKind, Undo, When, all_of
 from sim.model.links import Link, Network
 from sim.model.machines import (
     Cgroup,
@@ -113,6 +113,7 @@ __all__ = [
     "PluginChoice",
     "Probe",
     "ReadinessProbe",
+    "Recorded",
     "Renewal",
     "ReplicatedLog",
     "Retry",

@@ -33,7 +33,22 @@ class Renewal:
     mttr: Distribution
 
 
-When = Once | Renewal
+@dataclass(frozen=True, slots=True)
+class Recorded:
+    """A fault schedule from a file of outages. Time 0 is the start of the record, which repeats after `length_s`."""
+
+    spans_s: tuple[tuple[float, float], ...]
+    """The outages of one target as [start, end), in order of time and without overlaps. There may be none."""
+    length_s: float
+    independent: Renewal
+    """Independent faults with the same mean frequency and repair times as those of all targets in the file."""
+    is_resampled: bool = False
+    """Whether each simulated week has the outages that began in a random week of the record."""
+    stream: str = ""
+    """The name of the random stream that draws the weeks. Faults from one file share it, and so stay together."""
+
+
+When = Once | Renewal | Recorded
 Undo = Callable[[], object]
 """A function that reverts the effect of a fault."""
 

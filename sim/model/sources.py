@@ -100,6 +100,8 @@ class Source:
     """If the clients have a `latency` of their own: what follows their zone or region in the names of their sites."""
     _from_site: str = ""
     """The zone or vertex that such clients are near to, if any. `zone` is then their own site."""
+    slo_period_s: float | None = None
+    """The period over which `slo_availability` is judged; None for the measured time."""
 
     @property
     def _regions_by_site(self) -> dict[str, str]:

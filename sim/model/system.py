@@ -137,6 +137,8 @@ class Model:
     effects: EffectRules | None = None
     _regional_copies: RegionalCopies = field(default_factory=dict, kw_only=True)
     """The copies that have replaced the stores with `per: region`."""
+    long_run: Literal["auto", "always", "none"] = field(default="auto", kw_only=True)
+    """Whether availability is estimated over months of faults; with `auto`, only if the runs see too few of them."""
 
     @property
     def _consumers(self) -> list[str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import count
+from itertools import count, takewhile
 
 import numpy as np
 
@@ -12,6 +12,8 @@ from sim.core.distributions import draw_many
 from sim.model import Fault, Once, Renewal
 
 DRAWN_AT_ONCE = 64
+BLOCKS = 8
+"""A long series of occurrences is drawn in about this many parts, so that little is drawn in vain."""
 
 
 def fault_episodes(fault: Fault, seed: int, replication: int) -> Iterator[tuple[float, float]]:
@@ -21,8 +23,25 @@ def fault_episodes(fault: Fault, seed: int, replication: int) -> Iterator[tuple[
     if isinstance(when, Once):
         yield when.at_s, float("inf") if when.for_s is None else when.at_s + when.for_s
         return
+    assert isinstance(when, Renewal)
     for block in random_episodes(fault, when, seed, replication):
         yield from map(tuple, block.tolist())
+
+
+def episodes_until(fault: Fault, seed: int, replication: int, until_s: float) -> np.ndarray:
+    """Return the (start, end) of the occurrences that start before `until_s`; shape (occurrences, 2)."""
+    when = fault.when
+    if not isinstance(when, Renewal):
+        episodes = takewhile(lambda episode: episode[0] < until_s, fault_episodes(fault, seed, replication))
+        return np.array(list(episodes)).reshape(-1, 2)
+    expected = until_s / (when.mtbf.mean() + when.mttr.mean())
+    blocks = []
+    for block in random_episodes(fault, when, seed, replication, DRAWN_AT_ONCE + int(expected / BLOCKS)):
+        blocks.append(block)
+        if block[-1, 0] >= until_s:
+            break
+    spans_s: np.ndarray = np.concatenate(blocks)
+    return spans_s[: spans_s[:, 0].searchsorted(until_s)]
 
 
 def random_episodes(

@@ -174,6 +174,8 @@ class SourceOutline:
     """The number of closed-loop users."""
     _is_scheduled: bool = field(default=False, kw_only=True)
     """Whether each request is a job that starts alone, and is judged by its duration (`Source._is_scheduled`)."""
+    slo_period_s: float | None = field(default=None, kw_only=True)
+    """The period over which `slo_availability` is judged; None for the measured time."""
 
     def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
         """Restore a pickle. Up to 0.5.0 this class had slots, so its pickles list the values of the fields."""
@@ -402,6 +404,7 @@ def _source_outline(fields: Mapping[str, Any]) -> SourceOutline:
         tuple(_load_spikes(kind, arrivals)),
         arrivals["users"] if kind == "closed" else 0,
         _is_scheduled=kind == "once" or (kind == "cron" and arrivals["requests"] == 1),
+        slo_period_s=fields.get("slo_period_s"),
     )
 
 

@@ -3534,6 +3534,7 @@ RunFormDict = TypedDict("RunFormDict", {
     "drain": "Duration",
     "duration": "Duration",
     "load": "Number | str",
+    "long_run": "Literal['always', 'auto', 'none']",
     "max_in_flight": "Integer | str",
     "record": "Literal['all', 'none', 'sample'] | RecordForm",
     "replications": "Integer | str",
@@ -3548,6 +3549,7 @@ RunFormVariantDict = TypedDict("RunFormVariantDict", {
     "drain": "Duration | None",
     "duration": "Duration | None",
     "load": "Number | str | None",
+    "long_run": "Literal['always', 'auto', 'none'] | None",
     "max_in_flight": "Integer | str | None",
     "record": "Literal['all', 'none', 'sample'] | RecordFormPatch | None",
     "sampling": "Literal['always', 'auto', 'none'] | None",
@@ -4114,11 +4116,13 @@ SloForm: TypeAlias = "SloFormDict"
 SloFormDict = TypedDict("SloFormDict", {
     "availability": "Number | str",
     "latency": "Duration",
+    "per": "Duration",
 }, total=False)
 SloFormPatch: TypeAlias = "SloFormPatchDict"
 SloFormPatchDict = TypedDict("SloFormPatchDict", {
     "availability": "Number | str | None",
     "latency": "Duration | None",
+    "per": "Duration | None",
 }, total=False)
 Sqs: TypeAlias = "SqsDict"
 SqsDict = TypedDict("SqsDict", {

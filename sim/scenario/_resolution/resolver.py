@@ -221,6 +221,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
         probes=(*added.probes, *(probe for health in checks for probe in health.probes)),
         checks=applicable_invariants(form, services),
         _regional_copies=shards.copies,
+        long_run=form.run.long_run,
     )
     if model._regional_copies and not findings.removed:  # an incomplete model cannot be analysed
         from sim.scenario.analysis._region_shares import fill_region_shares  # a plain run does not load the analysis

@@ -73,6 +73,7 @@ def resolve_source(
         policy=policy,
         slo_latency_s=form.slo.latency if form.slo else None,
         slo_availability=form.slo.availability if form.slo else None,
+        slo_period_s=form.slo.per if form.slo else None,
     )
 
 

@@ -181,6 +181,11 @@ class RunForm(Form):
         "none",
         "auto",
     )
+    long_run: Annotated[Literal["auto", "always", "none"], *choice_field("auto", "always", "none")] = declare_optional(
+        "whether availability is estimated over months of faults; `auto`: if the runs see too few faults or overlaps",
+        "none",
+        "auto",
+    )
 
 
 CHECKS = ("raft", "linearizable", "fencing", "swim", "views")

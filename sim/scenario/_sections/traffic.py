@@ -85,6 +85,7 @@ class SloForm(Form):
     shape = "a mapping such as {latency: 300ms, availability: 99.9%}"
     rules = (
         at_least_one_key_rule("latency", "availability"),
+        {"if": {"required": ["per"]}, "then": {"required": ["availability"]}},
         {"properties": {"availability": {"not": {"pattern": r"^\s*\+?(0*100(\.0*)?|0+(\.0*)?|\.0+)\s*%\s*$"}}}},
     )
 
@@ -94,6 +95,9 @@ class SloForm(Form):
     availability: Probability | None = declare_optional(
         "the share of requests that must succeed within the objective", "99.9%"
     )
+    per: Duration | None = declare_optional(
+        "the period over which the availability is judged", "30d", left_out="the measured time"
+    )
 
     def problems(self) -> Iterator[InputProblem]:
         if self.latency is None and self.availability is None:
@@ -101,6 +105,8 @@ class SloForm(Form):
         if self.availability is not None and not 0.0 < self.availability < 1.0:
             text = f"got {100 * self.availability:g}%; must be above 0% and below 100%, so that some requests may fail"
             yield InputProblem(("availability",), f"{text}; write e.g. availability: 99.9%")
+        if self.per is not None and self.availability is None:
+            yield InputProblem(("per",), "got a period without an availability; write e.g. availability: 99.9%")
 
 
 def _read_mix(value: Any) -> dict[str, Weight]:

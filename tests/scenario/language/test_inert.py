@@ -74,6 +74,8 @@ ELSEWHERE = {
     *(f"ScenarioForm.{key}" for key in ("unknowns", "origins", "recorded", "prices", "design")),
     *(f"DesignForm.{key}" for key in ("choices", "facts", "only")),
     "RunForm.sampling",
+    "RunForm.long_run",
+    "SloForm.per",
     "ScenarioForm.profiles",
     *(f"{form.__name__}.{key}" for form in (ProfileForm, AcceptedForm) for key in fields_by_key(form)),
     "Static.ignore_empty",
