@@ -8,36 +8,28 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.core.distributions.cells import header_unit
 from sim.core.distributions.files import cell_error, load_table, read_quantities
 from sim.core.errors import DsimError
+from sim.core.traffic._dates import (
+    are_dates,
+    are_serial_days,
+    days_to_seconds,
+    possible_date_parses,
+    stated_unit_s,
+    unix_unit_s,
+)
 from sim.core.traffic._time_columns import (
-    DAY_S,
     HOUR_S,
     MINUTE_S,
     compact_clock_times,
     compact_dates,
     name_words,
-    named_unit_s,
     names_calendar,
 )
 
 if TYPE_CHECKING:
     import pandas as pd
 
-_IS_DATE = (
-    r"\s*\[?(?:[0-9]{1,4}[-/.][0-9A-Za-z]{1,9}[-/.][0-9]{2,4}|[0-9]{8}T|[0-9]{1,2}:[0-9]{2}|[A-Za-z]{3,9}\.?,? [0-9]"
-    r"|[0-9]{1,2} [A-Za-z]{3,9} [0-9]{4}|20[0-9]{2}[-/](?:0[1-9]|1[0-2])\s*$|20[0-9]{6} [0-9]{1,2}:)"
-)
-_NUMERIC_DATE = r"([0-9]{1,2})([-/.])([0-9]{1,2})[-/.]([0-9]{4}|[0-9]{2})(?![0-9])[,T]?\s*(.*)"
-_LOG_DATE = r"\[?([0-9]{1,2}/[A-Za-z]{3}/[0-9]{4}):([^\]]*)\]?"
-"""Date format of Apache and nginx access logs: `04/Mar/2024:09:00:01 +0000`."""
-_EPOCHS = ((1e9, 1.0), (1e12, 1e-3), (1e15, 1e-6), (1e18, 1e-9))
-"""For each unit of Unix time: the smallest value taken as a timestamp (the year 2001), and the unit in seconds."""
-_LAST_EPOCH = 4.1
-"""Ratio of the largest accepted Unix time (the year 2099) to the smallest."""
-_SERIAL_DAYS = (36_526, 73_051)
-"""Spreadsheet serial day numbers (days since 1900) of the years 2000 to 2099."""
 _HAS_UNIT = r"[A-DF-Za-df-zµμ:]"
 """Matches a cell that is more than a number, such as `12 ms` or `0:00:12`."""
 
@@ -46,10 +38,10 @@ def read_timestamps(frame: pd.DataFrame, path: Path, column: str, scale: float |
     """Return a column's times in seconds, relative to the first if `from_zero`. `scale` is the unit of bare numbers."""
     given = frame[column]
     lowest = -np.inf if from_zero else 0.0
-    if given.dtype.kind == "M" or (given.dtype.kind in "OTSU" and _are_dates(given)):
+    if given.dtype.kind == "M" or (given.dtype.kind in "OTSU" and are_dates(given)):
         _check_counted_from_zero(path, column, from_zero)
         return _seconds_since_first_date(frame, path, column)
-    unit_s = scale or _stated_unit_s(path, column)
+    unit_s = scale or stated_unit_s(path, column)
     if given.dtype.kind in "OTSU" and given.astype(str).str.contains(_HAS_UNIT).any():
         read = read_quantities(frame, path, column, unit_s, at_least=lowest)
         elapsed_s: np.ndarray = read - read[0] if from_zero else read
@@ -63,9 +55,9 @@ def read_timestamps(frame: pd.DataFrame, path: Path, column: str, scale: float |
     if scale is None and (clock_s := _clock_times_s(frame, path, column, times, unit_s)) is not None:
         return np.asarray(clock_s - clock_s[0]) if from_zero else clock_s
     if scale is None and may_be_absolute:
-        if _are_serial_days(times, is_date=unit_s is None and names_calendar(column)):
-            return _days_to_seconds(times - times[0] if from_zero else times)
-        unit_s = _unix_unit_s(times) or unit_s
+        if are_serial_days(times, is_date=unit_s is None and names_calendar(column)):
+            return days_to_seconds(times - times[0] if from_zero else times)
+        unit_s = unix_unit_s(times) or unit_s
     if unit_s is None and names_calendar(column):
         allowed = "must be a date such as 2026-01-12 or 20260112; for other numbers write their unit, e.g. unit: d"
         raise cell_error(frame, path, column, _first_invalid_date(times, column), allowed)
@@ -103,56 +95,9 @@ def _check_counted_from_zero(path: Path, column: str, from_zero: bool) -> None:
         )
 
 
-def _stated_unit_s(path: Path, column: str) -> float | None:
-    """Return the unit that the header of a column of times names, if any. Here `min` cannot be a minimum."""
-    if unit_s := named_unit_s(column):
-        return unit_s
-    try:
-        return header_unit(column, "duration")
-    except DsimError as error:
-        raise DsimError(f"{path}: {error}") from None
-
-
-def _unix_unit_s(times: np.ndarray) -> float | None:
-    return next((unit for first, unit in _EPOCHS if first <= times.min() <= times.max() < first * _LAST_EPOCH), None)
-
-
 def _first_invalid_date(times: np.ndarray, column: str) -> int:
     """Return the position of the first number with which a column stops being one of dates."""
     return bisect_left(range(times.size), True, key=lambda at: compact_dates(times[: at + 1], column) is None)
-
-
-def _are_dates(given: pd.Series) -> bool:
-    return bool(given.dropna().astype(str).iloc[:20].str.match(_IS_DATE).any())
-
-
-def _are_serial_days(times: np.ndarray, *, is_date: bool) -> bool:
-    """Return whether numbers are spreadsheet serial days of this century rather than seconds.
-
-    Unless the header says that they are dates, they must have more decimals than seconds would, and either span less
-    than 1, or be whole seconds or milliseconds when read as days.
-    """
-    first, last = _SERIAL_DAYS
-    if not (first <= times.min() and times.max() < last):
-        return False
-    if is_date or times.size == 1:
-        return is_date
-    if np.ptp(times) < 1.0:
-        return not _are_whole(times * 1e4, 1e-3)
-    on_a_clock = _are_whole(times * DAY_S, 2e-3) or _are_whole(times * DAY_S * 1e3, 1e-2)
-    return times.size > 2 and on_a_clock and not _are_whole(times * 1e7, 1e-2)
-
-
-def _are_whole(values: np.ndarray, within: float) -> bool:
-    return bool((np.abs(values - np.round(values)) < within).all())
-
-
-def _days_to_seconds(days: np.ndarray) -> np.ndarray:
-    """Convert serial days to seconds. Spreadsheets save about eight decimals (1 ms), so whole seconds are restored."""
-    times_s = days * DAY_S
-    digits = 0 if _are_whole(times_s, 2e-3) else 3
-    rounded: np.ndarray = np.round(times_s, digits)
-    return rounded
 
 
 def _seconds_since_first_date(frame: pd.DataFrame, path: Path, column: str) -> np.ndarray:
@@ -164,9 +109,7 @@ def _seconds_since_first_date(frame: pd.DataFrame, path: Path, column: str) -> n
     if given.dtype.kind == "M":
         readings = [pd.to_datetime(given, utc=True)]
     else:
-        texts = given.astype(str).str.strip().str.replace(_LOG_DATE, r"\1 \2", regex=True)
-        texts = texts.str.replace(r"(?<=:[0-9]{2}),(?=[0-9])", ".", regex=True)
-        readings = _possible_date_parses(texts)
+        readings = possible_date_parses(given)
     found = [_elapsed_seconds(reading) for reading in readings if not reading.isna().any()]
     if not found:
         at = int(np.argmax(readings[0].isna()))
@@ -181,25 +124,3 @@ def _seconds_since_first_date(frame: pd.DataFrame, path: Path, column: str) -> n
 def _elapsed_seconds(moments: pd.Series) -> np.ndarray:
     elapsed: np.ndarray = (moments - moments.iloc[0]).to_numpy("timedelta64[ns]").astype(np.int64) / 1e9
     return elapsed
-
-
-def _possible_date_parses(texts: pd.Series) -> list[pd.Series]:
-    """Return the possible parses of date texts: two if the order of day and month is ambiguous."""
-    import pandas as pd
-
-    if texts.str.match(r"[0-9]{1,2}:").all():
-        texts = "1970-01-01 " + texts
-    parts = texts.str.extract(f"^{_NUMERIC_DATE}$")
-    if parts[0].notna().all():
-        year = parts[3].where(parts[3].str.len() == 4, "20" + parts[3])
-        orders = [(0, 2), (2, 0)] if (parts[1] != ".").all() else [(0, 2)]
-        dates = [year + "-" + parts[month].str.zfill(2) + "-" + parts[day].str.zfill(2) for day, month in orders]
-        return [_parse_dates((day_text + " " + parts[4]).str.strip()) for day_text in dates]
-    parsed = pd.to_datetime(texts, format="ISO8601", utc=True, errors="coerce")
-    return [_parse_dates(texts) if parsed.isna().any() else parsed]
-
-
-def _parse_dates(texts: pd.Series) -> pd.Series:
-    import pandas as pd
-
-    return pd.to_datetime(texts, format="mixed", utc=True, errors="coerce")
