@@ -29,6 +29,7 @@
 - `_scipy`: Substitutes for the parts of SciPy that lie between a scenario and its answer, because a site has no
   SciPy.
 - `_shell`: Write commands that users can paste into their shell.
+- `_spans`: Merge overlapping intervals of time.
 - `_sparse_file`: Zeroed memory that does not count against the commit limit of Windows.
 - `startup`: Settings for the processes that dsim owns: the command line and its workers.
 - `station_kinds`: The kinds of resource (station) that limit throughput, shared by the measured bottleneck and by

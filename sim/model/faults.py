@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, ClassVar, Literal
 
 from sim.core.distributions import Distribution
@@ -46,6 +46,8 @@ class Recorded:
     """Whether each simulated week has the outages that began in a random week of the record."""
     stream: str = ""
     """The name of the random stream that draws the weeks. Faults from one file share it, and so stay together."""
+    origin: str = field(default="", compare=False)
+    """The name of the file."""
 
 
 When = Once | Renewal | Recorded

@@ -23,7 +23,7 @@ from sim.scenario._infrastructure.billing import only_waits
 from sim.scenario._infrastructure.matrix_notes import matrix_notes
 from sim.scenario._profiles.refusals import refused_values
 from sim.scenario._resolution.estimates import ADVICE, estimate_caveats
-from sim.scenario._resolution.load_files import load_file_caveats
+from sim.scenario._resolution.load_files import load_file_caveats, outage_file_caveats
 from sim.scenario._resolution.resolver import DEFAULT_BYTES
 from sim.scenario._resolution.unplaced_clients import unreached_client_caveats
 from sim.scenario._sections.document import ScenarioForm
@@ -54,13 +54,14 @@ def scenario_notes(scenario: Scenario, variants: Sequence[str] = ()) -> tuple[No
 
 
 def _file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Caveat]:
-    """Yield the warnings about traces, rate tables, latency matrices and the link within a zone."""
+    """Yield the warnings about traces, rate tables, outages, latency matrices and the link within a zone."""
     affected: dict[Caveat, list[str]] = {}
     for variant in (variant for variant in variants if variant in scenario.forms):
         model = scenario.models[variant]
         network = scenario.forms[variant].network
         notes = *load_file_caveats(model), *matrix_notes(network, model), *_shared_zone_link_notes(network, model)
         notes += (*_unlinked_provider_notes(network, model), *_unlimited_link_notes(network))
+        notes += tuple(outage_file_caveats(scenario.forms[variant], model))
         notes += tuple(_calls_to_all_regions(scenario.forms[variant], model))
         notes += tuple(retries_without_a_server(scenario.forms[variant], model))
         notes += tuple(unreached_client_caveats(scenario.forms[variant], model))

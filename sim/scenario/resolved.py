@@ -7,6 +7,7 @@ polymorphic value is a mapping from its kind to its fields: `{"exponential": {"m
 
 from __future__ import annotations
 
+import hashlib
 import math
 import re
 from dataclasses import fields, is_dataclass
@@ -17,7 +18,7 @@ import numpy as np
 import yaml
 
 from sim.core.parameters import Parameterized
-from sim.model import Component, EventLoop, Fault, Goroutines, Link, Model, Network, Once, Renewal, Threads
+from sim.model import Component, EventLoop, Fault, Goroutines, Link, Model, Network, Once, Recorded, Renewal, Threads
 from sim.model.steps.step import Step
 
 KINDS: tuple[type, ...] = (Threads, EventLoop, Goroutines, Step, Once, Renewal, Fault, Component)
@@ -26,6 +27,7 @@ place."""
 PLAIN = frozenset({str, bool, int, float, type(None)})
 SECONDS = ("quantity", "duration", "list[quantity]")
 """The kinds of parameters that are durations in a scenario."""
+MOST_SPANS_LISTED = 5
 
 
 class _Dumper(yaml.SafeDumper):
@@ -63,6 +65,8 @@ def _to_plain_data(value: Any) -> Any:
             return value.tolist()
         case Parameterized():
             return _plain_parameterized(value)
+        case Recorded():
+            return _plain_recorded(value)
         case Network():  # pairs of sites do not fit a plain key: a list of links
             links = [{"from": sender, "to": to, **_plain_link(link)} for (sender, to), link in value.links.items()]
             same_node, sites = _to_plain_data(value.same_node), _to_plain_data(value.sites)
@@ -85,6 +89,16 @@ def _plain_link(link: Link) -> dict[str, Any]:
         # Rounding keeps saved models independent of the last bits of the platform's mathematical functions.
         written[name] = float(f"{mean_s:.12g}") if math.isfinite(mean_s) else None
     return written
+
+
+def _plain_recorded(schedule: Recorded) -> dict[str, Any]:
+    """Export recorded outages as their count and hash. They are also listed if they are few."""
+    written = {name: _to_plain_data(getattr(schedule, name)) for name in _field_names(Recorded) if name != "spans_s"}
+    spans_s = np.array(schedule.spans_s, dtype="<f8")
+    written |= {"spans_s_count": len(spans_s), "digest": hashlib.blake2b(spans_s.tobytes(), digest_size=16).hexdigest()}
+    if len(spans_s) <= MOST_SPANS_LISTED:
+        written["spans_s"] = spans_s.tolist()
+    return {"recorded": written}
 
 
 def _plain_parameterized(value: Parameterized) -> dict[str, Any]:

@@ -40,15 +40,16 @@ def _read_row(line: str, where: str) -> dict[str, object]:
     try:
         value = json.loads(line.strip())
         if isinstance(value, dict):
-            return dict(_flatten(value))
+            return dict(flatten(value))
     except (ValueError, RecursionError):
         raise DsimError(f"{where} is not valid JSON; {allowed}") from None
     raise DsimError(f"{where} is not an object; {allowed}")
 
 
-def _flatten(members: Mapping[str, object], prefix: str = "") -> Iterator[tuple[str, object]]:
+def flatten(members: Mapping[str, object], prefix: str = "") -> Iterator[tuple[str, object]]:
+    """Yield the members of an object, with names such as `usage.tokens` for those of nested objects."""
     for key, value in members.items():
         if isinstance(value, dict):
-            yield from _flatten(value, f"{prefix}{key}.")
+            yield from flatten(value, f"{prefix}{key}.")
         else:
             yield prefix + key, value

@@ -145,8 +145,15 @@ def line_hint(frame: pd.DataFrame, path: Path, at: int) -> str:
         return f"; see line {frame.index[at]}"
     layout: TableLayout | None = frame.attrs.get("layout")
     lines = row_line_numbers(path, layout) if layout else []
-    row = int(frame.index[at]) if layout else 0
+    row = int(frame.index[at]) + _continued_lines(frame.iloc[:at]) if layout else 0
     return f"; see line {lines[row]}" if row < len(lines) else ""
+
+
+def _continued_lines(frame: pd.DataFrame) -> int:
+    """Return the number of lines that continue a quoted cell and are not empty."""
+    text_columns = (column for _, column in frame.items() if column.dtype.kind in "OTSU")
+    cells = (cell for column in text_columns for cell in column if isinstance(cell, str) and "\n" in cell)
+    return sum(1 for cell in cells for line in f'{cell}"'.split("\n")[1:] if line.strip())
 
 
 def _check_range(values: np.ndarray, frame: pd.DataFrame, path: Path, column: str, at_least: float) -> np.ndarray:

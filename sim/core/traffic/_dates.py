@@ -27,6 +27,8 @@ _EPOCHS = ((1e9, 1.0), (1e12, 1e-3), (1e15, 1e-6), (1e18, 1e-9))
 """For each unit of Unix time: the smallest value taken as a timestamp (the year 2001), and the unit in seconds."""
 _LAST_EPOCH = 4.1
 """Ratio of the largest accepted Unix time (the year 2099) to the smallest."""
+HAS_UNIT = r"[A-DF-Za-df-zµμ:]"
+"""Matches a cell that is more than a number, such as `12 ms` or `0:00:12`."""
 _SERIAL_DAYS = (36_526, 73_051)
 """Spreadsheet serial day numbers (days since 1900) of the years 2000 to 2099."""
 

@@ -11,11 +11,12 @@ if TYPE_CHECKING:
     import pandas as pd
 
 MINUTE_S, HOUR_S, DAY_S = 60.0, 3600.0, 86_400.0
+WEEK_S = 7 * DAY_S
 _UNITS_S = {
     "minute|minutes|min|mins": MINUTE_S,
     "hour|hours|hr|hrs": HOUR_S,
     "day|days|weekday": DAY_S,
-    "week|weeks": 7 * DAY_S,
+    "week|weeks": WEEK_S,
     "second|seconds|sec|secs": 1.0,
     "millisecond|milliseconds|millis|msec|ms": 1e-3,
     "microsecond|microseconds|micros|usec": 1e-6,

@@ -11,6 +11,7 @@ import numpy as np
 from sim.core.distributions.files import cell_error, load_table, read_quantities
 from sim.core.errors import DsimError
 from sim.core.traffic._dates import (
+    HAS_UNIT,
     are_dates,
     are_serial_days,
     days_to_seconds,
@@ -30,9 +31,6 @@ from sim.core.traffic._time_columns import (
 if TYPE_CHECKING:
     import pandas as pd
 
-_HAS_UNIT = r"[A-DF-Za-df-zµμ:]"
-"""Matches a cell that is more than a number, such as `12 ms` or `0:00:12`."""
-
 
 def read_timestamps(frame: pd.DataFrame, path: Path, column: str, scale: float | None, from_zero: bool) -> np.ndarray:
     """Return a column's times in seconds, relative to the first if `from_zero`. `scale` is the unit of bare numbers."""
@@ -42,7 +40,7 @@ def read_timestamps(frame: pd.DataFrame, path: Path, column: str, scale: float |
         _check_counted_from_zero(path, column, from_zero)
         return _seconds_since_first_date(frame, path, column)
     unit_s = scale or stated_unit_s(path, column)
-    if given.dtype.kind in "OTSU" and given.astype(str).str.contains(_HAS_UNIT).any():
+    if given.dtype.kind in "OTSU" and given.astype(str).str.contains(HAS_UNIT).any():
         read = read_quantities(frame, path, column, unit_s, at_least=lowest)
         elapsed_s: np.ndarray = read - read[0] if from_zero else read
         return elapsed_s

@@ -9,7 +9,8 @@ import numpy as np
 
 from sim.core.compiled.draws import stream_key
 from sim.core.distributions import draw_many
-from sim.model import Fault, Once, Renewal
+from sim.engine._lifecycle.recorded_episodes import recorded_episodes, recorded_episodes_until
+from sim.model import Fault, Once, Recorded, Renewal
 
 DRAWN_AT_ONCE = 64
 BLOCKS = 8
@@ -23,7 +24,9 @@ def fault_episodes(fault: Fault, seed: int, replication: int) -> Iterator[tuple[
     if isinstance(when, Once):
         yield when.at_s, float("inf") if when.for_s is None else when.at_s + when.for_s
         return
-    assert isinstance(when, Renewal)
+    if isinstance(when, Recorded):
+        yield from recorded_episodes(when, seed, replication)
+        return
     for block in random_episodes(fault, when, seed, replication):
         yield from map(tuple, block.tolist())
 
@@ -31,6 +34,8 @@ def fault_episodes(fault: Fault, seed: int, replication: int) -> Iterator[tuple[
 def episodes_until(fault: Fault, seed: int, replication: int, until_s: float) -> np.ndarray:
     """Return the (start, end) of the occurrences that start before `until_s`; shape (occurrences, 2)."""
     when = fault.when
+    if isinstance(when, Recorded):
+        return recorded_episodes_until(when, seed, replication, until_s)
     if not isinstance(when, Renewal):
         episodes = takewhile(lambda episode: episode[0] < until_s, fault_episodes(fault, seed, replication))
         return np.array(list(episodes)).reshape(-1, 2)

@@ -514,7 +514,7 @@ def _placed_names(found: Iterable[Mapping[str, Any]]) -> tuple[PlacedName, ...]:
 
 def _fault_outline(kind: str, fields: Mapping[str, Any]) -> FaultOutline:
     takes_down = tuple((kind, name) for kind, name in fields["takes_down"])
-    at_random = "renewal" in fields["when"]
+    at_random = "renewal" in fields["when"] or "recorded" in fields["when"]
     target = fields["target_kind"], fields["target"]
     return FaultOutline(fields["name"], fields["cause"], fields["condition"], target, takes_down, at_random, kind)
 

@@ -11,7 +11,7 @@ from abc import ABC, abstractmethod
 from sim.scenario._builder.arguments import UNCHANGED, given_keys
 
 if TYPE_CHECKING:
-    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, DesignForm, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureErrorsDict, FailureReplicaLagDict, FaultPatch, Filters, FromForm, Group, GroupNodeDict, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MessageSize, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, ProfileForm, ProfileFormPatch, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RolloutReshardDict, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, Sharding, SloForm, Step, Stick, StorePatch, Strategy, Subset, SwitchForm, SystemOriginsEntryDict, SystemUnknownsEntryDict, TargetName, Targets, TargetsDict, TrafficFormPatch, Transport, UserCode, WorkersForm, Workload
+    from sim.scenario._builder.types import Arrivals, Balance, Breaker, Cache, CallForm, CallPolicyForm, Cgroup, ChannelForm, ChaosForm, ChaosFormPatch, Claim, DefaultsForm, DefaultsFormPatch, DesignForm, Distribution, Duration, EffectsForm, EffectsFormPatch, Eject, ElectedForm, Endpoint, FailureErrorsDict, FailureReplicaLagDict, FaultPatch, Filters, FromForm, Group, GroupNodeDict, Health, Hedge, Instances, Integer, Keys, Limit, Limits, LinkNameForm, Locality, LongLivedForm, MessageSize, MirrorForm, NetworkForm, NetworkFormPatch, Nodes, NodesAutoscaleDict, NodesClockDict, NodesDiskDict, Number, OneWayForm, OutagesForm, PoolFormPatch, PricesForm, PricesFormPatch, Process, ProfileForm, ProfileFormPatch, RecordedForm, Registry, RegistryPatch, Retry, RolloutFormPatch, RolloutReshardDict, RunForm, RunFormVariant, Scaler, Scheduler, ServiceBatchDict, ServiceConcurrencyDict, ServiceConsumeEntryDict, ServiceCoreContentionDict, ServiceDisruptionBudgetDict, ServiceFormPatch, ServiceLivenessProbeDict, ServiceMemoryDict, ServiceReadinessProbeDict, ServiceSchedulerDict, ServiceSlowdownItemDict, ServiceSpeedVariationDict, ServiceStartDict, ServiceStopDict, Sharding, SloForm, Step, Stick, StorePatch, Strategy, Subset, SwitchForm, SystemOriginsEntryDict, SystemUnknownsEntryDict, TargetName, Targets, TargetsDict, TrafficFormPatch, Transport, UserCode, WorkersForm, Workload
 
 
 class SystemMethods(ABC):
@@ -341,6 +341,7 @@ class SystemMethods(ABC):
         for_: Duration | None = None,
         mtbf: Distribution | None = None,
         mttr: Distribution | None = None,
+        outages: OutagesForm | None = None,
         duplicate: Number | str | None = None,
         within: Duration | None = None,
         reorder: Number | str | None = None,
@@ -393,6 +394,7 @@ class SystemMethods(ABC):
             for_: how long it lasts; in YAML e.g. `20s`
             mtbf: the time from the end of one episode to the next; a plain time is the mean of an exponential distribution; in YAML e.g. `exponential(10min)`
             mttr: how long an episode lasts: a constant time, or a distribution; in YAML e.g. `exponential(30s)`
+            outages: a file of recorded outages, instead of `mtbf` and `mttr`; in YAML e.g. `outages.csv`
             duplicate: each is delivered a second time with this probability; in YAML e.g. `5%`
             within: the longest delay; in YAML e.g. `100ms`
             reorder: each is held back with this probability, so that later ones overtake it; in YAML e.g. `5%`

@@ -1705,6 +1705,7 @@ FaultPatchDict = TypedDict("FaultPatchDict", {
     "mtbf": "DistributionPatch | None",
     "mttr": "DistributionPatch | None",
     "outage": "FaultPatchErrorsDict | Sequence[FailureErrorsDict] | None",
+    "outages": "OutagesFormPatch | None",
     "partition": "Sequence[Group] | OneWayFormPatch | NodesPatchNodeDict | None",
     "pause": "TargetsPatch | None",
     "reorder": "Number | str | None",
@@ -2868,6 +2869,42 @@ OptionFormDict = TypedDict("OptionFormDict", {
     "steps": "Sequence[Step]",
     "weight": "Number | str",
 }, total=False)
+OutagesForm: TypeAlias = "str | OutagesFormMapping"
+OutagesFormMapping: TypeAlias = "OutagesFormMappingDict"
+OutagesFormMappingDict = TypedDict("OutagesFormMappingDict", {
+    "duration": "str | Sequence[str]",
+    "end": "str | Sequence[str]",
+    "end_event": "str | Number | bool | Sequence[str | Number | bool]",
+    "event": "str | Sequence[str]",
+    "file": "str | Sequence[str] | Path",
+    "from": "str | Number",
+    "length": "Duration",
+    "resample": "bool | str",
+    "start": "str | Sequence[str]",
+    "start_event": "str | Number | bool | Sequence[str | Number | bool]",
+    "target": "str | Sequence[str]",
+    "time": "str | Sequence[str]",
+    "unit": "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs']",
+    "where": "Mapping[Any, str | Number | bool | Sequence[str | Number | bool] | Mapping[Any, Any]]",
+}, total=False)
+OutagesFormMappingPatch: TypeAlias = "OutagesFormMappingPatchDict"
+OutagesFormMappingPatchDict = TypedDict("OutagesFormMappingPatchDict", {
+    "duration": "str | Sequence[str] | None",
+    "end": "str | Sequence[str] | None",
+    "end_event": "str | Number | bool | Sequence[str | Number | bool] | None",
+    "event": "str | Sequence[str] | None",
+    "file": "str | Sequence[str] | None | Path",
+    "from": "str | Number | None",
+    "length": "Duration | None",
+    "resample": "bool | str | None",
+    "start": "str | Sequence[str] | None",
+    "start_event": "str | Number | bool | Sequence[str | Number | bool] | None",
+    "target": "str | Sequence[str] | None",
+    "time": "str | Sequence[str] | None",
+    "unit": "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs'] | None",
+    "where": "Mapping[Any, str | Number | bool | Sequence[str | Number | bool] | Mapping[Any, Any] | None] | None",
+}, total=False)
+OutagesFormPatch: TypeAlias = "str | OutagesFormMappingPatch"
 OutboxForm: TypeAlias = "OutboxFormDict"
 OutboxFormDict = TypedDict("OutboxFormDict", {
     "outbox": "str",

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from sim.core.units import format_duration
-from sim.model import ChaosDraw, Fault, Network, Once, Renewal, RunPlan, Service, Source, Tcp
-from sim.model.forms import MistakeError, MistakesError
+from sim.model import ChaosDraw, Fault, Network, Once, Recorded, Renewal, RunPlan, Service, Source, Tcp
+from sim.model.forms import MistakeError, MistakesError, inside
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario._calls.calls import iter_calls_with_policies
 from sim.scenario._infrastructure.placement import Placement
@@ -21,8 +22,9 @@ from sim.scenario.findings import Findings
 from sim.systems.failures import FaultForm, Together
 from sim.systems.failures.chaos import NO_TARGET, ChaosForm, GeneratedFault
 from sim.systems.failures.clock_jump import ClockJump
-from sim.systems.failures.form import ResolvedFault, TargetsForm
+from sim.systems.failures.form import RandomFaultForm, ResolvedFault, TargetsForm
 from sim.systems.failures.impairment import Impairment
+from sim.systems.failures.leader import AtLeader
 from sim.systems.failures.links import LinkFault
 from sim.systems.failures.overlaps import DowntimeSchedule, faults_hidden_by_overlap
 from sim.systems.failures.system import FaultTargetIndex
@@ -141,11 +143,12 @@ def _resolve_failure(
     """Resolve one entry of `failures` to its targets, and validate it against the run."""
     _check_episodes(failure, run, findings)
     try:
-        strikes = failure.strikes(name, system)
+        strikes = _with_recorded_outages(failure, failure.strikes(name, system))
     except (MistakeError, MistakesError) as error:
         if findings.can_judge(*failure.needs):
             findings.add_error(failure, error)
         return []
+    _check_recorded_episodes(failure, strikes, run, findings)
     if isinstance(failure, TargetsForm) and failure.common_cause is not None:
         is_shared = any(isinstance(strike.fault, Together) for strike in strikes)
         text = f"there is only one target; write {failure.kind}: as a list, or remove it"
@@ -157,6 +160,24 @@ def _resolve_failure(
     return strikes
 
 
+def _with_recorded_outages(failure: FaultForm, strikes: list[ResolvedFault]) -> list[ResolvedFault]:
+    """Give each target its own outages, if the entry has a file of them. Raises MistakesError."""
+    if not isinstance(failure, RandomFaultForm) or failure.outages is None or not strikes:
+        return strikes
+    with inside("outages"):
+        schedules = failure.outages.schedules([strike.fault.target for strike in strikes])
+    return [
+        strike._replace(fault=_with_schedule(strike.fault, when))
+        for strike, when in zip(strikes, schedules, strict=True)
+    ]
+
+
+def _with_schedule(fault: Fault, when: Recorded) -> Fault:
+    if isinstance(fault, AtLeader) and fault.part is not None:
+        return replace(fault, when=when, part=replace(fault.part, when=when))
+    return replace(fault, when=when)
+
+
 def _starts_after_run_ends(fault: Fault, run: RunPlan) -> bool:
     return isinstance(fault.when, Once) and fault.when.at_s >= run.duration_s
 
@@ -164,7 +185,18 @@ def _starts_after_run_ends(fault: Fault, run: RunPlan) -> bool:
 def _check_episodes(failure: FaultForm, run: RunPlan, findings: Findings) -> None:
     when = failure.when
     if isinstance(when, Renewal):
-        episodes = run.duration_s / (when.mtbf.mean() + when.mttr.mean())
-        if episodes > MAX_EPISODES:
-            text = f"makes about {episodes:,.0f} episodes in a run of {format_duration(run.duration_s)}"
-            findings.add(failure, ("mtbf",), f"{text}; must make at most {MAX_EPISODES:,}", ("run", "duration"))
+        _limit_episodes(failure, "mtbf", run.duration_s / (when.mtbf.mean() + when.mttr.mean()), run, findings)
+
+
+def _check_recorded_episodes(
+    failure: FaultForm, strikes: Sequence[ResolvedFault], run: RunPlan, findings: Findings
+) -> None:
+    schedules = [strike.fault.when for strike in strikes]
+    rates_per_s = [len(when.spans_s) / when.length_s for when in schedules if isinstance(when, Recorded)]
+    _limit_episodes(failure, "outages", run.duration_s * max(rates_per_s, default=0.0), run, findings)
+
+
+def _limit_episodes(failure: FaultForm, key: str, episodes: float, run: RunPlan, findings: Findings) -> None:
+    if episodes > MAX_EPISODES:
+        text = f"makes about {episodes:,.0f} episodes in a run of {format_duration(run.duration_s)}"
+        findings.add(failure, (key,), f"{text}; must make at most {MAX_EPISODES:,}", ("run", "duration"))

@@ -1,4 +1,4 @@
-"""Warnings about the files from which a scenario's load comes."""
+"""Warnings about the files from which a scenario's load and outages come."""
 
 from __future__ import annotations
 
@@ -8,7 +8,9 @@ from sim.core.numbers import format_configured_duration, format_rate
 from sim.core.traffic import Trace
 from sim.core.traffic._tables.rate_table import RateTable
 from sim.model import Model
+from sim.scenario._sections.document import ScenarioForm
 from sim.scenario.notes import Caveat
+from sim.systems.failures.form import RandomFaultForm
 
 IDLE_SHARE = 0.01
 """The share of a run that may lie after the end of a rate table without a warning."""
@@ -23,6 +25,17 @@ def load_file_caveats(model: Model) -> Iterator[Caveat]:
             yield from (Caveat(text, "", advice) for text, advice in source.arrivals.warnings)
         if isinstance(source.arrivals, RateTable):
             yield from _coverage_caveats(source.name, source.arrivals, model.run.duration_s)
+
+
+def outage_file_caveats(form: ScenarioForm, model: Model) -> Iterator[Caveat]:
+    """Yield the warnings about the files of outages."""
+    for failure in form.failures.values():
+        if not isinstance(failure, RandomFaultForm) or (record := failure.outages) is None:
+            continue
+        yield from (Caveat(text, "", advice) for text, advice in record.warnings)
+        if record.length_s < model.run.duration_s and not (record.is_length_given or record.is_resampled):
+            text = f"the outages in {record.origin} repeat every {format_configured_duration(record.length_s)}"
+            yield Caveat(text, "", "If the record covers a longer time, write that as its length")
 
 
 def _coverage_caveats(source: str, table: RateTable, duration_s: float) -> Iterator[Caveat]:

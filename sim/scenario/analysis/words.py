@@ -14,7 +14,7 @@ from sim.core.numbers import format_rate as format_rate
 from sim.core.station_kinds import STATION_KINDS, resource_kind
 from sim.core.units import format_duration
 from sim.core.words import listed, truncate_names
-from sim.model import Renewal, When
+from sim.model import Recorded, Renewal, When
 
 MAX_NAMES, MAX_PARTS = 3, 4
 CAPACITIES = {name: kind.capacity for name, kind in STATION_KINDS.items()}
@@ -50,6 +50,11 @@ def _collapse_numbered_names(names: Sequence[str]) -> Sequence[str]:
 
 def describe_schedule(schedule: When) -> str:
     """Describe a schedule, as in `at 40s for 20s` or `at random: after 10min, for 30s, on average`."""
+    if isinstance(schedule, Recorded):
+        length, means = format_duration(schedule.length_s, 3), schedule.independent
+        order = f"in random weeks of its {length}" if schedule.is_resampled else f"repeated every {length}"
+        after, lasts = format_duration(means.mtbf.mean(), 3), format_duration(means.mttr.mean(), 3)
+        return f"as recorded in {schedule.origin or 'a file'}, {order}: after {after}, for {lasts}, on average"
     if isinstance(schedule, Renewal):
         after_s, for_s = schedule.mtbf.mean(), schedule.mttr.mean()
         if isinstance(schedule.mtbf, Constant) and isinstance(schedule.mttr, Constant):

@@ -30,6 +30,7 @@ from sim.model.forms.fields import (
     require,
 )
 from sim.model.forms.schemas import Rules, any_of, at_least_one_key_rule, exactly_one_key_set_rule, shared_schema
+from sim.systems.failures._outages.reader import OutagesField
 from sim.systems.failures._roles import missing_role_reason
 from sim.systems.failures.common_cause import split_common_cause
 from sim.systems.failures.leader import AtLeader
@@ -104,9 +105,11 @@ class FaultForm(Form, ABC):
 
 
 class RandomFaultForm(FaultForm):
-    """Form of a fault that occurs on a schedule (`at`) or at random (`mtbf` and `mttr`)."""
+    """Form of a fault that occurs on a schedule (`at`), at random (`mtbf` and `mttr`), or as recorded (`outages`)."""
 
-    rules: ClassVar[Rules] = (exactly_one_key_set_rule((("at",), ("for",)), (("mtbf", "mttr"), ())),)
+    rules: ClassVar[Rules] = (
+        exactly_one_key_set_rule((("at",), ("for",)), (("mtbf", "mttr"), ()), (("outages",), ())),
+    )
 
     mtbf: MeanInterval | None = declare_optional(
         "the time from the end of one episode to the next; a plain time is the mean of an exponential distribution",
@@ -115,8 +118,23 @@ class RandomFaultForm(FaultForm):
     mttr: PositiveDistribution | None = declare_optional(
         "how long an episode lasts: a constant time, or a distribution", "exponential(30s)"
     )
+    outages: OutagesField | None = declare_optional(
+        "a file of recorded outages, instead of `mtbf` and `mttr`", "outages.csv"
+    )
 
     def problems(self) -> Iterator[InputProblem]:
+        yield from self._timing_problems() if self.outages is None else self._conflicts_with_outages()
+        if self.some_of and not self.model_fields_set.intersection(self.some_of):
+            examples = ", or ".join(f"{key}: {example_value(type(self), key)}" for key in self.some_of)
+            yield InputProblem((), f"the key {listed(self.some_of, 'or')} is missing; write e.g. {examples}")
+
+    def _conflicts_with_outages(self) -> Iterator[InputProblem]:
+        for key, value in (("at", self.at), ("for", self.for_), ("mtbf", self.mtbf), ("mttr", self.mttr)):
+            if value is not None:
+                text = f"got {key} with outages; must be one of the two, since the file gives the times; remove {key}"
+                yield InputProblem((key,), text)
+
+    def _timing_problems(self) -> Iterator[InputProblem]:
         random = listed(key for key in ("mtbf", "mttr") if key in self.model_fields_set)
         if not random and self.at is None:
             distributions = "mtbf: exponential(10min) and mttr: exponential(30s)"
@@ -129,14 +147,13 @@ class RandomFaultForm(FaultForm):
             yield InputProblem(
                 (), f"the key {key} is missing beside {random}; write e.g. {key}: {example_value(type(self), key)}"
             )
-        if self.some_of and not self.model_fields_set.intersection(self.some_of):
-            examples = ", or ".join(f"{key}: {example_value(type(self), key)}" for key in self.some_of)
-            yield InputProblem((), f"the key {listed(self.some_of, 'or')} is missing; write e.g. {examples}")
 
     @property
     def when(self) -> When:
         if self.at is not None:
             return Once(self.at, self.for_)
+        if self.outages is not None:
+            return self.outages.placeholder
         assert self.mtbf is not None
         assert self.mttr is not None
         return Renewal(self.mtbf, self.mttr)
@@ -157,6 +174,12 @@ class TargetsForm(RandomFaultForm):
     def problems(self) -> Iterator[InputProblem]:
         yield from super().problems()
         if self.common_cause is None:
+            return
+        if self.outages is not None:
+            text = (
+                "got common_cause with outages; must be one of the two, since the file says which targets fail together"
+            )
+            yield InputProblem(("common_cause",), f"{text}; remove common_cause")
             return
         text = ""
         if self.common_cause == 0.0:

@@ -92,7 +92,7 @@ class RestartForm(MachinesForm):
 
     def problems(self) -> Iterator[InputProblem]:
         yield from super().problems()
-        if self.graceful and self.at is None and self.mtbf is not None:
+        if self.graceful and self.at is None and (self.mtbf is not None or self.outages is not None):
             text = "got a graceful restart at random; must be on a schedule; write at: 40s"
             yield InputProblem(("graceful",), text)
 

@@ -12,7 +12,7 @@ import networkx as nx
 from sim.core.names import Endpoint
 from sim.core.units import format_duration
 from sim.core.words import truncate_names
-from sim.model import EventLoop, Fault, Model, Node, Renewal, Service, Threads
+from sim.model import EventLoop, Fault, Model, Node, Recorded, Renewal, Service, Threads
 from sim.model.steps._process import declared_calls_in
 from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.step import walk_steps
@@ -248,6 +248,8 @@ def _box_lines(texts: Iterable[str], most: int) -> tuple[str, ...]:
 
 def _fault_label(fault: Fault, name: str) -> str:
     """Return a fault's label with its start time; a box has no room for its duration."""
+    if isinstance(fault.when, Recorded):
+        return f"{name} {fault.condition} as recorded".strip()
     start = "random" if isinstance(fault.when, Renewal) else format_duration(fault.when.at_s)
     return f"{name} {fault.condition} at {start}".strip()
 

@@ -300,6 +300,7 @@ def faults(form: str, fault: str, *others: str, text: str = SYSTEM, lasts: str =
         f"{form}.{kind}": case(entry(f"{fault}, at: 800ms, for: 300ms", text), f"failures.x.{kind}", *others),
         f"{form}.mtbf": case(at_random, "failures.x.mtbf", "exponential(400ms)", "200ms"),
         f"{form}.mttr": case(at_random, "failures.x.mttr", "exponential(300ms)", "100ms"),
+        f"{form}.outages": case(entry(f"{fault}, outages: outages.csv", text), "failures.x.outages", "later.csv"),
     }
     if issubclass(FAULT_FORMS[kind], TargetsForm):
         several = f"failures.x.{kind}={next(other for other in others if other.startswith('['))}"
@@ -441,6 +442,9 @@ FAULTS = {
     "ClockJumpForm.for": case(SET, "failures.x.for", "null", "600ms"),
     "ClockJumpForm.mtbf": case(SET_AT_RANDOM, "failures.x.mtbf", "exponential(400ms)", "200ms"),
     "ClockJumpForm.mttr": case(SET_AT_RANDOM, "failures.x.mttr", "exponential(300ms)", "100ms"),
+    "ClockJumpForm.outages": case(
+        SET.replace("at: 800ms, for: 300ms", "outages: outages.csv"), "failures.x.outages", "later.csv"
+    ),
     "ClockJumpForm.common_cause": case(
         SET_AT_RANDOM, "failures.x.common_cause", "10%", "100%", also="failures.x.clock_jump=[app-1, app-2]"
     ),

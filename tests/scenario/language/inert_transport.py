@@ -110,6 +110,9 @@ TRANSPORT: dict[str, Case] = {
     "DnsOutageForm.dns_outage": case(RESOLVED, "failures.x.dns_outage", "api", "[api, db]"),
     "DnsOutageForm.mtbf": case(AT_RANDOM, "failures.x.mtbf", "300ms", "exponential(1s)"),
     "DnsOutageForm.mttr": case(AT_RANDOM, "failures.x.mttr", "300ms", "7s", also="run.duration=12s"),
+    "DnsOutageForm.outages": case(
+        DIALLING + "  x: {dns_outage: [db, api], outages: outages.csv}\n", "failures.x.outages", "later.csv"
+    ),
     "DnsOutageForm.common_cause": case(AT_RANDOM, "failures.x.common_cause", "10%", "100%", also="run.duration=12s"),
     "NetworkForm.transport": case(wired("tcp"), PLACE, "udp", "go-net-http@1.22", "{grpc-go@1.60: {tls: true}}"),
     "CallPolicyForm.transport": case(wired("ideal"), "defaults.calls.transport", "udp", "tcp"),

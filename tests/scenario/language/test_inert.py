@@ -52,6 +52,7 @@ from tests.scenario.language.inert_channels import CHANNELS
 from tests.scenario.language.inert_guards import BREAKERS, EJECTING, EJECTIONS
 from tests.scenario.language.inert_network import GRAPH_FILES, NETWORK
 from tests.scenario.language.inert_registry_geography import INHERITED, TIERED
+from tests.scenario.language.inert_registry_outages import OUTAGE_FILES
 from tests.scenario.language.inert_registry_redis_cache import CACHED, CONTENDED, SHARED, STAMPEDES
 from tests.scenario.language.inert_registry_shards import NOTED
 from tests.scenario.language.inert_transport import TRANSPORT
@@ -220,7 +221,7 @@ def test_every_key_has_a_case() -> None:
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("inert")
-    for name, text in (cases.TABLES | GRAPH_FILES | {"inert_plugin.py": cases.PLUGIN}).items():
+    for name, text in (cases.TABLES | GRAPH_FILES | OUTAGE_FILES | {"inert_plugin.py": cases.PLUGIN}).items():
         (folder / name).write_text(text, "utf-8")
     return folder
 

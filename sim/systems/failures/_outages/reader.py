@@ -1,0 +1,136 @@
+"""Read the file that `outages` names."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Annotated, Any
+
+import numpy as np
+from pydantic import ValidationInfo
+
+from sim.core._spans import merged_spans
+from sim.core.errors import DsimError
+from sim.core.traffic._tables.rows import count_text
+from sim.core.traffic._time_columns import WEEK_S
+from sim.core.units import format_duration
+from sim.model.forms import MistakeError, inside
+from sim.model.forms.base import validate_form
+from sim.model.forms.fields import custom_parser_metadata, scenario_folder
+from sim.model.forms.named_files import resolve_allowed_file
+from sim.systems.failures._outages.columns import EventColumns, SpanColumns, target_column, time_columns
+from sim.systems.failures._outages.events import RowOutage, pair_events, read_events
+from sim.systems.failures._outages.form import OutagesForm
+from sim.systems.failures._outages.record import EVERY_TARGET, OutageRecord, Spans
+from sim.systems.failures._outages.table import OutageTable
+from sim.systems.failures._outages.times import Times, read_durations_s, read_instant_s, read_times
+
+MIN_RESAMPLED_WEEKS = 4
+"""A shorter record has too few different weeks to show how they vary."""
+DECIMALS = 6
+"""Times are rounded to microseconds, which is the precision of a date in float64."""
+
+
+def read_record(path: Path, form: OutagesForm) -> OutageRecord:
+    """Read a file of outages. Raises: DsimError for the file, and MistakesError for a key that does not fit it."""
+    table = OutageTable(path)
+    columns, is_selected = time_columns(table, form), table.select(form.where or {})
+    targets = _read_targets(table, form, is_selected)
+    if isinstance(columns, SpanColumns):
+        times, outages = _read_spans(table, form, columns, is_selected)
+    else:
+        times, outages = _read_events(table, form, columns, is_selected, targets)
+    from_s, length_s = _observed_period(form, times)
+    spans_s = _spans_by_target(table, outages, targets, from_s, length_s)
+    if form.resample and length_s < MIN_RESAMPLED_WEEKS * WEEK_S:
+        with inside("resample"):
+            raise MistakeError(
+                f"the record in {path.name} covers {format_duration(length_s, 3)}; must cover at least "
+                f"{MIN_RESAMPLED_WEEKS} weeks to be resampled in weeks; remove resample to replay it"
+            )
+    names = tuple(dict.fromkeys(filter(None, targets)))
+    stream = f"outages:{table.digest()}" if form.resample else ""
+    is_length_given = form.length is not None
+    return OutageRecord(path.name, spans_s, names, length_s, is_length_given, form.resample, stream, (*table.warnings,))
+
+
+def _read_targets(table: OutageTable, form: OutagesForm, is_selected: np.ndarray) -> list[str]:
+    """Return the target of each row."""
+    if (column := target_column(table, form)) is None:
+        return [EVERY_TARGET] * len(table)
+    targets = table.texts(column)
+    for row in np.flatnonzero(is_selected):
+        if not targets[row]:
+            raise table.cell_error(column, row, "must name the target of the outage; add it, or remove the row")
+    return targets
+
+
+def _read_spans(
+    table: OutageTable, form: OutagesForm, columns: SpanColumns, is_selected: np.ndarray
+) -> tuple[Times, list[RowOutage]]:
+    """Return the times of all rows and the selected outages, from a file with one row for each outage."""
+    if columns.has_durations:
+        times = read_times(table, [columns.start], is_selected, form.unit)
+        durations_s = read_durations_s(table, columns.end, is_selected, form.unit)
+        times = times._replace(values_s=np.concatenate([times.values_s, times.values_s + durations_s]))
+    else:
+        times = read_times(table, [columns.start, columns.end], is_selected, form.unit)
+    starts_s, ends_s = times.values_s
+    if (is_reversed := is_selected & (ends_s < starts_s)).any():
+        row = int(is_reversed.argmax())
+        raise table.cell_error(columns.end, row, f"must not be before the start, {table.texts(columns.start)[row]}")
+    return times, [RowOutage(row, starts_s[row], ends_s[row]) for row in np.flatnonzero(is_selected).tolist()]
+
+
+def _read_events(
+    table: OutageTable, form: OutagesForm, columns: EventColumns, is_selected: np.ndarray, targets: Sequence[str]
+) -> tuple[Times, list[RowOutage]]:
+    """Return the times of all rows and the selected outages, from a file with separate rows for starts and ends."""
+    times = read_times(table, [columns.time], is_selected, form.unit)
+    events = read_events(table, columns.event, form, np.flatnonzero(is_selected).tolist(), times.values_s[0].tolist())
+    return times, pair_events(table, columns.event, events, targets)
+
+
+def _observed_period(form: OutagesForm, times: Times) -> tuple[float, float]:
+    """Return the start of the record on the axis of the file, and its length. Rows outside the filter count too."""
+    from_s = float(np.nanmin(times.values_s)) if times.are_dates else 0.0
+    if form.from_ is not None:
+        with inside("from"):
+            from_s = read_instant_s(form.from_, times, form.unit)
+    return from_s, float(np.round(form.length or np.nanmax(times.values_s) - from_s, DECIMALS))
+
+
+def _spans_by_target(
+    table: OutageTable, outages: Sequence[RowOutage], targets: Sequence[str], from_s: float, length_s: float
+) -> dict[str, Spans]:
+    """Return the merged outages of each target, cut to the record."""
+    if instant := [outage.row for outage in outages if outage.start_s == outage.end_s]:
+        table.warn(f"has {count_text(len(instant), 'outage')} of zero length", "Such outages are left out", instant)
+    edges_s = np.array([(outage.start_s, outage.end_s) for outage in outages]) - from_s
+    edges_s = edges_s.round(DECIMALS).clip(0.0, max(length_s, 0.0))
+    has_length = edges_s[:, 0] < edges_s[:, 1]
+    if not has_length.any():
+        problem = (
+            "only outages of zero length" if len(instant) == len(outages) else "no outage within from: and length:"
+        )
+        raise DsimError(f"{table.path}: has {problem}; must have at least one outage that lasts for some time")
+    positions: defaultdict[str, list[int]] = defaultdict(list)
+    for position in np.flatnonzero(has_length):
+        positions[targets[outages[position].row]].append(position)
+    return {name: tuple(map(tuple, merged_spans(*edges_s[own].T).tolist())) for name, own in positions.items()}
+
+
+def _read_outages(value: Any, info: ValidationInfo) -> OutageRecord:
+    form = validate_form(OutagesForm, value, info.context)
+    with inside(*(() if isinstance(value, str) else ("file",))):
+        path = resolve_allowed_file(form.file, scenario_folder(info))
+    try:
+        return read_record(path, form)
+    except DsimError as error:
+        # A located problem gets no example of the key appended, which would not help with a row of the file.
+        with inside():
+            raise MistakeError(str(error)) from None
+
+
+OutagesField = Annotated[OutageRecord, *custom_parser_metadata(_read_outages, OutagesForm.schema_part())]

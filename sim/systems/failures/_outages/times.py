@@ -1,0 +1,174 @@
+"""Read the times and durations in a file of outages: dates, Unix times, spreadsheet days, or elapsed times."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import NamedTuple
+
+import numpy as np
+
+from sim.core.distributions.cells import CellError, read_cells
+from sim.core.errors import DsimError
+from sim.core.traffic import _dates
+from sim.core.traffic._time_columns import DAY_S, compact_dates, names_calendar
+from sim.model.forms import MistakeError, show
+from sim.systems.failures._outages.table import OutageTable
+
+SERIAL_DAY_OF_1970 = 25_569
+"""The number that spreadsheets give to 1 January 1970."""
+_DATE_EXAMPLE = "must be a date and a time like the other cells, such as 2024-03-04T09:00:01Z"
+
+
+class Times(NamedTuple):
+    """The times in some columns."""
+
+    values_s: np.ndarray
+    """Shape (columns, rows). Empty cells are nan."""
+    are_dates: bool
+    """Whether the values count from 1970, and not from the start of the record."""
+
+
+class _Cells:
+    """The cells of some columns that are not empty, as one sequence."""
+
+    def __init__(self, table: OutageTable, columns: Sequence[str], is_required: np.ndarray) -> None:
+        self.table, self.columns = table, columns
+        texts = np.array([table.texts(column) for column in columns], dtype=object)
+        self._is_filled = texts != ""
+        for column, row in np.argwhere(is_required & ~self._is_filled)[:1]:
+            advice = "for an outage that is still open, write the time of the export"
+            raise table.cell_error(columns[column], row, f"must have a value; remove the row, or {advice}")
+        self.texts: list[str] = texts[self._is_filled].tolist()
+
+    def error(self, position: int, text: str) -> DsimError:
+        column, row = np.argwhere(self._is_filled)[position]
+        return self.table.cell_error(self.columns[column], row, text)
+
+    def by_column_and_row(self, values: np.ndarray) -> np.ndarray:
+        arranged = np.full(self._is_filled.shape, np.nan)
+        arranged[self._is_filled] = values
+        return arranged
+
+    def numbers(self, unit_s: float | None) -> np.ndarray:
+        """Return the cells in seconds, where `unit_s` is the unit of bare numbers."""
+        try:
+            values = np.array(read_cells(self.texts, "duration", unit_s, self.table.separator))
+        except CellError as error:
+            raise self.error(error.cell, str(error)) from None
+        if (is_invalid := ~np.isfinite(values) | (values < 0.0)).any():
+            raise self.error(int(is_invalid.argmax()), "must be a number of at least 0")
+        return values
+
+    @property
+    def have_units(self) -> bool:
+        return any(re.search(_dates.HAS_UNIT, text) for text in self.texts)
+
+    def missing_unit_error(self) -> DsimError:
+        return self.error(0, "must have a unit; write that of the file's numbers, e.g. unit: s, unit: h or unit: d")
+
+
+def read_times(table: OutageTable, columns: Sequence[str], is_required: np.ndarray, unit_s: float | None) -> Times:
+    """Read columns of times on one axis. The rows in `is_required` must not be empty. Raises: DsimError."""
+    import pandas as pd
+
+    cells = _Cells(table, columns, is_required)
+    if _dates.are_dates(pd.Series(cells.texts)):
+        have_dates = not all(re.match(_dates.CLOCK_TIME, text) for text in cells.texts)
+        return Times(cells.by_column_and_row(_date_times_s(cells) if have_dates else _clock_times_s(cells)), have_dates)
+    stated_s = [_dates.stated_unit_s(table.path, column) for column in columns]
+    default_s = unit_s or next(filter(None, stated_s), None)
+    read = [
+        _number_times(_Cells(table, [column], is_required), column_unit_s or default_s)
+        for column, column_unit_s in zip(columns, stated_s, strict=True)
+    ]
+    if read[0].are_dates != read[-1].are_dates:
+        raise _mixed_numbers_error(table, columns[0] if read[-1].are_dates else columns[-1], is_required)
+    return Times(np.concatenate([times.values_s for times in read]), read[0].are_dates)
+
+
+def read_durations_s(table: OutageTable, column: str, is_required: np.ndarray, unit_s: float | None) -> np.ndarray:
+    """Return the duration in each row, or nan for an empty cell. Raises: DsimError."""
+    cells = _Cells(table, [column], is_required)
+    unit_s = _dates.stated_unit_s(table.path, column) or unit_s
+    durations_s: np.ndarray = cells.by_column_and_row(cells.numbers(unit_s))[0]
+    if unit_s is None and not cells.have_units:
+        raise cells.missing_unit_error()
+    return durations_s
+
+
+def read_instant_s(text: str, times: Times, unit_s: float | None) -> float:
+    """Return a time from the scenario on the axis of `times`. Raises: MistakeError."""
+    import pandas as pd
+
+    if times.are_dates:
+        date = pd.to_datetime(text, format="ISO8601", utc=True, errors="coerce") if text[:1].isdigit() else pd.NaT
+        if pd.isna(date):
+            raise MistakeError(f"got {show(text)}; must be a date, as the times in the file; write e.g. 2025-01-01")
+        return float(date.timestamp())
+    try:
+        [elapsed_s] = read_cells([text], "duration", unit_s, "")
+    except CellError:
+        elapsed_s = np.nan
+    if not np.isfinite(elapsed_s) or (elapsed_s and unit_s is None and not re.search(_dates.HAS_UNIT, text)):
+        raise MistakeError(f"got {show(text)}; must be an elapsed time, as the times in the file; write e.g. 30d")
+    return elapsed_s
+
+
+def _date_times_s(cells: _Cells) -> np.ndarray:
+    """Return dates as seconds since 1970. A date without a time zone is in UTC."""
+    import pandas as pd
+
+    texts = pd.Series(cells.texts)
+    # The parser would read a time without a date as today, and guess the order of day and month in a stray cell.
+    is_numeric = texts.str.match(_dates.NUMERIC_DATE)
+    is_stray = is_numeric != (is_numeric.mean() >= 0.5)
+    is_invalid = is_stray | texts.str.match(_dates.CLOCK_TIME) | ~texts.str.match(_dates.IS_DATE)
+    if is_invalid.any():
+        raise cells.error(int(np.argmax(is_invalid)), _DATE_EXAMPLE)
+    readings = sorted(_dates.possible_date_parses(texts), key=lambda reading: reading.isna().sum())
+    if readings[0].isna().any():
+        raise cells.error(int(np.argmax(readings[0].isna())), _DATE_EXAMPLE)
+    if not readings[-1].isna().any() and (differs := readings[0] != readings[-1]).any():
+        position = int(np.argmax(differs))
+        options = " or ".join(str(reading.iloc[position].date()) for reading in readings)
+        raise cells.error(position, f"may be {options}; write dates as 2024-03-04")
+    return _seconds_since_1970(readings[0].dt.tz_localize(None).to_numpy())
+
+
+def _clock_times_s(cells: _Cells) -> np.ndarray:
+    """Return times such as `9:30` or `36:00:12` as seconds since 0:00."""
+    cells.texts = [f"{text}:00" if text.count(":") == 1 else text for text in cells.texts]
+    return cells.numbers(None)
+
+
+def _number_times(cells: _Cells, unit_s: float | None) -> Times:
+    """Read a column of numbers, which are dates if they lie in the range of a known format."""
+    if cells.have_units:
+        return Times(cells.by_column_and_row(cells.numbers(unit_s)), are_dates=False)
+    numbers, [column] = cells.numbers(1.0), cells.columns
+    unix_unit_s = _dates.unix_unit_s(numbers)
+    is_day_count = unit_s == DAY_S or names_calendar(column)
+    if unit_s in (None, DAY_S) and (dates := compact_dates(numbers, column)) is not None:
+        dates_s = _seconds_since_1970(dates.to_numpy())
+    elif unix_unit_s and unix_unit_s <= (unit_s or unix_unit_s):  # a coarser unit is that of the durations
+        dates_s = numbers * unix_unit_s
+    elif (unit_s is None or is_day_count) and _dates.are_serial_days(numbers, is_date=is_day_count):
+        dates_s = _dates.days_to_seconds(numbers - SERIAL_DAY_OF_1970)
+    elif _dates.unix_unit_s(numbers[[numbers.argmax()]]) and (unit_s or 1.0) >= 1.0:
+        raise cells.error(int(numbers.argmin()), "must be a Unix time like the other cells")
+    elif unit_s is None:
+        raise cells.missing_unit_error()
+    else:
+        return Times(cells.by_column_and_row(numbers * unit_s), are_dates=False)
+    return Times(cells.by_column_and_row(dates_s), are_dates=True)
+
+
+def _mixed_numbers_error(table: OutageTable, column: str, is_required: np.ndarray) -> DsimError:
+    text = "must be a date like the other column of times; if it is a duration, write its column as duration:"
+    return table.cell_error(column, int(is_required.argmax()), text)
+
+
+def _seconds_since_1970(dates: np.ndarray) -> np.ndarray:
+    seconds: np.ndarray = (dates.astype("datetime64[us]") - np.datetime64(0, "us")) / np.timedelta64(1, "s")
+    return seconds
