@@ -7,6 +7,7 @@ import re
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from sim.core.statistics.samples import FEW_OUTAGES
 from sim.core.units import format_duration, format_share
 from sim.engine.measures import CLAIMED
 from sim.engine.measures.measure import MOST_DIGITS
@@ -67,6 +68,7 @@ def claim_sentence(judged: ClaimJudgement) -> str:
         reason = judged.reason or f"no violation in {judged.runs} run{'s' if judged.runs != 1 else ''}"
         return f"{claim.text} {verb}: {reason}"
     subject = f"{claim.source}.{claim.metric}" if claim.source else claim.metric
+    subject = f"long-run {subject}" if judged.is_long_run else subject
     if judged.status == "holds" and math.isfinite(judged.value.value):
         limit = f"{_SIGNS[claim.op]} {_limit_text(judged)}"
         return f"{subject} {_measured_text(judged)} {f'({limit})' if claim.of else limit}"
@@ -75,9 +77,11 @@ def claim_sentence(judged: ClaimJudgement) -> str:
     if judged.status != "undecided":
         return f"{subject} {_measured_text(judged)}, {due}{why}"
     runs = f"undecided after {judged.runs} run{'s' if judged.runs != 1 else ''}"
+    runs = "undecided" if judged.is_long_run else runs
     if claim.of is None and judged.value.has_interval:
         low, high = (_format_value(claim, end) for end in (judged.value.low, judged.value.high))
-        return f"{subject} between {low} and {high}, {due}: {runs}"
+        is_explained = judged.is_long_run or judged.reason == FEW_OUTAGES
+        return f"{subject} between {low} and {high}, {due}: {runs}{why if is_explained else ''}"
     return f"{subject} {_measured_text(judged)}, {due}: {runs}{why}"
 
 

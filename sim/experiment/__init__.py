@@ -8,6 +8,7 @@ resource. `sweep`, `checking`, `states` and `live` are other kinds of experiment
 - `_running`: Execute replications in parallel, and reuse stored ones.
 - `_metrics`: Estimate metrics from runs.
 - `_selection`: Select measurements by variant, run, subject and period.
+- `_long_run`: Estimate availability over months, for faults that are too rare for the runs.
 - `_verdicts`: Compare variants and judge claims.
 - `_budget`: The budget that every command takes: a number of runs, a wall time, or a multiple of the command's
   default.

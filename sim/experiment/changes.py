@@ -58,6 +58,7 @@ def compare_results(before: Compared, now: Compared | None = None, variant: str 
     known = {name: results.outlook(results.variants[0], only_if_shown=True) for name, results in sides.items()}
     outlooks = {name: found for name, found in known.items() if found}
     together = Results(models, runs, before.wall_s + now.wall_s, warmup=warmup, outlooks=outlooks)
+    together._long_runs.known = {name: results._long_run(results.variants[0]) for name, results in sides.items()}
     return compare(together, BEFORE)
 
 

@@ -46,13 +46,18 @@ def check_scenario(scenario: Scenario, run: Run, budget: _budget.Budget) -> Chec
     judged: dict[tuple[Claim, str], ClaimJudgement] = {}
     started_s = time.perf_counter()
     for replications, confidence in budget.interim_analyses():
-        left = [line for line in lines if line not in judged or judged[line].status == "undecided"]
+        left = [line for line in lines if line not in judged or _may_be_decided(judged[line])]
         if not left:
             break
         needed = {name for claim, variant in left for name in (variant, claim.of)}
         results = run(without_recording(scenario), [name for name in scenario.variants if name in needed], replications)
         judged |= {line: judge_claim(results, *line, confidence=confidence) for line in left}
     return CheckResult(scenario, [judged[line] for line in lines], time.perf_counter() - started_s)
+
+
+def _may_be_decided(judged: ClaimJudgement) -> bool:
+    """Return whether more replications may decide an open claim."""
+    return judged.status == "undecided" and not judged.is_long_run
 
 
 def replications_to_decide(

@@ -17,6 +17,7 @@ from sim.engine.observed import _processes
 from sim.engine.observed.outline import build_outline
 from sim.engine.observed.run import Run
 from sim.experiment._events import EventLog, violation_log, violation_to_show, window_log
+from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._metrics.availability import availability_reports, availability_table, burn_table, downtime_table
 from sim.experiment._metrics.blast_radius import aggregate_blast_radii, blast_radius_table, fault_impacts, impact_table
 from sim.experiment._metrics.downtime import DOWN_BELOW
@@ -414,6 +415,7 @@ def build_results(scenario: Scenario, experiment: Experiment, wall_s: float) -> 
     outlines = {variant: build_outline(model) for variant, model in models.items()}
     results = Results(outlines, experiment.runs, wall_s, origin=origin, warmup=experiment.warmup, scenario=scenario)
     results._code = code_version(experiment.models)
+    results._long_runs = LongRuns({model.variant: model for model in experiment.models}, code=results._code)
     results._plugin_digests = plugin_digests(scenario)
     return results
 

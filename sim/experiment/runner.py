@@ -68,6 +68,7 @@ def run_scenario(
         stored = run_experiments([models], lambda _, experiment: ended.append(experiment), runners, progress, folder)
         results = build_results(scenario, ended[0], time.perf_counter() - start)
         results.scratch, results.stored = scratch, stored
+        results._long_runs.workers = runners if isinstance(runners, int) else None
         if folder is not None and scratch is None:
             save_results(results, folder)
     if directory is not None:

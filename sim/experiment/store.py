@@ -27,6 +27,8 @@ from sim.engine.observed._failure_origins import FailureOrigin
 from sim.engine.observed.outline import build_outline
 from sim.engine.observed.run import Blame, Run, SampledPeriod, _HandlerTime
 from sim.engine.observed.series import series_from_frame
+from sim.experiment._long_run.budget import LongRun
+from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._running.warmup import Warmup
 from sim.experiment._saving.periods import read_periods, write_periods
 from sim.experiment._saving.saved_scenario import SavedScenario
@@ -129,6 +131,7 @@ def _restore_number(mapping: dict[str, Any]) -> object:
 def build_manifest(results: Results) -> dict[str, Any]:
     """Return the manifest: the inputs, the versions and each run's facts. A fault that never ends has no `end_s`."""
     first = results.runs[0]
+    long_runs = {variant: one.to_plain_data() for variant in results.variants if (one := results._long_run(variant))}
     return {
         "format": FORMAT,
         "scenario": first.scenario,
@@ -147,6 +150,7 @@ def build_manifest(results: Results) -> dict[str, Any]:
         "outlooks": {variant: found.to_json() for variant in results.variants if (found := results.outlook(variant))},
         "expectations": [asdict(expectation) for expectation in results.origin.expectations],
         **({"causes": results.causes} if results.causes else {}),
+        **({"long_runs": long_runs} if long_runs else {}),
     }
 
 
@@ -197,7 +201,7 @@ def load_results(
         warmup = None if facts["warmup"] is None else Warmup(**facts["warmup"])
         outlooks = {variant: Outlook.from_json(data) for variant, data in facts.get("outlooks", {}).items()}
         plans = {variant: outline.run for variant, outline in models.items()}
-        digests = dict(facts["plugins"])
+        digests, long_runs = dict(facts["plugins"]), facts.get("long_runs", {})
         return Results(
             models,
             runs,
@@ -209,6 +213,7 @@ def load_results(
             causes=dict(facts.get("causes", {})),
             _saved=SavedScenario(folder.resolve(), facts["recipe"], digests, origin.models, plans, original),
             _plugin_digests=digests,
+            _long_runs=LongRuns(known={name: LongRun.from_plain_data(one) for name, one in long_runs.items()}),
         )
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         if isinstance(error, DsimError) and REPAIR in str(error):  # it already names the damaged file

@@ -32,6 +32,16 @@ class Renewal:
     mtbf: Distribution
     mttr: Distribution
 
+    @property
+    def per_s(self) -> float:
+        """The mean number of outages per second."""
+        return 1.0 / (self.mtbf.mean() + self.mttr.mean())
+
+    @property
+    def mean_s(self) -> float:
+        """The mean length of an outage."""
+        return self.mttr.mean()
+
 
 @dataclass(frozen=True, slots=True)
 class Recorded:
@@ -48,6 +58,16 @@ class Recorded:
     """The name of the random stream that draws the weeks. Faults from one file share it, and so stay together."""
     origin: str = field(default="", compare=False)
     """The name of the file."""
+
+    @property
+    def per_s(self) -> float:
+        """The mean number of outages per second."""
+        return len(self.spans_s) / self.length_s
+
+    @property
+    def mean_s(self) -> float:
+        """The mean length of an outage, over all targets in the file."""
+        return self.independent.mean_s
 
 
 When = Once | Renewal | Recorded

@@ -78,6 +78,8 @@ def _to_plain_data(value: Any) -> Any:
     written = {name: _to_plain_data(getattr(value, name)) for name in _field_names(type(value))}
     if isinstance(value, Fault):
         written |= {"condition": value.condition, "takes_down": _to_plain_data(value.takes_down)}
+        if not isinstance(when := value.when, Once):
+            written |= {"outages_per_s": _rounded(when.per_s), "outage_mean_s": _rounded(when.mean_s)}
     return {_kind_name(type(value)): written} if isinstance(value, KINDS) else written
 
 
@@ -85,10 +87,13 @@ def _plain_link(link: Link) -> dict[str, Any]:
     """Export a link with the means of its delays (None if infinite), which plain distributions do not always show."""
     written: dict[str, Any] = _to_plain_data(link)
     for name, delay in (("latency_mean_s", link.latency), ("jitter_mean_s", link.jitter)):
-        mean_s = delay.mean() if delay else 0.0
-        # Rounding keeps saved models independent of the last bits of the platform's mathematical functions.
-        written[name] = float(f"{mean_s:.12g}") if math.isfinite(mean_s) else None
+        written[name] = _rounded(delay.mean() if delay else 0.0)
     return written
+
+
+def _rounded(mean: float) -> float | None:
+    """Round a mean, so that saved models do not depend on the last bits of the platform's mathematical functions."""
+    return float(f"{mean:.12g}") if math.isfinite(mean) else None
 
 
 def _plain_recorded(schedule: Recorded) -> dict[str, Any]:

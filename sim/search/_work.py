@@ -1,29 +1,22 @@
-"""The work of a run, in kernel events. Unlike its wall time, it is the same on every machine."""
+"""The expected work of a model's health checks and Python steps, in the kernel events that `run_work` counts."""
 
 from __future__ import annotations
 
 import math
 
-from sim.engine.observed.run import Run
+from sim.experiment._running.work import CONTROL_EVENT
 from sim.model import Model
 from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.mutex import Mutex
 from sim.model.steps.step import Step, walk_steps
 from sim.systems.registries.health import HealthChecks
 
-CONTROL_EVENT = 80
-"""The work of one event of the control plane, which runs in Python."""
 PYTHON_STEP_EVENTS, MUTEX_EVENTS = 200, 50
 """The charge for one execution of a step that runs in Python, as a number of events. It is well below the real cost, so
 that the default budget still covers a trial with some hundred such requests a second."""
 LARGE_EXECUTIONS_PER_S = 10_000
 HEALTH_CHECK = 4 * CONTROL_EVENT
 """The work of one health check: its timer, two messages and a timeout."""
-
-
-def run_work(run: Run) -> float:
-    """Return the work of the kernel and of the control plane in one run."""
-    return run.events + CONTROL_EVENT * run.control_events
 
 
 def health_check_work(model: Model) -> float:

@@ -14,6 +14,7 @@ from sim.core.numbers import format_configured_duration
 from sim.engine.observed._effects import violations_text
 from sim.engine.observed.collapse import find_final_failure
 from sim.engine.observed.run import Run
+from sim.experiment._running.work import run_work
 from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim
 from sim.experiment._verdicts.scorecard.harm import harm_clauses
 from sim.experiment.results import Results
@@ -21,7 +22,6 @@ from sim.model import Model
 from sim.model.claims import Claim
 from sim.model.forms.fields import LARGEST_SEED
 from sim.scenario import Scenario
-from sim.search._work import run_work
 from sim.search.budget import RunBudget
 from sim.search.objectives import claim_holds
 from sim.search.stability import Instability, StabilityCheck

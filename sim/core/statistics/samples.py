@@ -6,6 +6,7 @@ replication.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Protocol, Self
@@ -19,6 +20,8 @@ from sim.core.statistics.estimate import Estimate
 from sim.core.statistics.means import CONFIDENCE, mean_estimate
 from sim.core.statistics.paired import mean_contrast, pooled_contrast, quantile_contrast, share_contrast
 from sim.core.statistics.quantiles import RESOLUTION, pooled_quantile
+
+FEW_OUTAGES = "the runs saw few of the random faults, so the interval allows for three more outages"
 
 
 class Samples(Protocol):
@@ -37,18 +40,21 @@ class Averages:
     values: Sequence[float]
     weights: Sequence[float] = ()
     """What each value is an average over, such as its requests or seconds. Without them, all runs count the same."""
+    unseen: float = 0.0
+    """As for `Shares`, if the values are shares of successes."""
 
     def estimate(self, confidence: float = CONFIDENCE) -> Estimate:
         if self.weights:
             mean = pooled_estimate(self.values, self.weights, confidence)
         else:
             mean = mean_estimate(self.values, confidence)
-        return mean if any(value < 0.0 for value in self.values) else mean.clipped()
+        return mean if any(value < 0.0 for value in self.values) else _allowing_for(mean, self.unseen).clipped()
 
     def difference_from(self, base: Averages, factor: float = 1.0) -> Contrast:
         scaled = [factor * value for value in base.values]
         if self.weights and base.weights:
-            return pooled_contrast((scaled, base.weights), (self.values, self.weights))
+            contrast = pooled_contrast((scaled, base.weights), (self.values, self.weights))
+            return _widened(contrast, max(self.unseen, base.unseen))
         return mean_contrast(scaled, self.values)
 
 
@@ -81,9 +87,26 @@ class Shares:
     what: str = "requests"
     weight: int = 1
     """The most trials that one observed trial stands for, if the counts are scaled up from a sample."""
+    unseen: float = 0.0
+    """The share of the trials that outages may fail which the runs have missed. It lowers the interval's lower end."""
 
     def estimate(self, confidence: float = CONFIDENCE) -> Estimate:
-        return availability(self.good, self.trials, confidence, self.what, self.weight)
+        found = availability(self.good, self.trials, confidence, self.what, self.weight)
+        return _allowing_for(found, self.unseen).clipped()
 
     def difference_from(self, base: Shares, factor: float = 1.0) -> Contrast:
-        return share_contrast((base.good, base.trials), (self.good, self.trials), self.what, factor)
+        contrast = share_contrast((base.good, base.trials), (self.good, self.trials), self.what, factor)
+        return _widened(contrast, max(self.unseen, base.unseen))
+
+
+def _allowing_for(share: Estimate, unseen: float) -> Estimate:
+    """Return a share of successes whose interval allows for the failures in unseen outages."""
+    if not (unseen and share.has_interval):
+        return share
+    reason = FEW_OUTAGES if unseen > share.value - share.low else share.reason
+    return replace(share, low=share.value - math.hypot(share.value - share.low, unseen), reason=reason)
+
+
+def _widened(contrast: Contrast, unseen: float) -> Contrast:
+    """Return a difference whose interval allows for unseen outages, which may harm either variant."""
+    return replace(contrast, resolution=contrast.resolution + unseen) if unseen else contrast

@@ -10,6 +10,7 @@ from typing import NoReturn, cast
 from sim.core.errors import DsimError
 from sim.engine.measures.measure import MeasureInput
 from sim.engine.observed._clients import ClientTime
+from sim.engine.observed._random_outages import RandomOutages
 from sim.engine.observed.run import Run, Scope
 
 SELECTED = "the selected items"
@@ -46,13 +47,15 @@ def without_counters(merged: Scope) -> Scope:
 @dataclass(frozen=True)
 class FlowInput(MeasureInput):
     @classmethod
-    def of(cls, parts: Sequence[RunPart]) -> FlowInput:
-        return cls(cast(Sequence[Run], parts), [SELECTED])
+    def of(cls, parts: Sequence[RunPart], outages: Sequence[RandomOutages] = ()) -> FlowInput:
+        return cls(cast(Sequence[Run], parts), [SELECTED], _outages=outages)
 
     @classmethod
-    def of_whole_runs(cls, runs: Sequence[Run], scopes: Sequence[Scope]) -> FlowInput:
+    def of_whole_runs(
+        cls, runs: Sequence[Run], scopes: Sequence[Scope], outages: Sequence[RandomOutages] = ()
+    ) -> FlowInput:
         pairs = zip(runs, scopes, strict=True)
-        return cls.of([RunPart(scope, run.measured_s, run.highest_weight) for run, scope in pairs])
+        return cls.of([RunPart(scope, run.measured_s, run.highest_weight) for run, scope in pairs], outages)
 
     @property
     def _flow(self) -> str:
@@ -64,7 +67,7 @@ class FlowInput(MeasureInput):
     @cached_property
     def all_work(self) -> MeasureInput:
         parts = cast(Sequence[RunPart], self.runs)
-        return self.of([replace(one, items=one.items_with_all_work or one.items) for one in parts])
+        return self.of([replace(one, items=one.items_with_all_work or one.items) for one in parts], self._outages)
 
     @cached_property
     def _long_lived(self) -> Sequence[str]:

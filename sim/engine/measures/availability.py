@@ -37,11 +37,13 @@ class SuccessShare(Measure):
     def samples(self, seen: MeasureInput) -> Shares | Averages:
         if seen._long_lived:
             times = list(map(seen._client_time, seen.runs))
-            return Averages([1.0 - one.disconnected_share for one in times], [one.total_s for one in times])
+            shares = [1.0 - one.disconnected_share for one in times]
+            return Averages(shares, [one.total_s for one in times], unseen=seen._unseen_share)
         return Shares(
             [self.successful_count(scope) for scope in seen.scopes],
             [scope.intended_request_count for scope in seen.scopes],
             weight=seen._highest_weight,
+            unseen=seen._unseen_share,
         )
 
     def excess(self, run: Run, seen: MeasureInput, limit: float) -> tuple[float, float]:

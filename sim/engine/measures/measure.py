@@ -20,6 +20,7 @@ from sim.engine.measures.wording import change_clause, subject
 from sim.engine.observed._clients import ClientTime, client_time
 from sim.engine.observed._flow_periods import RESOLUTION
 from sim.engine.observed._flow_scopes import scope_of_flow
+from sim.engine.observed._random_outages import RandomOutages, unseen_share
 from sim.engine.observed.outline import Outline, ServiceOutline
 from sim.engine.observed.run import Run, Scope, ScopeKind, combine_scopes, span_name
 from sim.model.billing import Billing
@@ -62,6 +63,13 @@ class MeasureInput:
     billing: Billing = field(default_factory=Billing, hash=False)
     outline: Outline | None = field(default=None, compare=False)
     """The outline of the variant's model; None for the measures of a single service or endpoint."""
+    _outages: Sequence[RandomOutages] = field(default=(), compare=False, kw_only=True)
+    """The variant's random faults."""
+
+    @property
+    def _unseen_share(self) -> float:
+        """The share of the items that random faults may fail, beyond those that these runs have seen."""
+        return unseen_share(self._outages, sum(map(self._length_s, self.runs))) if self._outages else 0.0
 
     @property
     def _flow(self) -> str:
@@ -103,7 +111,7 @@ class MeasureInput:
     @cached_property
     def all_work(self) -> MeasureInput:
         """The same requests, measured until all their work is done, including queued messages."""
-        return MeasureInput(self.runs, self.names, self.runs[0].all_work)
+        return MeasureInput(self.runs, self.names, self.runs[0].all_work, _outages=self._outages)
 
     @cached_property
     def _without_jobs(self) -> MeasureInput:

@@ -15,6 +15,7 @@ import numpy as np
 
 from sim.core.equality import equal_nan
 from sim.core.names import BacklogName, Endpoint, _ShardName
+from sim.engine.observed._random_outages import RandomOutages
 from sim.engine.observed._regions import RegionOutline, outline_regions
 from sim.engine.observed.amplifiers import (
     CacheOutline,
@@ -240,6 +241,8 @@ class Outline:
     """The (caller, service) pairs with optional calls that add nothing to an answer, such as writes of keys."""
     _copying_shards: frozenset[str] = field(default=frozenset(), compare=False, kw_only=True)
     """The shards that send their data to others during a resharding."""
+    _outages: tuple[RandomOutages, ...] = field(default=(), compare=False, kw_only=True)
+    """The frequency and length of each random fault. Results of 0.7.0 and earlier have none."""
     _regions: RegionOutline | None = field(default=None, compare=False, kw_only=True)
 
     def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
@@ -334,6 +337,7 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
         statements=_statements(model, {name for name, call in calls if call["policy"].get("in_transaction")}),
         _call_cpu_s=_cpu_by_call(model["services"], _calls_by_handler(model["services"]), costed) if costed else {},
         _internal_calls=frozenset((caller, call["service"]) for caller, call in calls if call.get("_is_internal")),
+        _outages=tuple(_random_outages(model["faults"])),
         _copying_shards=_resharded_services(model),
         _regions=outline_regions(model),
         sites={node["name"]: node.get("site", "") for node in model["nodes"]},
@@ -517,6 +521,12 @@ def _fault_outline(kind: str, fields: Mapping[str, Any]) -> FaultOutline:
     at_random = "renewal" in fields["when"] or "recorded" in fields["when"]
     target = fields["target_kind"], fields["target"]
     return FaultOutline(fields["name"], fields["cause"], fields["condition"], target, takes_down, at_random, kind)
+
+
+def _random_outages(faults: Iterable[Mapping[str, Any]]) -> Iterator[RandomOutages]:
+    for fields in (fields for fault in faults for fields in fault.values()):
+        if fields.get("outages_per_s"):
+            yield RandomOutages(fields["outages_per_s"], fields["outage_mean_s"])
 
 
 def max_client_wait_s(model: Mapping[str, Any]) -> float:

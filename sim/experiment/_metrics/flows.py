@@ -72,7 +72,9 @@ class FlowSummary:
 def summarize_flows(runs: Sequence[Run], outline: Outline) -> tuple[FlowSummary, ...]:
     by_run = [flows_of_run(run) for run in runs]
     scheduled = {source.name for source in outline.sources if source._is_scheduled}
-    inputs = {name: FlowInput.of_whole_runs(runs, [flows[name] for flows in by_run]) for name in by_run[0]}
+    inputs = {
+        name: FlowInput.of_whole_runs(runs, [flows[name] for flows in by_run], outline._outages) for name in by_run[0]
+    }
     return tuple(_summary(name, seen, name.origin in scheduled) for name, seen in inputs.items())
 
 

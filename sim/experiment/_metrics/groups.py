@@ -48,7 +48,8 @@ class RequestGroup:
         """Return the estimated metrics, such as latency and availability, of this group's requests in one variant."""
         if not self.endpoint:
             return results.measured(variant, self.source)
-        return Estimates(MeasureInput(results.of(variant), self.scopes, "request"), results.caveat)
+        outages = results.models[variant]._outages
+        return Estimates(MeasureInput(results.of(variant), self.scopes, "request", _outages=outages), results.caveat)
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,7 +4,7 @@ users get its subclass `Results`."""
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -18,9 +18,12 @@ from sim.engine.measures._names import ByMeasure
 from sim.engine.measures.measure import WINDOW_TARGET
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
+from sim.experiment._long_run.budget import LongRun
+from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._metrics.bimodal import BimodalOutcome, find_bimodal_outcomes
 from sim.experiment._metrics.estimates import Estimates
 from sim.experiment._metrics.outlooks import outlook_if_shown
+from sim.experiment._running.jobs import Workers
 from sim.experiment._running.warmup import Warmup
 from sim.experiment._storage.origin import ResultProvenance
 
@@ -71,6 +74,19 @@ class Replications:
     _plugin_digests: Mapping[str, str] | None = field(default=None, kw_only=True, compare=False)
     _code: object = field(default=None, init=False, compare=False)
     """The user's code with which the runs were simulated."""
+    _long_runs: LongRuns = field(default_factory=LongRuns, kw_only=True, compare=False)
+
+    def _long_run(self, variant: str, *, may_simulate: bool = True) -> LongRun | None:
+        """Return a variant's availability over months, or None if its runs see enough of its faults.
+
+        The first call simulates it. Without `may_simulate`, the result is also None if that has not been done.
+        """
+        return self._long_runs.of(variant, self.of(variant)) if may_simulate else self._long_runs.known.get(variant)
+
+    def _estimate_long_runs(self, progress: Callable[[str], None] = lambda text: None, workers: Workers = None) -> None:
+        """Simulate the availability over months of each variant that needs it. `progress` gets a line of text."""
+        for variant in self.variants:
+            self._long_runs.of(variant, self.of(variant), progress, workers)
 
     @property
     def _fresh_scenario(self) -> Scenario | None:
@@ -169,7 +185,9 @@ class Replications:
         names = sources or [source.name for source in model.sources]
         is_class = bool(names) and not _FlowName.is_reference(names[0])
         target = self.window_target(variant, names[0]) if is_class else MeasureInput.window_target
-        seen = MeasureInput(runs, names, "source", model.services, span, target, model.billing, model)
+        seen = MeasureInput(
+            runs, names, "source", model.services, span, target, model.billing, model, _outages=model._outages
+        )
         return Estimates(seen, self.caveat)
 
     def _row_names(self, variant: str) -> list[str]:

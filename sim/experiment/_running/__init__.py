@@ -14,6 +14,7 @@
 - `fingerprint`: Digests of everything that determines a run's results: model, seed, replication, code and package
   versions.
 - `serialization`: Serialize runs as plain numbers and names, so that reading untrusted data executes no code.
+- `work`: The work of a run, in kernel events.
 - `cell_progress`: The progress bar in notebooks.
 - `user_code`: Find the code of a program or notebook that models use, and send it to other processes.
 """

@@ -161,7 +161,8 @@ class FlowReader(SubjectReader):
             if not is_whole and isinstance(measure, LatencyQuantile | ShareWithin):
                 check_histograms(self.runs)
         with_all_work = any(measure.of_all_work for measure in measures)
-        seen = FlowInput.of([self._flows[at].part(mask, with_all_work=with_all_work) for at, mask in masks.items()])
+        parts = [self._flows[at].part(mask, with_all_work=with_all_work) for at, mask in masks.items()]
+        seen = FlowInput.of(parts, self.results.models[self.variant]._outages)
         return [(measure, seen) for measure in measures]
 
 

@@ -207,6 +207,7 @@ def compare(
     _check_margin(margin)
     baseline = _choose_baseline(results.variants, baseline)
     replications = len(results.of(baseline))
+    results._estimate_long_runs()
     extra = [] if results._part else results.extra_measures()
     before = _read_with_extras(results, baseline, extra)
     overall, found, endpoints = {}, list[Difference](), list[Difference]()

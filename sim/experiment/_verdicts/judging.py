@@ -20,6 +20,7 @@ from sim.engine.measures._workloads import GuaranteeViolations
 from sim.engine.measures.recovery import RecoveryTime
 from sim.engine.observed.recovery import disturbance_intervals
 from sim.engine.observed.run import Run
+from sim.experiment._long_run.budget import DISCONNECTED, SHARES, independent_difference
 from sim.experiment._metrics.estimates import Estimates
 from sim.experiment._metrics.replications import Replications
 from sim.model.claims import Claim, Expectation, Op
@@ -43,6 +44,8 @@ class ClaimJudgement:
     """Estimate of the same metric in the variant that this variant is compared with, if any."""
     reason: str = ""
     """Why the claim fails regardless of the measurements, or why no interval can decide it."""
+    is_long_run: bool = False
+    """Whether `value` is the estimate over months of faults. More replications would not change the verdict."""
 
 
 def judge_all_claims(results: Replications) -> list[ClaimJudgement]:
@@ -88,6 +91,8 @@ def judge_claim(results: Replications, claim: Claim, variant: str, *, confidence
         observed_s = max(run.end_s - disturbance_intervals(run, results.models[variant])[-1][1] for run in runs)
         if observed_s < claim.limit:
             return replace(judged, reason="it was still recovering; the run is too short to tell")
+    if is_about_long_run(claim) and (in_long_run := _judge_in_long_run(results, judged, confidence)):
+        return in_long_run
     if claim.of is None:
         above = _excess_over_limit_interval(claim, samples, value, confidence)
     elif claim.of not in results.variants or claim.of in results.unstable():
@@ -104,6 +109,44 @@ def judge_claim(results: Replications, claim: Claim, variant: str, *, confidence
     if status != "undecided":
         return replace(judged, status=status, reason="")
     return replace(judged, value=_widen_interval_to_limit(value, claim.limit)) if claim.of is None else judged
+
+
+def is_about_long_run(claim: Claim) -> bool:
+    """Return whether a claim is judged over months of faults if its variant's runs see too few of them."""
+    return CLAIMED[claim.metric].name in SHARES and claim.after_s is None and claim.before_s is None
+
+
+def long_run_estimate(results: Replications, claim: Claim, variant: str) -> Estimate | None:
+    """Return the long-run value of a claim's measure, or None if the runs decide it. The first call may simulate."""
+    long_run = results._long_run(variant) if is_about_long_run(claim) else None
+    if long_run is None:
+        return None
+    measure, reference = CLAIMED[claim.metric].name, claim.source or ""
+    if measure == DISCONNECTED:
+        clients = _claim_estimates(results, claim, variant).seen._long_lived
+        return long_run.estimate_of(measure, clients[0]) if len(clients) == 1 else None
+    return long_run.estimate_of(measure, reference)
+
+
+def _judge_in_long_run(results: Replications, judged: ClaimJudgement, confidence: float) -> ClaimJudgement | None:
+    """Judge a claim by the long-run estimates. Of two variants, one that needs none takes part with its runs."""
+    claim, value = judged.claim, long_run_estimate(results, judged.claim, judged.variant)
+    if claim.of is None:
+        if value is None:
+            return None
+        base, above = None, (value.low - claim.limit, value.high - claim.limit)
+    else:
+        if claim.of not in results.variants or claim.of in results.unstable():
+            return None
+        if (base := long_run_estimate(results, claim, claim.of)) is None and value is None:
+            return None
+        value = value or judged.value
+        base = base or claim_estimate(CLAIMED[claim.metric], _claim_estimates(results, claim, claim.of), confidence)
+        difference = independent_difference(value, base, claim.limit)
+        above = difference.low, difference.high
+    status = _claim_status(claim.op, above)
+    reason = "" if status == "holds" else value.reason
+    return replace(judged, status=status, value=value, base=base, reason=reason, is_long_run=True)
 
 
 def _run_problems(runs: Sequence[Run]) -> dict[str, list[str]]:

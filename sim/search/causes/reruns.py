@@ -22,11 +22,12 @@ from sim.engine.fault_free import FaultFreeRun, without_disturbances
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 from sim.experiment import Results
+from sim.experiment._running.work import run_work
 from sim.model import Model, RunPlan
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
 from sim.scenario._sections.document import ScenarioForm
-from sim.search._work import health_check_work, run_work
+from sim.search._work import health_check_work
 from sim.search.budget import BudgetSpentError
 from sim.search.causes._judging import Pair
 from sim.search.trials import outline_of

@@ -14,7 +14,8 @@ from sim.answer.harm import Harm, _harm_to_data, _other_harm
 from sim.answer.queues import summarize_queues
 from sim.answer.trends import deadlock_sentence, find_backlog_growth
 from sim.experiment import Results
-from sim.search._work import has_python_steps, python_events_per_run, run_work
+from sim.experiment._running.work import run_work
+from sim.search._work import has_python_steps, python_events_per_run
 from sim.search.budget import RunBudget
 from sim.search.causes._fixes import SUFFICIENT, FixSearch
 from sim.search.causes._rerun_text import describe_reruns, rerun_sentences

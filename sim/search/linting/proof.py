@@ -17,12 +17,13 @@ from sim.engine.observed.collapse import has_collapsed, source_names
 from sim.engine.observed.run import Run
 from sim.engine.sampling.eligibility import is_sampled
 from sim.experiment._running.execution import check_workers
+from sim.experiment._running.work import run_work
 from sim.experiment.results import Results
 from sim.model import Model
 from sim.scenario import Scenario
 from sim.scenario._choices import changed_facts
 from sim.search._interim import report_interim
-from sim.search._work import has_python_steps, python_events_per_run, run_work
+from sim.search._work import has_python_steps, python_events_per_run
 from sim.search.budget import BudgetSpentError, EventLimitError, RunBudget, TimeLimitError
 from sim.search.causes._judging import judge_change, price_clauses
 from sim.search.linting._causes import Suspect, find_suspect

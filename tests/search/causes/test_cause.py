@@ -14,9 +14,10 @@ from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.engine.observed import blame
 from sim.engine.observed.traces import Tracing
+from sim.experiment._running.work import run_work
 from sim.experiment.store import save_results
 from sim.scenario._choices import changed_facts
-from sim.search._work import health_check_work, run_work
+from sim.search._work import health_check_work
 from sim.search.budget import BudgetSpentError
 from sim.search.causes.reruns import Counterfactual, Reruns
 from sim.search.causes.why import prove_cause

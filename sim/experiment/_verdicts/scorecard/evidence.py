@@ -15,6 +15,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from statistics import NormalDist
 from typing import Literal, NamedTuple
 
 import numpy as np
@@ -24,7 +25,9 @@ from sim.core.numbers import Kind
 from sim.core.statistics import Contrast, Estimate, Verdict, more_replications
 from sim.core.statistics._pooling import pseudo_values
 from sim.core.statistics.contrast import FailureCounts
+from sim.core.statistics.means import CONFIDENCE
 from sim.core.statistics.paired import mean_contrast, sign_test
+from sim.experiment._long_run.budget import independent_difference
 from sim.experiment._verdicts.scorecard.readings import UNKNOWN, Reading
 from sim.experiment._verdicts.scorecard.rows import Row
 
@@ -44,6 +47,11 @@ FLOORS: dict[Kind, Floors] = {
     "count": Floors(1e-9, 1e-9),
     "rate": Floors(1e-9, 1e-9),
 }
+LONG_RUN_FLOORS = Floors(1e-6, 1e-5)
+"""Over months, four nines and five are different designs."""
+LONG_RUN_MARGINS = 6.0
+"""Two long-run estimates are the same if their difference is within this many margins. Each has an interval of up to
+four."""
 LARGE_MARGINS = 2.0
 """A difference is large if it exceeds this many margins."""
 COST_MARGINS = 0.2
@@ -98,6 +106,8 @@ def weigh(rows: Sequence[Row], scored: int, margin: float, confidence: float | N
 
 
 def _first_look(row: Row, margin: float) -> Evidence:
+    if row.before.is_long_run:
+        return _tested_in_long_run(row, _p_value(row), _p_value(row), margin, CONFIDENCE)
     if not has_large_difference(row, margin):
         return Evidence("equal")
     is_shown = _is_proof(row) or holds_in_every_pair(row) or _ends_rare_harm(row)
@@ -105,13 +115,17 @@ def _first_look(row: Row, margin: float) -> Evidence:
 
 
 def _tested(row: Row, p_value: float, adjusted_p: float, margin: float, confidence: float) -> Evidence:
+    if row.before.is_long_run:
+        return _tested_in_long_run(row, p_value, adjusted_p, margin, confidence)
     width = _threshold(row, margin, max(FLOORS[row.before.unit].none, row.before.least_margin))
     contrast = _contrast(row)
     interval, is_significant = contrast.interval(confidence), adjusted_p <= 1.0 - confidence
     verdict: Verdict = "undecided"
     if _is_proof(row) or (is_significant and _size(row) > width):
         verdict, interval = "differs", _on_one_side(interval)
-    elif _is_identical(row) or all(abs(end) <= width for end in (interval.low, interval.high, _size(row))):
+    elif (_is_identical(row) and _unseen(row) <= width) or all(
+        abs(end) <= width for end in (interval.low, interval.high, _size(row))
+    ):
         verdict = "equal"
     elif not is_significant:
         interval = _including_zero(interval)
@@ -131,7 +145,37 @@ def _tested(row: Row, p_value: float, adjusted_p: float, margin: float, confiden
     )
 
 
+def _tested_in_long_run(row: Row, p_value: float, adjusted_p: float, margin: float, confidence: float) -> Evidence:
+    """Test two estimates over months of faults by their intervals, which more replications would not narrow."""
+    base, other = row.before.estimate, row.after.estimate
+    interval = independent_difference(other, base)
+    width = _threshold(row, LONG_RUN_MARGINS * margin, LONG_RUN_FLOORS.large)
+    verdict: Verdict = "undecided"
+    if adjusted_p <= 1.0 - confidence and _size(row) > _threshold(row, margin, LONG_RUN_FLOORS.none):
+        verdict = "differs"
+    elif base == other or all(abs(end) <= width for end in (interval.low, interval.high)):
+        verdict = "equal"
+    else:
+        interval = _including_zero(interval)
+    return Evidence(verdict, width, base, other, interval, interval, math.nan, p_value, adjusted_p)
+
+
+def _p_value_in_long_run(row: Row) -> float:
+    """Return the p-value at which the interval of the difference would just reach 0, if it scaled as a normal one."""
+    difference = independent_difference(row.after.estimate, row.before.estimate)
+    if not (difference.value and difference.has_interval):
+        return math.nan
+    reach = difference.value - difference.low if difference.value > 0.0 else difference.high - difference.value
+    deviations = NormalDist().inv_cdf(0.5 + CONFIDENCE / 2.0) * abs(difference.value) / reach if reach else math.inf
+    return math.erfc(deviations / math.sqrt(2.0))
+
+
 # The interval of a difference
+
+
+def _unseen(row: Row) -> float:
+    """Return by how much the variants may differ in the outages that their runs have missed."""
+    return max(row.before.unseen, row.after.unseen)
 
 
 def _contrast(row: Row) -> Contrast:
@@ -140,7 +184,9 @@ def _contrast(row: Row) -> Contrast:
     pairs = np.array([pseudo_values(one.by_run, one.weights) if one.weights else one.by_run for one in (old, new)])
     before, after = pairs[:, ~np.isnan(pairs).any(axis=0)].tolist()
     resolution = old.resolution * old.value + new.resolution * new.value if before != after else 0.0
-    contrast = replace(mean_contrast(before, after), value=float(new.value - old.value), resolution=resolution)
+    contrast = replace(
+        mean_contrast(before, after), value=float(new.value - old.value), resolution=resolution + _unseen(row)
+    )
     if old.items and new.items:
         misses = round((1.0 - old.value) * old.items), round((1.0 - new.value) * new.items)
         if (counts := FailureCounts(misses, (old.items, new.items))).are_failures_rare:
@@ -188,7 +234,8 @@ def _threshold(row: Row, share: float, floor: float) -> float:
 
 
 def has_large_difference(row: Row, margin: float) -> bool:
-    return _is_proof(row) or _size(row) > _threshold(row, LARGE_MARGINS * margin, FLOORS[row.before.unit].large)
+    floors = LONG_RUN_FLOORS if row.before.is_long_run else FLOORS[row.before.unit]
+    return _is_proof(row) or _size(row) > _threshold(row, LARGE_MARGINS * margin, floors.large)
 
 
 # The certainty of a difference
@@ -228,6 +275,8 @@ def _log_contrast(row: Row) -> Contrast:
 
 def _p_value(row: Row) -> float:
     """Return the p-value of no difference, or nan if the runs are identical, so that no error is possible."""
+    if row.before.is_long_run:
+        return _p_value_in_long_run(row)
     before, after = _pairs(row)
     if np.array_equal(before, after):
         return math.nan
@@ -275,6 +324,8 @@ def holds_in_every_pair(row: Row) -> bool:
 
 def runs_to_decide(row: Row, evidence: Evidence, confidence: float, row_count: int) -> int | None:
     """Estimate the further runs that decide a row, even if it is the only one that differs."""
+    if row.before.is_long_run or _unseen(row) > evidence.margin:
+        return None
     runs, risk = len(row.before.by_run), (1.0 - confidence) / max(row_count, 1)
     if (room := evidence.margin - _size(row)) >= 0.0:  # the interval has to shrink into the margin
         contrast = _contrast(row)

@@ -24,7 +24,9 @@ from sim.engine.observed._flow_periods import job_scopes_by_source
 from sim.engine.observed._flow_scopes import flows_of_run
 from sim.engine.observed._processes import RAISED
 from sim.engine.observed._subjects import Flow, TrafficClass
+from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run, Scope, combine_scopes
+from sim.experiment._long_run.budget import DISCONNECTED, SHARES, LongRun
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._verdicts.concerns import DIAGNOSTICS, concerns
 
@@ -39,7 +41,6 @@ PERCENTILES = (50, 90, 95, 99)
 UNKNOWN = Estimate(math.nan)
 STOPPED_RUNS = "runs"
 """The metric of the runs that stop early."""
-DISCONNECTED = "disconnected_share"
 JOB_COUNT = "jobs"
 """The metric of the number of a flow's jobs. It is shown, but neither direction is better."""
 EQUIVALENT_METRICS = {"errors": "answered_share", "done": "done_share"}
@@ -83,6 +84,12 @@ class Reading:
     """The value with its interval, as `select` gives it."""
     weights: Sequence[float] = ()
     """The size of each run in a pooled share or mean; empty if all runs count the same."""
+    unseen: float = 0.0
+    """For a share of successes, the part that outages may fail which the runs have missed."""
+    long_run: Estimate | None = None
+    """The same share over months of faults, if that has been estimated."""
+    is_long_run: bool = False
+    """Whether `estimate` is such a share. It is then compared by its interval, and not run by run."""
 
 
 class FlowReadings(NamedTuple):
@@ -139,20 +146,38 @@ class VariantReadings:
 
 
 def read_variant(results: Replications, variant: str) -> VariantReadings:
-    """Return the figures of one variant. A selected part of the runs has only those of its flows."""
+    """Return the figures of one variant. A selected part of the runs has only those of its flows.
+
+    This simulates nothing: it has the availability over months only if that has been estimated before.
+    """
     runs = results.of(variant)
     others, questions = [_stop_reading(runs)], []
     if not results._part:
         questions = _questions(results, variant)
         others += [*_run_readings(runs), *_measure_readings(results, variant)]
         others += _asked_readings(results, variant, questions)
+    flows = [*_class_flows(results, variant), *_handler_flows(runs, results.models[variant])]
+    if long_run := results._long_run(variant, may_simulate=False):
+        flows = [_flow_with_long_run(flow, long_run) for flow in flows]
+        others = [_with_long_run(reading, long_run) if reading.flow else reading for reading in others]
     return VariantReadings(
-        [*_class_flows(results, variant), *_handler_flows(runs)],
+        flows,
         others,
         questions,
         any(run.stopped for run in runs),
         results.origin.models.get(variant, {}),
     )
+
+
+def _flow_with_long_run(flow: FlowReadings, long_run: LongRun) -> FlowReadings:
+    further = [_with_long_run(reading, long_run) for reading in flow.further]
+    return flow._replace(succeeded=_with_long_run(flow.succeeded, long_run), further=further)
+
+
+def _with_long_run(reading: Reading, long_run: LongRun) -> Reading:
+    if reading.metric not in SHARES or reading.span is not None:
+        return reading
+    return replace(reading, long_run=long_run.estimate_of(reading.metric, reading.flow))
 
 
 # Flows
@@ -177,12 +202,12 @@ def _without_attempts(flow: FlowReadings, *further: Reading) -> FlowReadings:
     return flow._replace(succeeded=replace(flow.succeeded, is_relevant=False), percentiles={}, further=further)
 
 
-def _handler_flows(runs: Sequence[Run]) -> Iterator[FlowReadings]:
+def _handler_flows(runs: Sequence[Run], outline: Outline) -> Iterator[FlowReadings]:
     by_run = [flows_of_run(run) for run in runs]
     splits = [job_scopes_by_source(run) for run in runs]
     queues = {str(BacklogName.parse(scope.name).queue) for scope in runs[0].scopes if scope.kind == "queue"}
     for name in (name for name in by_run[0] if all(name in flows for flows in by_run)):
-        seen = FlowInput.of_whole_runs(runs, [flows[name] for flows in by_run])
+        seen = FlowInput.of_whole_runs(runs, [flows[name] for flows in by_run], outline._outages)
         if seen.scopes[0].kind != "flow":
             yield flow_readings(Flow(name, is_job=False), "endpoint", seen)
             continue
@@ -332,7 +357,8 @@ def samples_reading(measure: Measure, samples: Samples, flow: str) -> Reading:
     """Return the figure of a measure, registered or not, from its `Averages`, `Latencies` or `Shares`."""
     ideal = 1.0 if measure.unit == "share" and (measure.better == "more" or measure.is_rest) else 0.0
     reading = _plain_reading(measure, samples, flow)
-    return replace(reading, least_margin=measure.margin(ideal), is_neutral=measure.better == "neither")
+    unseen = samples.unseen if isinstance(samples, Shares | Averages) else 0.0
+    return replace(reading, least_margin=measure.margin(ideal), is_neutral=measure.better == "neither", unseen=unseen)
 
 
 def _plain_reading(measure: Measure, samples: Samples, flow: str) -> Reading:

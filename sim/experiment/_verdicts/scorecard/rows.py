@@ -6,6 +6,7 @@ import math
 from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace
+from itertools import starmap
 from typing import NamedTuple
 
 from sim.core.names import _FlowName
@@ -16,6 +17,8 @@ from sim.experiment._verdicts.scorecard.readings import JOB_COUNT, FlowReadings,
 from sim.experiment._verdicts.scorecard.shared_work import FlowPair, SharedWork
 
 MEDIAN = 50
+LONG_RUN = "long_run_"
+"""The start of the metric of a row that compares estimates over months of faults."""
 LOST_WORK = 0.05
 """A flow that loses this share of its items puts less load on the system, which speeds up its other items."""
 SAME_TIME = 1e-6
@@ -48,13 +51,27 @@ def scorecard_rows(work: SharedWork) -> list[Row]:
         if _is_comparable(row):
             rows.setdefault(row.identity, row)
     found = [_with_question(row, before.questions or after.questions) for row in rows.values()]
-    found = [_with_other_work(row, work) for row in found]
+    found = [_in_long_run(_with_other_work(row, work)) for row in found]
     if before.has_stopped or after.has_stopped:  # the runs cover different times, but harm that occurred is a fact
         return [
             row for row in found if row.before.topic == "runs" or (row.before.topic == "data" and _is_one_sided(row))
         ]
     has_prices = any(row.before.metric == "monthly_cost" for row in found)
     return [row for row in found if not (has_prices and _is_priced_resource(row))]
+
+
+def _in_long_run(row: Row) -> Row:
+    """Return the row of a share of successes over months of faults, if either variant has that estimate. The other
+    variant's runs then see enough of its faults. The share in the runs becomes a detail."""
+    if row.before.long_run is None and row.after.long_run is None:
+        return row
+
+    def over_months(reading: Reading) -> Reading:
+        estimate = reading.long_run or reading.estimate
+        metric, label = LONG_RUN + reading.metric, f"long-run {reading.label}"
+        return replace(reading, metric=metric, label=label, value=estimate.value, estimate=estimate, is_long_run=True)
+
+    return row._replace(before=over_months(row.before), after=over_months(row.after))
 
 
 def detail_rows(work: SharedWork, scored: Sequence[Row]) -> list[Row]:
@@ -149,7 +166,9 @@ def _flow_rows(
 
 
 def _have_equal_figures(one: Row, other: Row) -> bool:
-    return (one.before.bad_items, one.after.bad_items) == (other.before.bad_items, other.after.bad_items)
+    pairs = (one.before, other.before), (one.after, other.after)
+    long_runs = [(own.long_run.value, twin.long_run.value) for own, twin in pairs if own.long_run and twin.long_run]
+    return all(own.bad_items == twin.bad_items for own, twin in pairs) and all(starmap(math.isclose, long_runs))
 
 
 def _supports(flow: FlowReadings, percentile: int) -> bool:

@@ -17,7 +17,7 @@ from sim.experiment._metrics.replications import Replications
 from sim.experiment._verdicts.scorecard.cells import NEUTRAL, Cell, gain_from_faults, judge_rows
 from sim.experiment._verdicts.scorecard.evidence import FLOORS, Direction
 from sim.experiment._verdicts.scorecard.readings import VariantReadings, read_variant
-from sim.experiment._verdicts.scorecard.rows import detail_rows, scorecard_rows
+from sim.experiment._verdicts.scorecard.rows import LONG_RUN, detail_rows, scorecard_rows
 from sim.experiment._verdicts.scorecard.shared_work import SharedWork, UnsharedWork
 
 Side = tuple[Replications, str]
@@ -90,7 +90,8 @@ class OverallVerdict:
 
     @property
     def needs_more_runs(self) -> bool:
-        return self.word == "undecided" and any(cell.state == "open" for cell in self.cells)
+        is_open = (cell.state == "open" and not cell.metric.startswith(LONG_RUN) for cell in self.cells)
+        return self.word == "undecided" and any(is_open)
 
     @property
     def possible_losses(self) -> list[Cell]:

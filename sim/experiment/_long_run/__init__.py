@@ -1,0 +1,24 @@
+"""Estimate availability over months, for faults that are too rare for the runs of an experiment.
+
+The faults of many years are drawn without requests, which is cheap. That timeline falls into segments, each with one
+set of active faults. Segments that begin with the same kind of change form a stratum. Short excerpts of the timeline
+are simulated with requests, and the failures of each stratum are weighted by its share of the requests. No module here
+knows a kind of fault. docs/reference/availability.md describes the method and its limits.
+
+- `budget`: The result: an error budget for each traffic class and flow.
+- `estimates`: The results of an experiment's variants, each computed when it is first needed.
+- `need`: Decide whether the runs of an experiment see enough of the faults.
+- `study`: Simulate the stratum that narrows the interval most, until it is narrow enough.
+- `timeline`: The occurrences of faults and rare jobs over a long time.
+- `load`: The load curve of each traffic class, continued beyond the run.
+- `plan`: The lengths of the excerpts, from the cost of a pilot run.
+- `segments`: Divide a timeline into segments, and classify them.
+- `strata`: Group the segments, and choose those to simulate.
+- `excerpts`: Build the model that simulates a part of the timeline.
+- `subjects`: The traffic classes and flows whose availability is estimated, and their counts in a run.
+- `counts`: The items of each subject in the periods of a simulated excerpt.
+- `sampler`: Simulate excerpts, and follow up those that do not settle.
+- `estimator`: The estimate of each stratum, and their sum with its interval.
+- `periods`: The availability of single periods, such as months.
+- `summary`: Turn a finished study into error budgets.
+"""

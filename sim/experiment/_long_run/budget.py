@@ -1,0 +1,181 @@
+"""The result of the long-run method: an error budget for each traffic class and flow of one variant."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass, field
+from typing import Any, Literal, NamedTuple
+
+from sim.core.names import _FlowName, _RegionalUsers
+from sim.core.statistics import Estimate
+from sim.core.words import listed
+
+MONTH_S = 30 * 86400.0
+NO_FAULT = "no fault"
+DISCONNECTED = "disconnected_share"
+SubjectKind = Literal["source", "flow", "done"]
+SHARES: dict[str, tuple[SubjectKind, bool]] = {
+    "availability": ("source", True),
+    "answered_share": ("source", False),
+    "errors": ("source", False),
+    DISCONNECTED: ("source", False),
+    "done": ("done", True),
+    "done_share": ("done", False),
+}
+"""The measures that have a long-run value: the subject that they give a traffic class, and whether late items count."""
+
+
+class Subject(NamedTuple):
+    """The items whose availability is estimated. An empty name stands for all traffic classes together."""
+
+    kind: SubjectKind
+    """The requests of a traffic class, the requests or jobs of a flow, or a class's requests with all their work."""
+    name: str = ""
+    region: str = ""
+
+
+class Cause(NamedTuple):
+    """The entries of `failures` that were active together when requests failed, or had just ended."""
+
+    names: tuple[str, ...] = ()
+    """In alphabetical order; empty for the requests that fail without any fault."""
+    is_overlap: bool = False
+    """Whether several faults were active at once."""
+    has_baseline: bool = False
+    """Whether these faults are so frequent that they are not told apart from the failures without a fault."""
+
+    def __str__(self) -> str:
+        if self.has_baseline or not self.names:
+            return listed([*self.names, NO_FAULT], "or")
+        if self.is_overlap and len(self.names) == 1:
+            return f"{self.names[0]} (several at once)"
+        return " + ".join(self.names)
+
+
+@dataclass(frozen=True)
+class ErrorBudget:
+    """The long-run availability of one subject. Shares are of its requests or jobs, with 95 % intervals."""
+
+    availability: Estimate
+    """The share of items that succeed within the latency objective. Its `reason` names what widens the interval."""
+    errors: Estimate
+    """The share of items that fail. Late ones do not count."""
+    causes: Mapping[Cause, Estimate]
+    """The share of items that each cause makes fail or late, the largest first. They add up to 1 - availability."""
+    objective: float | None
+    period_s: float
+    """The period of the objective; without an objective, 30 days."""
+    downtime_period_s: float
+    """The period for which downtimes are given: `slo.per`, or else 30 days."""
+    missed_periods: Estimate
+    """The share of periods that miss the objective."""
+    periods: tuple[float, ...] = field(repr=False)
+    """The availability in some periods of the timeline, in order of time."""
+
+    @property
+    def downtime_s(self) -> Estimate:
+        """The length of a full outage at the mean load that would fail as many items, in each `downtime_period_s`."""
+        return self.as_downtime_s(_complement(self.availability))
+
+    def as_downtime_s(self, share: Estimate) -> Estimate:
+        """Convert a share of bad items, such as that of a cause, to seconds in each `downtime_period_s`."""
+        value, low, high = (self.downtime_period_s * end for end in (share.value, share.low, share.high))
+        return Estimate(value, low, high, share.reason)
+
+
+@dataclass(frozen=True)
+class LongRun:
+    """The error budgets of one variant, and the effort behind them."""
+
+    budgets: Mapping[Subject, ErrorBudget]
+    timeline_s: float
+    """The time for which faults were drawn or replayed."""
+    simulations: int
+    hold_s: float
+    """Longer outages were simulated for this time, and their last failure rate stands for the rest."""
+    independent: LongRun | None = None
+    """If outages come from a file: the result of independent faults with the same means."""
+
+    def budget_of(self, subject: Subject) -> ErrorBudget | None:
+        """Return a subject's budget, or None if it has no items. Without jobs, a request is done with its response."""
+        if subject.kind == "done" and not any(known.kind == "done" for known in self.budgets):
+            subject = subject._replace(kind="source")
+        return self.budgets.get(subject)
+
+    def estimate_of(self, measure: str, reference: str = "") -> Estimate | None:
+        """Return the long-run value of one of `SHARES`, or None if the subject has no items.
+
+        `reference` names the subject as a claim does: a traffic class, `CLASS.REGION`, a flow, or "" for all traffic.
+        """
+        kind, counts_late = SHARES[measure]
+        flows = (one for one in self.budgets if one.kind == "flow" and not one.region)
+        meant = (
+            one
+            for one in flows
+            if _FlowName.is_reference(reference) and _FlowName.parse(one.name).is_meant_by(reference)
+        )
+        budget = self.budget_of(next(meant, Subject(kind, *_RegionalUsers.parse(reference))))
+        if budget is None:
+            return None
+        if measure in ("errors", DISCONNECTED):
+            return budget.errors
+        return budget.availability if counts_late else _complement(budget.errors)
+
+    def to_plain_data(self) -> dict[str, Any]:
+        """Return it as mappings, lists and numbers, for the manifest of a result folder."""
+        return {
+            "budgets": [subject._asdict() | _budget_to_plain_data(one) for subject, one in self.budgets.items()],
+            "timeline_s": self.timeline_s,
+            "simulations": self.simulations,
+            "hold_s": self.hold_s,
+            "independent": self.independent and self.independent.to_plain_data(),
+        }
+
+    @classmethod
+    def from_plain_data(cls, data: Mapping[str, Any]) -> LongRun:
+        """Undo `to_plain_data`. Raises: KeyError or TypeError for other data."""
+        budgets = {
+            Subject(entry["kind"], entry["name"], entry["region"]): _budget_from_plain_data(entry)
+            for entry in data["budgets"]
+        }
+        independent = cls.from_plain_data(data["independent"]) if data["independent"] else None
+        return cls(budgets, data["timeline_s"], data["simulations"], data["hold_s"], independent)
+
+
+def _complement(share: Estimate) -> Estimate:
+    return Estimate(1.0 - share.value, 1.0 - share.high, 1.0 - share.low, share.reason)
+
+
+_ESTIMATES = ("availability", "errors", "missed_periods")
+_NUMBERS = ("objective", "period_s", "downtime_period_s")
+
+
+def _budget_to_plain_data(budget: ErrorBudget) -> dict[str, Any]:
+    return {
+        **{name: asdict(getattr(budget, name)) for name in _ESTIMATES},
+        **{name: getattr(budget, name) for name in _NUMBERS},
+        "causes": [cause._asdict() | {"share": asdict(share)} for cause, share in budget.causes.items()],
+        "periods": list(budget.periods),
+    }
+
+
+def _budget_from_plain_data(data: Mapping[str, Any]) -> ErrorBudget:
+    causes = {
+        Cause(tuple(one["names"]), one["is_overlap"], one["has_baseline"]): Estimate(**one["share"])
+        for one in data["causes"]
+    }
+    estimates: dict[str, Any] = {name: Estimate(**data[name]) for name in _ESTIMATES}
+    numbers = {name: data[name] for name in _NUMBERS}
+    return ErrorBudget(causes=causes, periods=tuple(data["periods"]), **estimates, **numbers)
+
+
+def independent_difference(other: Estimate, base: Estimate, factor: float = 1.0) -> Estimate:
+    """Return `other` - `factor` · `base`, as if they were independent. The intervals may be asymmetric.
+
+    This is the method of variance estimates recovery. Variants share their timeline, so it errs on the wide side.
+    """
+    value = other.value - factor * base.value
+    below = math.hypot(other.value - other.low, factor * (base.high - base.value))
+    above = math.hypot(other.high - other.value, factor * (base.value - base.low))
+    return Estimate(value, value - below, value + above)

@@ -1,0 +1,163 @@
+"""Build the models that simulate parts of the timeline with requests."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+
+import numpy as np
+
+from sim.engine.fault_free import without_disturbances
+from sim.experiment._long_run.load import Loads
+from sim.experiment._long_run.segments import Lengths, Segments
+from sim.experiment._long_run.timeline import Spans, Timeline, Track
+from sim.model import Fault, Model, Once
+
+LONGEST_WARMUP_S = 1800.0
+SHORTEST_WARMUP_S = 5.0
+PHASE_S = 30.0
+"""Successive excerpts begin at different times within this period, so that their faults meet the periodic probes and
+heartbeats in different phases."""
+GOLDEN_RATIO = (math.sqrt(5.0) - 1.0) / 2.0
+"""Its multiples, modulo 1, cover the unit interval evenly however many of them are taken."""
+SEED_STEP, SEEDS = 7919, 2**31
+WINDOWS = 32
+
+
+@dataclass(frozen=True, eq=False)
+class Excerpt:
+    """A model whose time 0 is `origin_s` on the timeline."""
+
+    model: Model
+    origin_s: float
+    clock_s: float
+    """The time of the load curves at the start of the run. Rare jobs start according to `origin_s`."""
+    onset_s: float = 0.0
+    """The time in the run at which its segment begins."""
+    skipped_s: float = 0.0
+    """The time that is left out of a long segment."""
+
+    def with_edges(self, times_s: np.ndarray) -> Excerpt:
+        """Return the excerpt whose run counts the requests before and after each of these times separately."""
+        run = self.model.run
+        edges_s = np.unique(times_s[(run.warmup_s < times_s) & (times_s < run.duration_s)]).tolist()
+        spans = tuple(zip(edges_s[::2], [*edges_s[1::2], run.duration_s], strict=False))
+        return replace(self, model=replace(self.model, run=replace(run, spans=spans)))
+
+
+class Excerpts:
+    """Builds the excerpts of one model. The faults of `background` are not on the timeline, and occur in every one."""
+
+    def __init__(self, model: Model, loads: Loads, background: Sequence[Track] = ()) -> None:
+        self.model, self.loads, self.background = model, loads, background
+        self.warmup_s = min(max(model.run.warmup_s, SHORTEST_WARMUP_S), LONGEST_WARMUP_S)
+        normal = without_disturbances(model)
+        self._healthy = replace(normal, faults=tuple(self._kept(normal.faults)), chaos=None)
+
+    def _kept(self, normal: Iterable[Fault]) -> Iterator[Fault]:
+        """Yield the faults that belong to the normal state, fitted into the warm-up of an excerpt."""
+        for fault in normal:
+            when = fault.when
+            assert isinstance(when, Once)
+            if when.for_s is None or when.at_s + when.for_s >= self.model.run.duration_s:
+                yield replace(fault, when=Once(min(when.at_s, self.warmup_s)))
+            elif when.at_s + when.for_s <= self.warmup_s:
+                yield fault
+
+    def window(self, timeline: Timeline, start_s: float, length_s: float, drain_s: float, number: int) -> Excerpt:
+        """Return the excerpt that measures a time range of the timeline as it is."""
+        origin_s, duration_s = start_s - self.warmup_s, self.warmup_s + length_s
+        part = timeline.part(origin_s, start_s + length_s)
+        spans_s = [(own - origin_s).clip(0.0, duration_s) for own in part.spans_s]
+        model = self._model(Timeline(timeline.tracks, spans_s), origin_s, origin_s, duration_s, drain_s, number)
+        return Excerpt(model, origin_s, origin_s)
+
+    def of_segment(
+        self, timeline: Timeline, segment: Segments, load_at_s: float, lengths: Lengths, number: int
+    ) -> Excerpt:
+        """Return the excerpt with one segment, the faults shortly before it, and the changes that follow it.
+
+        The segment begins with the load of the time `load_at_s`. Earlier faults get the time to settle, and no more.
+        """
+        start_s, end_s, last_s = (
+            float(times_s[0]) for times_s in (segment.start_s, segment.end_s, segment.recovered_s)
+        )
+        skipped_s, last_s = max(end_s - start_s - lengths.hold_s, 0.0), last_s + lengths.patience_s
+        spans_s = []
+        for own in timeline.part(start_s - lengths.recovery_s, last_s).spans_s:
+            own = np.minimum(own, last_s) - start_s
+            own[:, 0] = np.maximum(own[:, 0], np.minimum(own[:, 1], 0.0) - lengths.settle_s)
+            spans_s.append(own - skipped_s * (own >= end_s - start_s))
+        first_s = min(-lengths.patience_s, *(own[0, 0] for own in spans_s if len(own)))
+        phase_s = PHASE_S * (number * GOLDEN_RATIO % 1.0) if self.model.components else 0.0
+        onset_s = self.warmup_s + phase_s - first_s
+        shifted = Timeline(timeline.tracks, [own + onset_s for own in spans_s])
+        origin_s, clock_s, duration_s = start_s - onset_s, load_at_s - onset_s, onset_s + (last_s - start_s) - skipped_s
+        model = self._model(shifted, origin_s, clock_s, duration_s, 2.0 * lengths.hold_s, number)
+        return Excerpt(model, origin_s, clock_s, onset_s, skipped_s)
+
+    def of_rollouts(self, number: int) -> Excerpt:
+        """Return the scenario's own run with its rollouts, but without its faults."""
+        run = replace(self.model.run, seed=self._seed(number), replications=1, record="none", warmup_auto=False)
+        return Excerpt(replace(self.model, run=run, faults=without_disturbances(self.model).faults), 0.0, 0.0)
+
+    def _seed(self, number: int) -> int:
+        return (self.model.run.seed + SEED_STEP * (number + 1)) % SEEDS
+
+    def _model(
+        self, timeline: Timeline, origin_s: float, clock_s: float, duration_s: float, drain_s: float, number: int
+    ) -> Model:
+        """Return the model with the occurrences of a timeline that is already in the time of the run.
+
+        No fault lasts into the drain, so that only the work that is really lost stays unfinished.
+        """
+        faults = list(self._healthy.faults)
+        for track, spans_s in zip(timeline.tracks, timeline.spans_s, strict=True):
+            faults += _occurrences(track.fault, spans_s) if track.fault else ()
+        for track in self.background:
+            assert track.fault is not None
+            if track.pattern_s is None:
+                faults.append(track.fault)
+            else:
+                spans_s = (track.repeated(clock_s, clock_s + duration_s) - clock_s).clip(0.0, duration_s)
+                faults += _occurrences(track.fault, spans_s)
+        sources = []
+        for source in self.model.sources:
+            if curve := self.loads.curves.get(source.name):
+                arrivals = curve.starting_at(origin_s if curve.has_rare_rounds else clock_s, duration_s)
+                source = replace(source, arrivals=arrivals)
+            sources.append(source)
+        run = replace(
+            self._healthy.run,
+            duration_s=duration_s,
+            warmup_s=self.warmup_s,
+            warmup_auto=False,
+            drain_s=max(drain_s, self.model.run.drain_s),
+            window_s=duration_s / WINDOWS,
+            seed=self._seed(number),
+            replications=1,
+            spans=(),
+            sampling="none",
+        )
+        return replace(self._healthy, run=run, sources=tuple(sources), faults=tuple(faults))
+
+    def load_between(self, excerpt: Excerpt, starts_s: np.ndarray, ends_s: np.ndarray) -> np.ndarray:
+        """Return `Loads.between` for time ranges of an excerpt's run."""
+        load_s = self.loads.between(starts_s + excerpt.clock_s, ends_s + excerpt.clock_s)
+        load_s[:, 0] = ends_s - starts_s
+        for name, curve in self.loads.curves.items():
+            if curve.has_rare_rounds:
+                load_s[:, self.loads.columns[name]] = curve.between(
+                    starts_s + excerpt.origin_s, ends_s + excerpt.origin_s
+                )
+        return load_s
+
+
+def _occurrences(fault: Fault, spans_s: Spans) -> Iterator[Fault]:
+    """Yield the fault once for each time range. A scheduled one keeps its exact length, on which it may rely."""
+    planned_s = fault.when.for_s if isinstance(fault.when, Once) else None
+    for start_s, end_s in spans_s.tolist():
+        is_whole = planned_s is not None and math.isclose(end_s - start_s, planned_s, abs_tol=1e-3)
+        if is_whole or end_s > start_s or planned_s is None:
+            yield replace(fault, when=Once(start_s, planned_s if is_whole else end_s - start_s))

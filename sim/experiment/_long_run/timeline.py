@@ -1,0 +1,155 @@
+"""The occurrences of faults and of rare jobs over a long time. No request is simulated."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+
+import numpy as np
+
+from sim.engine._lifecycle.episodes import episodes_until
+from sim.model import Fault, Model, Once, Recorded, Renewal
+
+Spans = np.ndarray
+"""Time ranges [start, end) in seconds, in order and without overlaps; shape (occurrences, 2)."""
+MOST_DISTINCT_MEMBERS = 9
+"""The members of a registry or store have different roles. In a larger one, they are taken to be interchangeable."""
+
+
+@dataclass(frozen=True, eq=False)
+class Track:
+    """A fault, or the rounds of a rare job. Tracks of the same `kind` are taken to do the same harm."""
+
+    kind: str
+    fault: Fault | None = None
+    pattern_s: Spans | None = None
+    """The occurrences in the first cycle, for a job or a scheduled fault."""
+    cycle_s: float = math.inf
+
+    @property
+    def is_random(self) -> bool:
+        when = self.fault and self.fault.when
+        return isinstance(when, Renewal) or (isinstance(when, Recorded) and when.is_resampled)
+
+    @property
+    def rate_per_s(self) -> float:
+        if self.pattern_s is not None:
+            return len(self.pattern_s) / self.cycle_s
+        assert self.fault is not None and not isinstance(self.fault.when, Once)
+        return self.fault.when.per_s
+
+    def draw(self, seed: int, until_s: float) -> Spans:
+        """Return the occurrences that start before a time. Random ones are those of the first replication."""
+        if self.pattern_s is not None:
+            return self.repeated(0.0, until_s)
+        assert self.fault is not None
+        return episodes_until(self.fault, seed, 0, until_s)
+
+    def repeated(self, start_s: float, end_s: float) -> Spans:
+        """Return the occurrences of the pattern that overlap a time range."""
+        assert self.pattern_s is not None
+        first = math.floor((start_s - self.pattern_s[-1, 1]) / self.cycle_s)
+        cycles = np.arange(first, math.ceil((end_s - self.pattern_s[0, 0]) / self.cycle_s))
+        return overlapping((cycles[:, None, None] * self.cycle_s + self.pattern_s).reshape(-1, 2), start_s, end_s)
+
+
+def overlapping(spans_s: Spans, start_s: float, end_s: float) -> Spans:
+    """Return the occurrences that touch a time range. One without any duration counts too."""
+    return spans_s[spans_s[:, 1].searchsorted(start_s) : spans_s[:, 0].searchsorted(end_s)]
+
+
+def union_of_spans(spans: Sequence[Spans]) -> Spans:
+    if len(spans) < 2 or not any(map(len, spans)):
+        return spans[0] if spans else np.empty((0, 2))
+    every = np.concatenate(spans)
+    every = every[np.argsort(every[:, 0], kind="stable")]
+    reach = np.maximum.accumulate(every[:, 1])
+    first = np.concatenate([[True], every[1:, 0] > reach[:-1]])
+    last = np.concatenate([first[1:], [True]])
+    return np.column_stack([every[first, 0], reach[last]])
+
+
+class Roles:
+    """Says which instances of a model are interchangeable, and which of them a fault affects."""
+
+    def __init__(self, model: Model) -> None:
+        nodes = {node.name: node for node in model.nodes}
+        client_zones = {source.zone for source in model.sources}
+        members = {name for directory in model.directories for name in directory.members}
+        self.of_instance: dict[str, str] = {}
+        self._on_node: dict[str, list[str]] = {}
+        for service in model.services:
+            is_small = len(service.instances) <= MOST_DISTINCT_MEMBERS
+            for instance in service.instances:
+                node = nodes[instance.node]
+                has_own_role = is_small and (instance.name in members or service.replicas or service.log)
+                place = node.region, node.zone in client_zones, node.cores, node.speed, instance.cores
+                self.of_instance[instance.name] = f"{instance.name if has_own_role else service.name} {place}"
+                self._on_node.setdefault(instance.node, []).append(instance.name)
+
+    def taken_down_by(self, fault: Fault) -> frozenset[str]:
+        """Return the instances that cannot serve requests while the fault is active."""
+        nodes, instances = ([name for kind, name in fault.takes_down if kind == one] for one in ("node", "instance"))
+        return frozenset(self._instances(nodes, instances))
+
+    def kind_of(self, fault: Fault) -> str:
+        """Return a text that the faults of one entry share if their targets are interchangeable."""
+        if not (fault.nodes or fault.instances):
+            return fault.name
+        roles = Counter(self.of_instance[name] for name in self._instances(fault.nodes, fault.instances))
+        return f"{fault.cause} {type(fault).__name__} {fault.target_kind} {sorted(roles.items())}"
+
+    def _instances(self, nodes: Iterable[str], instances: Iterable[str]) -> list[str]:
+        hosted = (name for node in nodes for name in self._on_node.get(node, ()))
+        return [*hosted, *(name for name in instances if name in self.of_instance)]
+
+
+def schedule_cycle_s(model: Model) -> float:
+    """Return the time after which scheduled faults and rollouts recur: the longest period of an objective, and at least
+    the measured time."""
+    periods_s = (source.slo_period_s or 0.0 for source in model.sources)
+    return max(model.run.duration_s - model.run.warmup_s, *periods_s, 0.0)
+
+
+def fault_tracks(model: Model, faults: Iterable[Fault], roles: Roles) -> list[Track]:
+    """Return the tracks of some faults. A scheduled one recurs with the part of it that the run measures."""
+    tracks, run = [], model.run
+    for fault in faults:
+        if isinstance(when := fault.when, Once):
+            end_s = run.duration_s if when.for_s is None else min(when.at_s + when.for_s, run.duration_s)
+            pattern_s = np.array([[max(when.at_s, run.warmup_s), end_s]])
+            tracks.append(Track(roles.kind_of(fault), fault, pattern_s, schedule_cycle_s(model)))
+        else:
+            tracks.append(Track(roles.kind_of(fault), fault))
+    return tracks
+
+
+@dataclass(frozen=True, eq=False)
+class Timeline:
+    """The occurrences of some tracks."""
+
+    tracks: Sequence[Track]
+    spans_s: Sequence[Spans]
+
+    @classmethod
+    def draw(cls, tracks: Sequence[Track], seed: int, until_s: float) -> Timeline:
+        """Draw the occurrences that start before a time. A longer timeline begins with the same ones."""
+        return cls(tracks, [track.draw(seed, until_s) for track in tracks])
+
+    def part(self, start_s: float, end_s: float) -> Timeline:
+        return Timeline(self.tracks, [overlapping(spans_s, start_s, end_s) for spans_s in self.spans_s])
+
+    def only(self, kinds: Iterable[str]) -> Timeline:
+        """Return the timeline on which only the jobs and the faults of these kinds occur."""
+        kept = set(kinds)
+        is_kept = (track.fault is None or track.kind in kept for track in self.tracks)
+        return Timeline(
+            self.tracks, [one if keep else one[:0] for one, keep in zip(self.spans_s, is_kept, strict=True)]
+        )
+
+    def active_at(self, time_s: float) -> list[Track]:
+        """Return the tracks that are active at a time, or begin and end at it."""
+        near = zip(self.tracks, self.part(time_s, np.nextafter(time_s, np.inf)).spans_s, strict=True)
+        return [track for track, own in near if any(end_s > time_s or start_s == end_s for start_s, end_s in own)]
