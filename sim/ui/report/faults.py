@@ -16,6 +16,7 @@ MAX_LISTED = 3
 """Maximum number of occurrences of one fault, or of faults from one `failures` entry, that the output lists
 individually."""
 CHAOS = "chaos"
+MOST_SPARED_TARGETS_LISTED = 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,17 +97,27 @@ def has_random_faults(results: Results) -> bool:
 
 
 def _never_occurred_sentences(results: Results) -> list[str]:
-    """Return a sentence for each declared fault that never occurred, since its effect is missing from the results."""
+    """Return a sentence for each declared fault that never occurred, since its effect is missing from the results.
+
+    An entry with many such targets, such as a fleet of servers, gets one sentence.
+    """
     spared: dict[str, list[str]] = {}
     for variant in results.variants:
         occurred = {name for run in results.of(variant) for name, _, _ in run.faults}
-        for fault in results.models[variant].faults:
-            if fault.name not in occurred:
-                spared.setdefault(fault.name, []).append(variant)
+        absent = [fault for fault in results.models[variant].faults if fault.name not in occurred]
+        counts = Counter(fault.cause for fault in absent)
+        subjects = (
+            f"“{fault.cause}” at {counts[fault.cause]:,} targets"
+            if counts[fault.cause] > MOST_SPARED_TARGETS_LISTED
+            else f"“{fault.name}”"
+            for fault in absent
+        )
+        for subject in dict.fromkeys(subjects):
+            spared.setdefault(subject, []).append(variant)
     return [
-        f"Fault “{name}”: occurred in no replication"
+        f"Fault {subject}: occurred in no replication"
         + ("." if variants == results.variants else f" of {', '.join(variants)}.")
-        for name, variants in spared.items()
+        for subject, variants in spared.items()
     ]
 
 
