@@ -14,6 +14,7 @@
 - `grid`: Text tables that can be rendered in a terminal or a notebook.
 - `_ipython`: Detect a notebook, and word errors for it: briefly, and with advice in Python instead of command-line
   options.
+- `_long_durations`: Format measured durations of minutes to years.
 - `markdown`: Write GitHub Flavored Markdown in which names and texts from files cannot become markup, links or
   mentions.
 - `_memory`: Reserve address space for large tables, of which a run touches only a small part.

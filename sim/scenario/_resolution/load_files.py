@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from sim.core._long_durations import format_rounded_duration
 from sim.core.numbers import format_configured_duration, format_rate
 from sim.core.traffic import Trace
 from sim.core.traffic._tables.rate_table import RateTable
@@ -34,7 +35,7 @@ def outage_file_caveats(form: ScenarioForm, model: Model) -> Iterator[Caveat]:
             continue
         yield from (Caveat(text, "", advice) for text, advice in record.warnings)
         if record.length_s < model.run.duration_s and not (record.is_length_given or record.is_resampled):
-            text = f"the outages in {record.origin} repeat every {format_configured_duration(record.length_s)}"
+            text = f"the outages in {record.origin} repeat every {format_rounded_duration(record.length_s)}"
             yield Caveat(text, "", "If the record covers a longer time, write that as its length")
 
 

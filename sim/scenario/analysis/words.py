@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import groupby
 
+from sim.core._long_durations import format_rounded_duration
 from sim.core.distributions import Constant
 from sim.core.names import BacklogName, NumberedName
 from sim.core.numbers import format_factor as format_factor
@@ -51,9 +52,9 @@ def _collapse_numbered_names(names: Sequence[str]) -> Sequence[str]:
 def describe_schedule(schedule: When) -> str:
     """Describe a schedule, as in `at 40s for 20s` or `at random: after 10min, for 30s, on average`."""
     if isinstance(schedule, Recorded):
-        length, means = format_duration(schedule.length_s, 3), schedule.independent
+        length, means = format_rounded_duration(schedule.length_s), schedule.independent
         order = f"in random weeks of its {length}" if schedule.is_resampled else f"repeated every {length}"
-        after, lasts = format_duration(means.mtbf.mean(), 3), format_duration(means.mttr.mean(), 3)
+        after, lasts = format_rounded_duration(means.mtbf.mean()), format_rounded_duration(means.mttr.mean())
         return f"as recorded in {schedule.origin or 'a file'}, {order}: after {after}, for {lasts}, on average"
     if isinstance(schedule, Renewal):
         after_s, for_s = schedule.mtbf.mean(), schedule.mttr.mean()

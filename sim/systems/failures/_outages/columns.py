@@ -30,12 +30,22 @@ class SpanColumns(NamedTuple):
     end: str
     has_durations: bool
 
+    @property
+    def numeric(self) -> tuple[str, ...]:
+        """The columns of times and durations."""
+        return self.start, self.end
+
 
 class EventColumns(NamedTuple):
     """The columns of a file with separate rows for starts and ends."""
 
     time: str
     event: str
+
+    @property
+    def numeric(self) -> tuple[str, ...]:
+        """The columns of times."""
+        return (self.time,)
 
 
 def time_columns(table: OutageTable, form: OutagesForm) -> SpanColumns | EventColumns:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Sequence
 from typing import NamedTuple
 
@@ -85,7 +85,7 @@ def pair_events(table: OutageTable, column: str, events: Sequence[Event], target
 
 def _outages_of_target(table: OutageTable, column: str, events: Sequence[Event]) -> list[RowOutage]:
     outages: list[RowOutage] = []
-    open_starts: list[Event] = []
+    open_starts: deque[Event] = deque()
     last_end = Event(-math.inf, True, 0)
     for event in events:
         if not event.is_end:
@@ -95,7 +95,7 @@ def _outages_of_target(table: OutageTable, column: str, events: Sequence[Event])
             raise table.cell_error(
                 column, event.row, "must follow a start of the same target; add it, or remove the row"
             )
-        start = open_starts.pop() if open_starts else Event(-math.inf, False, event.row)
+        start = open_starts.popleft() if open_starts else Event(-math.inf, False, event.row)
         outages.append(RowOutage(start.row, start.time_s, event.time_s))
         last_end = event
     # After a repeated start, as in `down, down, up`, the target would otherwise stay down for the rest of the record.

@@ -10,11 +10,11 @@ from typing import Annotated, Any
 import numpy as np
 from pydantic import ValidationInfo
 
+from sim.core._long_durations import format_rounded_duration
 from sim.core._spans import merged_spans
 from sim.core.errors import DsimError
 from sim.core.traffic._tables.rows import count_text
 from sim.core.traffic._time_columns import WEEK_S
-from sim.core.units import format_duration
 from sim.model.forms import MistakeError, inside
 from sim.model.forms.base import validate_form
 from sim.model.forms.fields import custom_parser_metadata, scenario_folder
@@ -24,7 +24,7 @@ from sim.systems.failures._outages.events import RowOutage, pair_events, read_ev
 from sim.systems.failures._outages.form import OutagesForm
 from sim.systems.failures._outages.record import EVERY_TARGET, OutageRecord, Spans
 from sim.systems.failures._outages.table import OutageTable
-from sim.systems.failures._outages.times import Times, read_durations_s, read_instant_s, read_times
+from sim.systems.failures._outages.times import Times, check_unit_is_used, read_durations_s, read_instant_s, read_times
 
 MIN_RESAMPLED_WEEKS = 4
 """A shorter record has too few different weeks to show how they vary."""
@@ -41,12 +41,13 @@ def read_record(path: Path, form: OutagesForm) -> OutageRecord:
         times, outages = _read_spans(table, form, columns, is_selected)
     else:
         times, outages = _read_events(table, form, columns, is_selected, targets)
+    check_unit_is_used(table, columns.numeric, form.unit)
     from_s, length_s = _observed_period(form, times)
     spans_s = _spans_by_target(table, outages, targets, from_s, length_s)
     if form.resample and length_s < MIN_RESAMPLED_WEEKS * WEEK_S:
         with inside("resample"):
             raise MistakeError(
-                f"the record in {path.name} covers {format_duration(length_s, 3)}; must cover at least "
+                f"the record in {path.name} covers {format_rounded_duration(length_s)}; must cover at least "
                 f"{MIN_RESAMPLED_WEEKS} weeks to be resampled in weeks; remove resample to replay it"
             )
     names = tuple(dict.fromkeys(filter(None, targets)))
@@ -60,7 +61,7 @@ def _read_targets(table: OutageTable, form: OutagesForm, is_selected: np.ndarray
     if (column := target_column(table, form)) is None:
         return [EVERY_TARGET] * len(table)
     targets = table.texts(column)
-    for row in np.flatnonzero(is_selected):
+    for row in np.flatnonzero(is_selected).tolist():
         if not targets[row]:
             raise table.cell_error(column, row, "must name the target of the outage; add it, or remove the row")
     return targets
@@ -116,7 +117,7 @@ def _spans_by_target(
         )
         raise DsimError(f"{table.path}: has {problem}; must have at least one outage that lasts for some time")
     positions: defaultdict[str, list[int]] = defaultdict(list)
-    for position in np.flatnonzero(has_length):
+    for position in np.flatnonzero(has_length).tolist():
         positions[targets[outages[position].row]].append(position)
     return {name: tuple(map(tuple, merged_spans(*edges_s[own].T).tolist())) for name, own in positions.items()}
 

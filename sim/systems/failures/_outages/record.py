@@ -6,9 +6,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
+from sim.core._long_durations import format_rounded_duration
 from sim.core.distributions import Exponential
 from sim.core.traffic._tables.rows import FileWarning, count_text
-from sim.core.units import format_duration
 from sim.core.words import listed, truncate_names
 from sim.model import Recorded, Renewal
 from sim.model.forms import MistakeError, show, suggestion
@@ -56,8 +56,8 @@ class OutageRecord:
         count = sum(map(len, spans_s))
         down_s = sum(end_s - start_s for own in spans_s for start_s, end_s in own)
         up_s = len(spans_s) * self.length_s - down_s
-        if up_s <= 0.0 or all(own == ((0.0, self.length_s),) for own in spans_s):
-            text = f"the outages in {self.origin} fill the whole record of {format_duration(self.length_s, 3)}"
+        if all(own == ((0.0, self.length_s),) for own in spans_s):
+            text = f"the outages in {self.origin} fill the whole record of {format_rounded_duration(self.length_s)}"
             raise MistakeError(
                 f"{text}; must leave some time without one; write the observed period as from: and length:"
             )

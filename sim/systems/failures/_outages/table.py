@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import hashlib
 import os
+import re
+import unicodedata
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
@@ -68,6 +70,12 @@ class OutageTable:
                 raise DsimError(f"{self.path}: has {text}; that column {present}{suggestion(absent[0], known)}")
             self.warn(f"has {text}", f"That column {present}")
         accepted = set(map(comparable, values))
+        words = {_without_punctuation(value) for value in accepted if not value[-1:].isdigit()} - {""}
+        if near := [
+            row for row, cell in enumerate(cells) if cell not in accepted and _without_punctuation(cell) in words
+        ]:
+            text = f"has {show(texts[near[0]])} in the column {column!r}, which where leaves out"
+            self.warn(text, "To include it, add that spelling", near)
         return np.array([cell in accepted for cell in cells])
 
     def cell_error(self, column: str, row: int, text: str) -> DsimError:
@@ -88,6 +96,11 @@ class OutageTable:
 
 def comparable(text: str) -> str:
     """Return the form in which a cell is compared with a value in the scenario: `1.0` is `1`, and case is ignored."""
-    whole, point, decimals = text.strip().partition(".")
+    text = unicodedata.normalize("NFKC", text).strip()
+    whole, point, decimals = text.partition(".")
     is_whole_number = point and whole.lstrip("-").isdigit() and not decimals.strip("0")
-    return whole if is_whole_number else text.strip().casefold()
+    return whole if is_whole_number else text.casefold()
+
+
+def _without_punctuation(text: str) -> str:
+    return re.sub(r"[\W_]", "", text)

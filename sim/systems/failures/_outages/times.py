@@ -37,8 +37,10 @@ class _Cells:
         texts = np.array([table.texts(column) for column in columns], dtype=object)
         self._is_filled = texts != ""
         for column, row in np.argwhere(is_required & ~self._is_filled)[:1]:
-            advice = "for an outage that is still open, write the time of the export"
-            raise table.cell_error(columns[column], row, f"must have a value; remove the row, or {advice}")
+            advice = (
+                "if the outage is still open, write the time of the export" if column else "add it, or remove the row"
+            )
+            raise table.cell_error(columns[column], row, f"must have a value; {advice}")
         self.texts: list[str] = texts[self._is_filled].tolist()
 
     def error(self, position: int, text: str) -> DsimError:
@@ -64,19 +66,22 @@ class _Cells:
     def have_units(self) -> bool:
         return any(re.search(_dates.HAS_UNIT, text) for text in self.texts)
 
+    @property
+    def are_mostly_dates(self) -> bool:
+        """Whether at least half of the cells are dates or clock times, so that an error names one of the others."""
+        return 2 * sum(re.match(_dates.IS_DATE, text) is not None for text in self.texts) >= len(self.texts)
+
     def missing_unit_error(self) -> DsimError:
         return self.error(0, "must have a unit; write that of the file's numbers, e.g. unit: s, unit: h or unit: d")
 
 
 def read_times(table: OutageTable, columns: Sequence[str], is_required: np.ndarray, unit_s: float | None) -> Times:
     """Read columns of times on one axis. The rows in `is_required` must not be empty. Raises: DsimError."""
-    import pandas as pd
-
     cells = _Cells(table, columns, is_required)
-    if _dates.are_dates(pd.Series(cells.texts)):
+    if cells.are_mostly_dates:
         have_dates = not all(re.match(_dates.CLOCK_TIME, text) for text in cells.texts)
         return Times(cells.by_column_and_row(_date_times_s(cells) if have_dates else _clock_times_s(cells)), have_dates)
-    stated_s = [_dates.stated_unit_s(table.path, column) for column in columns]
+    stated_s = [_header_unit_s(table, column, unit_s) for column in columns]
     default_s = unit_s or next(filter(None, stated_s), None)
     read = [
         _number_times(_Cells(table, [column], is_required), column_unit_s or default_s)
@@ -90,11 +95,22 @@ def read_times(table: OutageTable, columns: Sequence[str], is_required: np.ndarr
 def read_durations_s(table: OutageTable, column: str, is_required: np.ndarray, unit_s: float | None) -> np.ndarray:
     """Return the duration in each row, or nan for an empty cell. Raises: DsimError."""
     cells = _Cells(table, [column], is_required)
-    unit_s = _dates.stated_unit_s(table.path, column) or unit_s
+    unit_s = _header_unit_s(table, column, unit_s) or unit_s
     durations_s: np.ndarray = cells.by_column_and_row(cells.numbers(unit_s))[0]
     if unit_s is None and not cells.have_units:
         raise cells.missing_unit_error()
     return durations_s
+
+
+def check_unit_is_used(table: OutageTable, columns: Sequence[str], unit_s: float | None) -> None:
+    """Warn if the scenario states a unit that no cell has."""
+    if unit_s is None:
+        return
+    cells = (
+        text for one in columns if _header_unit_s(table, one, unit_s) in (None, unit_s) for text in table.texts(one)
+    )
+    if not any(text and not re.search(_dates.HAS_UNIT, text) and not re.match(_dates.IS_DATE, text) for text in cells):
+        table.warn("states the units of its times itself, so unit has no effect", "Remove it")
 
 
 def read_instant_s(text: str, times: Times, unit_s: float | None) -> float:
@@ -113,6 +129,16 @@ def read_instant_s(text: str, times: Times, unit_s: float | None) -> float:
     if not np.isfinite(elapsed_s) or (elapsed_s and unit_s is None and not re.search(_dates.HAS_UNIT, text)):
         raise MistakeError(f"got {show(text)}; must be an elapsed time, as the times in the file; write e.g. 30d")
     return elapsed_s
+
+
+def _header_unit_s(table: OutageTable, column: str, unit_s: float | None) -> float | None:
+    """Return the unit that a column's name states, if any. An ambiguous one is an error, unless `unit_s` settles it."""
+    try:
+        return _dates.stated_unit_s(table.path, column)
+    except DsimError:
+        if unit_s is None:
+            raise
+        return None
 
 
 def _date_times_s(cells: _Cells) -> np.ndarray:
