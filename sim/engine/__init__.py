@@ -2,8 +2,7 @@
 
 `simulation` is the entry point. `clock` merges the events of the kernel's `loop` (requests) with SimPy's
 (`daemons`), which act through `cluster`. `observed` has the `Run` and its readers, and `measures` the numbers by
-which runs are judged. `sampling` shortens long runs; `fault_free` and `outages` run a model without faults, and with
-one at a time.
+which runs are judged. `sampling` shortens long runs; `fault_free` runs a model without its faults.
 
 - `_failure_notes`: Note the reason of each failure that arises in Python.
 - `_tables`: Access the kernel's tables.

@@ -19,8 +19,7 @@ resource. `sweep`, `checking`, `states` and `live` are other kinds of experiment
 - `_events`: The event log of a window of a run.
 - `_graph`: The simulated call graph of a variant, for networkx.
 - `_over_time`: The fallback of `plot.over_time`, for what no selection has.
-- `state_runs`: Availability over failure states: simulate requests in each state, and weight it by the time spent in
-  it.
+- `state_runs`: The long-run availability of each traffic class, and its availability in each failure state.
 - `_stepping`: `sim.start`: one replication that a program advances, inspects and changes.
 - `_replay`: Simulate a finished run again, and refuse if that would give another run.
 - `_sweep_folder`, `_sweep_runs`: The runs of a sweep, on disk and in memory.

@@ -1,8 +1,7 @@
-"""Simulate only the random faults: which states the system visits, how often, and for how long.
+"""Failure states: how many instances of each service are up on the timeline of faults, how often and for how long.
 
-No request is simulated, so millions of fault episodes take seconds and rare states are reached. The episodes are those
-of a full simulation with the same seed (`sim.engine._lifecycle.episodes`). A state is the number of running instances
-of each service. Faults that take no instance down (slow nodes, impaired links) and scheduled faults are ignored.
+This is a view of the timeline that `sim.experiment._long_run` draws. No request is simulated, so millions of episodes
+take seconds. Random episodes are those of a full simulation with the same seed.
 """
 
 from __future__ import annotations
@@ -15,21 +14,22 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.core.compiled.draws import stream_key
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate, exact_rate, mean_estimate, ratio_estimate
 from sim.core.statistics.availability import FEW
-from sim.engine._lifecycle.episodes import random_episodes
-from sim.engine.outages.cases import OutageCase, Period, describe_periods, group_periods
+from sim.experiment._long_run.instance_counts import InstanceCounter, InstanceCounts
+from sim.experiment._long_run.timeline import Timeline, Track, fault_tracks, whole_cycle_s, with_independent_faults
 from sim.experiment._running.execution import check_plan
 from sim.experiment._storage.tables import make_data_frame, record_to_row
 from sim.experiment.display import NotebookDisplay
-from sim.model import Fault, Model, Renewal
+from sim.model import Fault, Model, Once, Recorded
 from sim.scenario import scenario_of
 from sim.scenario.loader import ScenarioLike
 
 if TYPE_CHECKING:
     import pandas as pd
+
+    from sim._legacy.outages.cases import OutageCase
 
 
 YEAR_S = 365.0 * 86400.0
@@ -77,7 +77,10 @@ class _StateCounts:
 
 @dataclass(frozen=True, repr=False)
 class States(NotebookDisplay):
-    """The failure states of one variant, observed over `duration_s` simulated seconds in each replication."""
+    """The failure states of one variant, observed over `duration_s` simulated seconds in each replication.
+
+    If no fault is random, there is one replication, which has each schedule and each record of outages once.
+    """
 
     model: Model
     duration_s: float
@@ -93,6 +96,16 @@ class States(NotebookDisplay):
         return self.duration_s * self.replications
 
     @cached_property
+    def independent(self) -> States | None:
+        """Return the states under independent faults with the same means if outages come from a file, or else None."""
+        model = with_independent_faults(self.model)
+        return None if model is None else _observe(model, None, REPLICATIONS, self.seed)
+
+    @cached_property
+    def _tracks(self) -> list[Track]:
+        return _tracks_with_states(self.model, InstanceCounter(self.model))
+
+    @cached_property
     def states(self) -> tuple[FailureState, ...]:
         """Return all visited states, the most probable first."""
         keys = dict.fromkeys(key for counts in self.seen for key in counts.seconds)
@@ -103,7 +116,7 @@ class States(NotebookDisplay):
         """Return the fraction of time with at least k instances of a service up: its k-out-of-n availability."""
         self._validate_service_and_count(service, k)
         if service not in self.instances:
-            return Estimate(1.0, 1.0, 1.0, "no random fault takes any of its instances down")
+            return Estimate(1.0, 1.0, 1.0, "no fault takes any of its instances down")
         seconds = [float(counts.up[service][:k].sum()) for counts in self.seen]
         below = self._estimate_time_share(seconds, sum(int(counts.falls[service][k]) for counts in self.seen))
         return Estimate(1.0 - below.value, 1.0 - below.high, 1.0 - below.low, below.reason)
@@ -115,12 +128,15 @@ class States(NotebookDisplay):
 
     def outage_cases(self, chosen: Sequence[FailureState]) -> list[list[OutageCase]]:
         """Return the combinations of faults behind each state."""
+        from sim._legacy.outages.cases import Period, describe_periods, group_periods
+
         periods: dict[int, list[Period]] = {state.key: [] for state in chosen}
         for number in range(self.replications):
-            since_s, up, spans_of = _state_timeline(self.model, self.seed, number, self.duration_s, self.instances)
-            spans, keys = np.column_stack([since_s, np.append(since_s[1:], self.duration_s)]), _state_keys(up)
+            timeline, counts = _draw(self.model, InstanceCounter(self.model), self.seed, number, self.duration_s)
+            spans_of = {one.fault: own for one, own in zip(timeline.tracks, timeline.spans_s, strict=True) if one.fault}
+            spans_s = np.column_stack([counts.edges_s[:-1], counts.edges_s[1:]])
             for key, found in periods.items():
-                found += describe_periods(spans_of, spans[keys == np.uint64(key)])
+                found += describe_periods(spans_of, spans_s[counts.keys == np.uint64(key)])
         return [group_periods(found) for found in periods.values()]
 
     def to_frame(self) -> pd.DataFrame:
@@ -136,6 +152,8 @@ class States(NotebookDisplay):
         visits = [counts.visits.get(key, 0) for counts in self.seen]
         up, faults = next(counts.example[key] for counts in self.seen if key in counts.example)
         duration_s = ratio_estimate(seconds, visits, "never seen")
+        if self.replications == 1:
+            duration_s = Estimate(duration_s.value, duration_s.value, duration_s.value)
         return FailureState(up, self._estimate_time_share(seconds, sum(visits)), duration_s, sum(visits), faults, key)
 
     def _estimate_time_share(self, seconds: Sequence[float], visits: int) -> Estimate:
@@ -144,14 +162,19 @@ class States(NotebookDisplay):
 
         Without any visit it is an upper bound, which assumes that a visit lasts as long as the longest mean repair.
         """
+        if self.replications == 1:
+            exact = seconds[0] / self.duration_s
+            return Estimate(exact, exact, exact)
+        schedules = [one.fault.when for one in self._tracks if one.fault and not isinstance(one.fault.when, Once)]
+        # Resampled weeks hold no more evidence than the record that they come from.
+        records_s = (when.length_s for when in schedules if isinstance(when, Recorded) and when.is_resampled)
+        evidence_s = min([self.total_s, *records_s])
         if visits == 0 and sum(seconds) == 0.0:
-            repair_s = max(_renewal_schedule(fault).mttr.mean() for fault in _random_faults(self.model))
-            high = exact_rate(0, self.total_s)[1] * repair_s
+            high = exact_rate(0, self.total_s)[1] * max(when.mean_s for when in schedules)
             return Estimate(0.0, 0.0, min(high, 1.0), f"never seen in {self.total_s / YEAR_S:.3g} years: a bound")
         share = mean_estimate([second / self.duration_s for second in seconds])
-        if not share.has_interval:
-            return share
-        low, high = max(share.low, 0.0), min(share.high, 1.0)
+        reach = share.half_width * math.sqrt(self.total_s / evidence_s)
+        low, high = max(share.value - reach, 0.0), min(share.value + reach, 1.0)
         if 0 < visits < FEW:
             each_s = sum(seconds) / visits
             rates = exact_rate(visits, self.total_s)
@@ -174,14 +197,15 @@ def failure_states(
     replications: int = REPLICATIONS,
     seed: int | None = None,
 ) -> States:
-    """Simulate only the random faults of a variant, without requests, and return the states that it visits.
+    """Simulate only the faults of a variant, without requests, and return the states that it visits.
 
     Args:
         variant: the variant to simulate; by default the baseline.
         years: the length of each replication in years of 365 days; by default enough for a million episodes in all.
+            Without random faults, the default is the measured time, the period of an objective, or the file of outages.
         seed: overrides the scenario's own.
 
-    Raises: DsimError if no random fault takes instances down, or if an argument is out of range.
+    Raises: DsimError if the variant has no fault, or if an argument is out of range.
     """
     check_plan(replications, seed)
     if replications < 2:
@@ -190,127 +214,55 @@ def failure_states(
         raise DsimError(f"years: got {years!r}; must be above 0; give e.g. 100")
     scenario = scenario_of(scenario)
     model = scenario.resolve(scenario.baseline if variant is None else variant)
-    counted = _random_faults(model)
-    if not counted:
+    if not model.faults:
         raise DsimError(
-            f"failures: no fault of {model.variant} takes instances down at random; must have one with mtbf and mttr; "
+            f"failures: {model.variant} has no fault; must have one; "
             "write e.g. dies: {crash: app-2, mtbf: exponential(30d), mttr: exponential(10min)}"
         )
-    seed = model.run.seed if seed is None else int(seed)
-    per_s = sum(
-        1.0 / (_renewal_schedule(fault).mtbf.mean() + _renewal_schedule(fault).mttr.mean()) for fault in counted
-    )
-    duration_s = EPISODES / (replications * per_s) if years is None else years * YEAR_S
+    return _observe(model, years, replications, model.run.seed if seed is None else int(seed))
+
+
+def _observe(model: Model, years: float | None, replications: int, seed: int) -> States:
+    counter = InstanceCounter(model)
+    tracks = _tracks_with_states(model, counter)
+    per_s = sum(track.rate_per_s for track in tracks)
+    if any(track.is_random for track in tracks) and per_s:
+        duration_s = EPISODES / (replications * per_s)
+    else:
+        start_s, end_s = whole_cycle_s(model, tracks)
+        duration_s, replications = end_s - start_s, 1
+    duration_s = duration_s if years is None else years * YEAR_S
     if duration_s * replications * per_s > MOST_EPISODES:
         most = MOST_EPISODES / (replications * per_s * YEAR_S)
         raise DsimError(f"years: got {years}; must be at most {most:.2g}, which makes {MOST_EPISODES:,} fault episodes")
-    struck = frozenset(name for fault in counted for name in _instances_down(model, fault))
-    instances = {
-        service.name: len(service.instances)
-        for service in model.services
-        if struck & {instance.name for instance in service.instances}
-    }
-    timelines = (_state_timeline(model, seed, number, duration_s, instances) for number in range(replications))
-    seen = tuple(_count_states(*timeline, duration_s) for timeline in timelines)
-    return States(model, duration_s, replications, seed, instances, tuple(_ignored_fault_notes(model)), seen)
-
-
-def _random_faults(model: Model) -> list[Fault]:
-    """Return the random faults that take instances down, which are those that define the states."""
-    return [fault for fault in model.faults if isinstance(fault.when, Renewal) and _instances_down(model, fault)]
-
-
-def _ignored_fault_notes(model: Model) -> list[str]:
-    """Return a note for each fault of the model that the failure-state analysis ignores."""
-    counted = {fault.cause for fault in _random_faults(model)}
-    scheduled = {fault.cause for fault in model.faults if not isinstance(fault.when, Renewal)} - counted
-    weak = {fault.cause for fault in model.faults} - counted - scheduled
-    texts = (
-        (scheduled, "occurs on a schedule, not at random"),
-        (weak, "does not take down a fixed set of instances"),
+    drawn = (_draw(model, counter, seed, number, duration_s) for number in range(replications))
+    seen = tuple(_count_states(timeline, counts, counter.totals) for timeline, counts in drawn)
+    counted = {fault.cause for fault in model.faults if counter.roles.taken_down_by(fault)}
+    notes = (
+        f"Fault “{cause}” is not in the states: it does not take down a fixed set of instances."
+        for cause in sorted({fault.cause for fault in model.faults} - counted)
     )
-    return [f"Fault “{cause}” is not in the states: it {text}." for causes, text in texts for cause in sorted(causes)]
+    return States(model, duration_s, replications, seed, counter.totals, tuple(notes), seen)
 
 
-def _renewal_schedule(fault: Fault) -> Renewal:
-    assert isinstance(fault.when, Renewal)
-    return fault.when
+def _tracks_with_states(model: Model, counter: InstanceCounter) -> list[Track]:
+    """Return the tracks of the faults that take instances down, which are those that define the states."""
+    return [one for one in fault_tracks(model, counter.roles) if one.fault and counter.roles.taken_down_by(one.fault)]
 
 
-def _instances_down(model: Model, fault: Fault) -> frozenset[str]:
-    """Return the instances that cannot serve requests while the fault is active."""
-    down = set(fault.takes_down)
-    return frozenset(
-        instance.name
-        for service in model.services
-        for instance in service.instances
-        if ("instance", instance.name) in down or ("node", instance.node) in down
-    )
+def _draw(
+    model: Model, counter: InstanceCounter, seed: int, replication: int, duration_s: float
+) -> tuple[Timeline, InstanceCounts]:
+    tracks = _tracks_with_states(model, counter)
+    is_scheduled = any(track.pattern_s is not None for track in tracks)
+    start_s = model.run.warmup_s if is_scheduled else 0.0
+    timeline = Timeline.draw(tracks, seed, start_s + duration_s, replication)
+    return timeline, counter.along(timeline, start_s, start_s + duration_s)
 
 
-def _episode_spans(fault: Fault, seed: int, replication: int, duration_s: float) -> Spans:
-    """Return the intervals in which a fault is active, for its occurrences that start before `duration_s`, truncated
-    there."""
-    blocks = []
-    for block in random_episodes(fault, _renewal_schedule(fault), seed, replication, at_once=4096):
-        blocks.append(block)
-        if block[-1, 0] >= duration_s:
-            break
-    spans: Spans = np.concatenate(blocks)
-    return spans[spans[:, 0] < duration_s].clip(max=duration_s)
-
-
-def _state_timeline(
-    model: Model, seed: int, number: int, duration_s: float, instances: Mapping[str, int]
-) -> tuple[np.ndarray, dict[str, np.ndarray], dict[Fault, Spans]]:
-    """Return one replication's times of change, the running instances from each on, and the faults' episodes."""
-    spans_of = {fault: _episode_spans(fault, seed, number, duration_s) for fault in _random_faults(model)}
-    downs: dict[str, list[Spans]] = {}
-    for fault, spans in spans_of.items():
-        for instance in _instances_down(model, fault):
-            downs.setdefault(instance, []).append(spans)
-    times, whose, deltas = [], [], []
-    for index, service in enumerate(entry for entry in model.services if entry.name in instances):
-        for one in service.instances:
-            down = _union_of_spans(downs.get(one.name, []))
-            times.append(down.ravel())
-            whose.append(np.full(down.size, index))
-            deltas.append(np.tile([-1, 1], len(down)))
-    order = np.argsort(np.concatenate(times), kind="stable")
-    at_s, which, delta = (np.concatenate(parts)[order] for parts in (times, whose, deltas))
-    within = at_s < duration_s
-    at_s, which, delta = at_s[within], which[within], delta[within]
-    last = np.append(at_s[1:] > at_s[:-1], True) if len(at_s) else np.empty(0, bool)
-    up = {
-        name: np.concatenate([[total], (total + np.cumsum(np.where(which == index, delta, 0)))[last]])
-        for index, (name, total) in enumerate(instances.items())
-    }
-    return np.concatenate([[0.0], at_s[last]]), up, spans_of
-
-
-def _union_of_spans(spans: Sequence[Spans]) -> Spans:
-    """Return the union of several sets of intervals."""
-    if len(spans) < 2:
-        return spans[0] if spans else np.empty((0, 2))
-    every = np.concatenate(spans)
-    every = every[np.argsort(every[:, 0], kind="stable")]
-    reach = np.maximum.accumulate(every[:, 1])
-    first = np.concatenate([[True], every[1:, 0] > reach[:-1]])
-    last = np.concatenate([first[1:], [True]])
-    return np.column_stack([every[first, 0], reach[last]])
-
-
-def _state_keys(up: Mapping[str, np.ndarray]) -> np.ndarray:
-    """Return the key of each state: a hash of its counts, so that any number of services fits."""
-    return np.asarray(sum(np.uint64(stream_key(0, 0, f"state:{name}")) * n.astype(np.uint64) for name, n in up.items()))
-
-
-def _count_states(
-    since_s: np.ndarray, up: Mapping[str, np.ndarray], spans_of: Mapping[Fault, Spans], duration_s: float
-) -> _StateCounts:
-    """Count the seconds and visits of every state. `up` gives the running instances from each time in `since_s`."""
-    keys = _state_keys(up)
-    lengths_s = np.diff(np.append(since_s, duration_s))
+def _count_states(timeline: Timeline, counts: InstanceCounts, totals: Mapping[str, int]) -> _StateCounts:
+    """Count the seconds and visits of every state."""
+    keys, lengths_s = counts.keys, np.diff(counts.edges_s)
     begins = np.append(True, keys[1:] != keys[:-1])
     kinds, first, which = np.unique(keys, return_index=True, return_inverse=True)
     numbers = kinds.tolist()
@@ -319,11 +271,11 @@ def _count_states(
         dict(zip(numbers, seconds.tolist(), strict=True)),
         dict(zip(numbers, visits.tolist(), strict=True)),
         {
-            key: ({name: int(counts[i]) for name, counts in up.items()}, _active_faults(spans_of, float(since_s[i])))
-            for key, i in zip(numbers, first.tolist(), strict=True)
+            key: ({name: int(up[row]) for name, up in counts.up.items()}, timeline.faults_at(counts.edges_s[row]))
+            for key, row in zip(numbers, first.tolist(), strict=True)
         },
-        {name: np.bincount(counts, lengths_s, int(counts[0]) + 1) for name, counts in up.items()},
-        {name: _down_crossings(counts) for name, counts in up.items()},
+        {name: np.bincount(up, lengths_s, totals[name] + 1) for name, up in counts.up.items()},
+        {name: _down_crossings(np.append(totals[name], up)) for name, up in counts.up.items()},
     )
 
 
@@ -336,13 +288,3 @@ def _down_crossings(up: np.ndarray) -> np.ndarray:
     )
     falls: np.ndarray = np.cumsum(steps)
     return falls
-
-
-def _active_faults(spans_of: Mapping[Fault, Spans], at_s: float) -> tuple[Fault, ...]:
-    """Return the faults that are active at a time; episodes are [start, end)."""
-    found = []
-    for fault, spans in spans_of.items():
-        index = int(np.searchsorted(spans[:, 0], at_s, side="right")) - 1
-        if index >= 0 and at_s < spans[index, 1]:
-            found.append(fault)
-    return tuple(found)

@@ -62,7 +62,7 @@ def _replayed(when: Recorded, until_s: float) -> tuple[np.ndarray, np.ndarray]:
 
 
 def _resampled(when: Recorded, key: int, until_s: float) -> tuple[np.ndarray, np.ndarray]:
-    """Return the starts and ends of the outages in all simulated weeks that begin before `until_s`, in no order.
+    """Return the starts and ends of the outages in all simulated weeks that begin before `until_s`, in order of time.
 
     Each recorded outage looks up the weeks that contain it, so the cost does not grow with the weeks that have none.
     """
@@ -75,7 +75,14 @@ def _resampled(when: Recorded, key: int, until_s: float) -> tuple[np.ndarray, np
     outage = np.repeat(np.arange(starts_s.size), counts)
     draw = np.arange(outage.size) + (first - (np.cumsum(counts) - counts))[outage]
     simulated_s = weeks[draw] * WEEK_S + (starts_s[outage] - offsets_s[draw])
-    return simulated_s, simulated_s + durations_s[outage]
+    order = np.argsort(simulated_s, kind="stable")
+    return simulated_s[order], _ends_in_turn(simulated_s[order], durations_s[outage[order]])
+
+
+def _ends_in_turn(starts_s: np.ndarray, durations_s: np.ndarray) -> np.ndarray:
+    """Return the ends of a target's outages. One that finds it down adds its length, so that no downtime is lost."""
+    uptimes_s = starts_s - (np.cumsum(durations_s) - durations_s)
+    return np.asarray(starts_s + durations_s + (np.maximum.accumulate(uptimes_s) - uptimes_s))
 
 
 @lru_cache(maxsize=CACHED_DRAWS)

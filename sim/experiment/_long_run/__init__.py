@@ -10,7 +10,9 @@ knows a kind of fault. docs/reference/availability.md describes the method and i
 - `need`: Decide whether the runs of an experiment see enough of the faults.
 - `study`: Simulate the stratum that narrows the interval most, until it is narrow enough.
 - `timeline`: The occurrences of faults and rare jobs over a long time.
+- `instance_counts`: The number of running instances of each service along a timeline.
 - `load`: The load curve of each traffic class, continued beyond the run.
+- `reaction`: How long a model may take to react to a change, judged by its settings.
 - `plan`: The lengths of the excerpts, from the cost of a pilot run.
 - `segments`: Divide a timeline into segments, and classify them.
 - `strata`: Group the segments, and choose those to simulate.

@@ -77,6 +77,12 @@ def tally(stratum: Stratum, shares: np.ndarray, plan: Plan) -> Tally:
     counting = NORMAL_FACTOR * np.sqrt(
         (item_weight**2 * harmed * np.abs(1.0 - harmed / np.maximum(offered, 1.0))).sum(axis=0)
     )
+    # The parts without any harm are one experiment, which bounds the rate of rare failures in all of them.
+    is_harmless = harmed == 0.0
+    pooled_weight = (item_weight * offered * is_harmless).sum(axis=0) / np.maximum(
+        (offered * is_harmless).sum(axis=0), 1.0
+    )
+    item_weight = np.where(is_harmless, pooled_weight, item_weight)
     more, fewer = ((item_weight * np.clip(others, 0.0, UNSEEN)).max(axis=0) for others in (offered - harmed, harmed))
     whole = (shares * rates[..., OFFERED]).sum(axis=0)[:, None]
     if stratum.is_pool:  # its segments differ, so they are the trials, and not their items
@@ -150,22 +156,22 @@ class Totals:
         return np.asarray(total / max(len(stratum.samples), 1))
 
     @cached_property
-    def _batch_harm(self) -> np.ndarray:
-        """The harm that each batch of the timeline would give alone; shape (batches, strata, subjects, harms)."""
-        batches = self.strata.batch_load_s
-        per_load = np.einsum("cs,kpsh->kpcsh", self.plan.subjects.rates_per_s, self.excess[..., HARMS])
-        per_load *= (len(batches) * self._per_item / self.strata.items)[:, None]
-        by_stratum = batches.transpose(1, 0, 2, 3).reshape(len(per_load), len(batches), -1)
-        harm = by_stratum @ per_load.reshape(len(per_load), by_stratum.shape[-1], -1)
-        return np.asarray(harm.transpose(1, 0, 2).reshape(len(batches), *self.harm.shape))
+    def _batch_harm(self) -> tuple[np.ndarray, np.ndarray]:
+        """The strata that add any harm, and what each batch alone would give for them; shape (strata, batches,
+        subjects, harms)."""
+        harmful = np.flatnonzero(self.excess[..., HARMS].any(axis=(1, 2, 3)))
+        batches = self.strata.batch_load_s[:, harmful]
+        scale = self.plan.subjects.rates_per_s * len(batches) * self._per_item / self.strata.items
+        per_load = np.einsum("cs,kpsh->kpcsh", scale, self.excess[harmful][..., HARMS])
+        return harmful, np.einsum("bkpc,kpcsh->kbsh", batches, per_load, optimize=True)
 
     def timeline_error(self, weights: np.ndarray) -> np.ndarray:
         """Return the half-width that the finite timeline causes in a weighted sum of the strata."""
         if self._is_exact:
             return np.zeros(self.harm.shape[1:])
-        batches = len(self._batch_harm)
-        deviation = np.einsum("bksh,ks->bsh", self._batch_harm, weights).std(axis=0, ddof=1)
-        return np.asarray(student_factor(batches - 1) * deviation / math.sqrt(batches))
+        harmful, by_batch = self._batch_harm
+        sums = np.einsum("kbsh,ks->bsh", by_batch, weights[harmful])
+        return np.asarray(student_factor(len(sums) - 1) * sums.std(axis=0, ddof=1) / math.sqrt(len(sums)))
 
     def record_error(self, weights: np.ndarray) -> np.ndarray:
         """Return the half-width that the finite length of resampled records causes: the spread between resampled

@@ -14,8 +14,6 @@ from sim.experiment._long_run.segments import Lengths, Segments
 from sim.experiment._long_run.timeline import Spans, Timeline, Track
 from sim.model import Fault, Model, Once
 
-LONGEST_WARMUP_S = 1800.0
-SHORTEST_WARMUP_S = 5.0
 PHASE_S = 30.0
 """Successive excerpts begin at different times within this period, so that their faults meet the periodic probes and
 heartbeats in different phases."""
@@ -49,9 +47,8 @@ class Excerpt:
 class Excerpts:
     """Builds the excerpts of one model. The faults of `background` are not on the timeline, and occur in every one."""
 
-    def __init__(self, model: Model, loads: Loads, background: Sequence[Track] = ()) -> None:
-        self.model, self.loads, self.background = model, loads, background
-        self.warmup_s = min(max(model.run.warmup_s, SHORTEST_WARMUP_S), LONGEST_WARMUP_S)
+    def __init__(self, model: Model, loads: Loads, background: Sequence[Track], warmup_s: float) -> None:
+        self.model, self.loads, self.background, self.warmup_s = model, loads, background, warmup_s
         normal = without_disturbances(model)
         self._healthy = replace(normal, faults=tuple(self._kept(normal.faults)), chaos=None)
 

@@ -39,11 +39,10 @@ def needs_long_run(model: Model, runs: Sequence[Run]) -> bool:
 
 def _rare_share(model: Model, measured_s: float) -> float:
     """Return the share of the time in combinations of random faults that runs of this total length seldom meet."""
-    random = [fault for fault in model.faults if not isinstance(fault.when, Once)]
-    if not random:
+    if all(isinstance(fault.when, Once) for fault in model.faults):
         return 0.0
     roles = Roles(model)
-    tracks = fault_tracks(model, random, roles)
+    tracks = [track for track in fault_tracks(model, roles) if track.is_random]
     rates_per_s: dict[str, float] = {}
     for track in tracks:
         rates_per_s[track.kind] = rates_per_s.get(track.kind, 0.0) + track.rate_per_s

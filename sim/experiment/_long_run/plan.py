@@ -12,22 +12,20 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from sim.engine.fault_free import without_disturbances
-from sim.engine.observed.outline import max_client_wait_s
 from sim.engine.observed.run import Run
 from sim.experiment._long_run.excerpts import Excerpt, Excerpts
 from sim.experiment._long_run.load import GRID_POINTS, Loads, load_curve
+from sim.experiment._long_run.reaction import SHORTEST_PHASE_S, Reaction
 from sim.experiment._long_run.segments import Lengths
 from sim.experiment._long_run.subjects import Subjects
 from sim.experiment._long_run.timeline import Roles, Timeline, Track, fault_tracks, schedule_cycle_s, union_of_spans
 from sim.experiment._running.work import run_work
 from sim.model import Model
-from sim.scenario.resolved import model_to_plain_data
 
 PILOT_S = 30.0
-SHORTEST_SETTLE_S, USUAL_SETTLE_S, LONGEST_SETTLE_S = 60.0, 400.0, 1200.0
-"""The time that a system gets to react. Kubernetes replaces the pods of a dead node after about 340 s."""
-SHORTEST_PHASE_S = 60.0
+LONGEST_SETTLE_S = 1200.0
+LATER_PHASES = 0.15
+"""The least length of the steady part and of the recovery, relative to the time that a system needs to react."""
 CHEAP_WORK, MOST_WORK = 1e6, 60e6
 """An excerpt is lengthened while it costs less than the first, and shortened if it would cost more than the second."""
 WINDOW_WORK = 3e6
@@ -76,12 +74,13 @@ class Plan:
 
 def make_plan(model: Model, simulate: Simulate) -> Plan:
     """Run the model briefly at its peak load, and plan the study."""
-    roles, normal = Roles(model), without_disturbances(model).faults
-    tracks = fault_tracks(model, [fault for fault in model.faults if fault not in normal], roles)
+    roles = Roles(model)
+    tracks = fault_tracks(model, roles)
     curves = {one.name: load_curve(one.arrivals, model.run, schedule_cycle_s(model)) for one in model.sources}
     loads = Loads({name: curve for name, curve in curves.items() if curve})
     background = _background(tracks)
-    excerpts = Excerpts(model, loads, background)
+    reaction = Reaction(model)
+    excerpts = Excerpts(model, loads, background, reaction.warmup_s)
 
     pilot = excerpts.window(_NO_TIMELINE, _peak_s(loads), PILOT_S, 0.0, 0)
     (run,) = simulate([pilot.model])
@@ -90,7 +89,7 @@ def make_plan(model: Model, simulate: Simulate) -> Plan:
         track.rate_per_s for track in background
     )
     jobs = [_job_track(name, excerpts, simulate) for name, curve in loads.curves.items() if curve.has_rare_rounds]
-    lengths = _lengths(work_per_s, max(max_client_wait_s(model_to_plain_data(model)), _slowest_s(run)), jobs)
+    lengths = _lengths(work_per_s, reaction.settle_s, max(reaction.patience_s, _slowest_s(run)), jobs)
     on_timeline = [*(track for track in tracks if track not in background), *jobs]
     return Plan(model, roles, on_timeline, loads, excerpts, Subjects(model, run, loads, load_s), lengths, work_per_s)
 
@@ -130,12 +129,13 @@ def _job_track(name: str, excerpts: Excerpts, simulate: Simulate) -> Track:
     return Track(f"job {name}", None, union_of_spans([pattern_s, pattern_s[:0]]), curve.cycle_s)
 
 
-def _lengths(work_per_s: float, patience_s: float, jobs: Sequence[Track]) -> Lengths:
+def _lengths(work_per_s: float, reaction_s: float, patience_s: float, jobs: Sequence[Track]) -> Lengths:
     cheap_s, affordable_s = CHEAP_WORK / work_per_s, MOST_WORK / work_per_s / 2.0
-    settle_s = max(min(cheap_s / 2.0, LONGEST_SETTLE_S), min(affordable_s, USUAL_SETTLE_S), SHORTEST_SETTLE_S)
-    steady_s = max(min(cheap_s / 4.0, LONGEST_SETTLE_S / 2.0), SHORTEST_PHASE_S)
+    settle_s = max(min(cheap_s / 2.0, LONGEST_SETTLE_S), min(affordable_s, reaction_s), SHORTEST_PHASE_S)
+    shortest_s = max(SHORTEST_PHASE_S, min(settle_s, reaction_s) * LATER_PHASES)
+    steady_s = max(min(cheap_s / 4.0, LONGEST_SETTLE_S / 2.0), shortest_s)
     patience_s = min(max(patience_s, 1.0), settle_s / 4.0)
-    recovery_s = max(steady_s / 2.0, 2.0 * patience_s, SHORTEST_PHASE_S)
+    recovery_s = max(steady_s / 2.0, 2.0 * patience_s, shortest_s)
     # A job is never shortened, since its requests are not spread over its time.
     jobs_s = (float(np.diff(track.pattern_s).max()) for track in jobs if track.pattern_s is not None)
     return Lengths(max(settle_s, *jobs_s, 0.0), steady_s, patience_s, recovery_s)

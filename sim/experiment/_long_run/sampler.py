@@ -11,6 +11,7 @@ from sim.experiment._long_run.budget import Cause
 from sim.experiment._long_run.counts import PeriodCounts
 from sim.experiment._long_run.excerpts import Excerpt
 from sim.experiment._long_run.plan import MOST_WORK, Plan, Simulate
+from sim.experiment._long_run.reaction import SLOW_REACTION_S
 from sim.experiment._long_run.segments import AROUND, CHANGE, PARTS, STEADY, Lengths, Segmenter, Segments
 from sim.experiment._long_run.strata import Choice, Sample, Strata, Stratum, position_of
 from sim.experiment._long_run.subjects import BAD, FAILED, LATENCY, OFFERED
@@ -137,10 +138,9 @@ class Sampler:
         if segments is None:
             names = {track.fault.cause for track in self.plan.excerpts.background if track.fault}
             return Cause(tuple(sorted(names)), has_baseline=bool(names))
-        active = self.timeline.active_at(segments.start_s[0])
-        if not any(track.fault for track in active):  # a job, which the next fault may have harmed
-            active = self.timeline.active_at(segments.end_s[0])
-        causes = [track.fault.cause for track in active if track.fault]
+        # A job that runs without any fault may be harmed by the next one.
+        faults = self.timeline.faults_at(segments.start_s[0]) or self.timeline.faults_at(segments.end_s[0])
+        causes = [fault.cause for fault in faults]
         return Cause(tuple(sorted(set(causes))), len(causes) > 1) if causes else self._cause(None)
 
     # Segments
@@ -185,7 +185,14 @@ class Sampler:
         if self.plan.loads.varies:
             drift[:] = 0.0
         longer = self.plan.with_lengths(settle_s=EXTENSION * planned.lengths.settle_s)
-        if drift.any() and longer.lengths.settle_s <= LONGEST_DRIFT_S and longer.excerpt_work <= MOST_WORK:
+        # A queue that grows slowly makes requests fail only later.
+        is_filling = planned.lengths.settle_s < SLOW_REACTION_S and end_s > start_s
+        is_filling = is_filling and periods.has_growing_backlog(planned.excerpt.onset_s, end_s)
+        if (
+            (drift.any() or is_filling)
+            and longer.lengths.settle_s <= LONGEST_DRIFT_S
+            and longer.excerpt_work <= MOST_WORK
+        ):
             raise PhaseTooShortError(longer)
         mean_latency_s = early[:, LATENCY] / np.maximum(early[:, OFFERED], 1.0)
         is_waiting = (mean_latency_s > end_s - middle_s) & self.plan.subjects.are_requests

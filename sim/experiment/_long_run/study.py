@@ -13,30 +13,32 @@ from sim.experiment._long_run.plan import EPISODE_WORK, Plan, make_plan
 from sim.experiment._long_run.sampler import PhaseTooShortError, Sampler
 from sim.experiment._long_run.segments import Segmenter
 from sim.experiment._long_run.strata import Strata, Stratum
-from sim.experiment._long_run.timeline import Timeline, schedule_cycle_s
+from sim.experiment._long_run.timeline import Timeline, whole_cycle_s
 from sim.experiment._running.jobs import Workers, run_groups
 from sim.experiment._running.work import run_work
-from sim.model import Model, Once, Recorded
+from sim.model import Model
 
-EASY_WORK, FULL_WORK = 40e6, 250e6
+EASY_WORK, FULL_WORK = 40e6, 400e6
 FULL_EXCERPTS = 20
 """A study may take `FULL_WORK`, or the work of this many long excerpts if that is more."""
 EASY_PRECISION, PRECISION, DECIDING_PRECISION = 0.08, 0.2, 0.04
 """The half-width to reach, relative to the downtime: within `EASY_WORK`, after it, and while the interval includes an
 objective."""
+COSTLY_WORK = 5e6
+"""If an excerpt takes more work, no class needs a much narrower interval than the one with the most downtime."""
 NEGLIGIBLE = 0.5e-6
 """Below this share of bad items, a bound is enough."""
 FEW_SAMPLES = 3
 """Within `EASY_WORK`, each stratum that matters gets this many samples, even if the first shows no harm."""
 SMALL = 0.05
 """Within `EASY_WORK`, a stratum is simulated at least once if its time exceeds this share of the target."""
-UNSIMULATED_WEIGHT = 1.5
+UNSIMULATED_WEIGHT = 2.0
 """Time that was not simulated counts more than an error of its size, because it also biases the estimate."""
 BATCH = 2
 """The number of excerpts that are simulated together. It is fixed, so that the workers do not affect the result."""
-RUN_WORK, INSTANCE_WORK = 200e3, 5e3
+RUN_WORK, INSTANCE_WORK = 200e3, 2e3
 """The work of setting up and reading a run, and what each instance adds to that."""
-FEWEST_STRATA, MOST_STRATA = 30, 200
+FEWEST_STRATA, MOST_STRATA = 30, 400
 STRETCH_EPISODES, MOST_STRETCHES, STRETCH_WORK = 200_000, 32, 3e6
 LONGEST_STRETCH_S = 1e13
 """On a longer timeline, floating-point numbers could not resolve short outages."""
@@ -89,7 +91,7 @@ class Study:
         self.start_s, end_s = self._span_s or _first_stretch_s(plan)
         self.stretch_s, self._stretches = end_s - self.start_s, 0
         self._segmenter = Segmenter(plan.tracks, plan.roles)
-        affordable = int(self._full_work / 2.0 / (plan.excerpt_work + self._setup_work))
+        affordable = int(self._full_work / (plan.excerpt_work + self._setup_work))
         self.strata = Strata(plan, min(max(affordable, FEWEST_STRATA), MOST_STRATA))
         self._tallies: KnownTallies = {}
         self.timeline = self._extend(1)
@@ -133,6 +135,8 @@ class Study:
         """Return the half-width to reach for each subject. Only whole traffic classes have one."""
         subjects, bad = self.plan.subjects, harm.value[:, 0]
         targets = bad * (EASY_PRECISION if self.work < EASY_WORK else PRECISION)
+        if self.plan.excerpt_work > COSTLY_WORK:
+            targets = np.maximum(targets, targets[subjects.is_class].max() / 4.0)
         for number, subject in enumerate(subjects.all):
             for source in subjects.sources_of(subject) if subject.name and subject.kind == "source" else ():
                 if source.slo_availability is not None:
@@ -197,12 +201,8 @@ class Study:
 
 def _first_stretch_s(plan: Plan) -> tuple[float, float]:
     """Return the start and the end of the first stretch. Without random faults, it is one cycle of all schedules."""
-    schedules = [track.fault.when for track in plan.tracks if track.fault]
-    records_s = [when.length_s for when in schedules if isinstance(when, Recorded)]
-    is_scheduled = any(isinstance(when, Once) for when in schedules)
-    start_s = 0.0 if records_s and not is_scheduled else plan.model.run.warmup_s
+    start_s, end_s = whole_cycle_s(plan.model, plan.tracks)
     if not any(track.is_random for track in plan.tracks):
-        cycle_s = schedule_cycle_s(plan.model) if is_scheduled or not records_s else 0.0
-        return start_s, start_s + max(cycle_s, *records_s, 0.0)
+        return start_s, end_s
     rate_per_s = sum(track.rate_per_s for track in plan.tracks)
     return start_s, start_s + min(STRETCH_EPISODES / rate_per_s if rate_per_s else math.inf, LONGEST_STRETCH_S)

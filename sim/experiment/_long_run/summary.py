@@ -15,8 +15,9 @@ from sim.experiment._long_run.estimator import Harm, Totals, sample_weights
 from sim.experiment._long_run.periods import Periods, missed_share
 from sim.experiment._long_run.study import Progress, Study
 from sim.experiment._long_run.subjects import BAD
+from sim.experiment._long_run.timeline import with_independent_faults
 from sim.experiment._running.jobs import Workers
-from sim.model import Model, Recorded
+from sim.model import Model
 
 KEPT_PERIODS = 600
 NOTABLE_DOUBT = 0.25
@@ -27,13 +28,8 @@ NO_RECOVERY = "requests still fail long after the repair of {}, so the availabil
 def estimate_long_run(model: Model, workers: Workers = None, progress: Progress = lambda text: None) -> LongRun:
     """Return the error budgets of a model. The result depends only on the model and its seed."""
     found = summarize(Study(model, workers, progress))
-    faults = [
-        replace(fault, when=fault.when.independent) if isinstance(fault.when, Recorded) else fault
-        for fault in model.faults
-    ]
-    if faults == list(model.faults):
-        return found
-    return replace(found, independent=summarize(Study(replace(model, faults=tuple(faults)), workers, progress)))
+    independent = with_independent_faults(model)
+    return replace(found, independent=summarize(Study(independent, workers, progress))) if independent else found
 
 
 def summarize(study: Study) -> LongRun:

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import math
+from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import numpy as np
 
 from sim.engine._lifecycle.episodes import episodes_until
+from sim.engine.fault_free import without_disturbances
 from sim.model import Fault, Model, Once, Recorded, Renewal
 
 Spans = np.ndarray
@@ -40,12 +42,12 @@ class Track:
         assert self.fault is not None and not isinstance(self.fault.when, Once)
         return self.fault.when.per_s
 
-    def draw(self, seed: int, until_s: float) -> Spans:
-        """Return the occurrences that start before a time. Random ones are those of the first replication."""
+    def draw(self, seed: int, replication: int, until_s: float) -> Spans:
+        """Return the occurrences that start before a time. Random ones are those of a run with that seed."""
         if self.pattern_s is not None:
             return self.repeated(0.0, until_s)
         assert self.fault is not None
-        return episodes_until(self.fault, seed, 0, until_s)
+        return episodes_until(self.fault, seed, replication, until_s)
 
     def repeated(self, start_s: float, end_s: float) -> Spans:
         """Return the occurrences of the pattern that overlap a time range."""
@@ -57,7 +59,7 @@ class Track:
 
 def overlapping(spans_s: Spans, start_s: float, end_s: float) -> Spans:
     """Return the occurrences that touch a time range. One without any duration counts too."""
-    return spans_s[spans_s[:, 1].searchsorted(start_s) : spans_s[:, 0].searchsorted(end_s)]
+    return spans_s[bisect_left(spans_s[:, 1], start_s) : bisect_left(spans_s[:, 0], end_s)]
 
 
 def union_of_spans(spans: Sequence[Spans]) -> Spans:
@@ -113,10 +115,13 @@ def schedule_cycle_s(model: Model) -> float:
     return max(model.run.duration_s - model.run.warmup_s, *periods_s, 0.0)
 
 
-def fault_tracks(model: Model, faults: Iterable[Fault], roles: Roles) -> list[Track]:
-    """Return the tracks of some faults. A scheduled one recurs with the part of it that the run measures."""
-    tracks, run = [], model.run
-    for fault in faults:
+def fault_tracks(model: Model, roles: Roles) -> list[Track]:
+    """Return the tracks of a model's faults, except those that are part of its normal state.
+
+    A scheduled fault recurs with the part of it that the run measures.
+    """
+    tracks, run, normal = [], model.run, without_disturbances(model).faults
+    for fault in (fault for fault in model.faults if fault not in normal):
         if isinstance(when := fault.when, Once):
             end_s = run.duration_s if when.for_s is None else min(when.at_s + when.for_s, run.duration_s)
             pattern_s = np.array([[max(when.at_s, run.warmup_s), end_s]])
@@ -124,6 +129,25 @@ def fault_tracks(model: Model, faults: Iterable[Fault], roles: Roles) -> list[Tr
         else:
             tracks.append(Track(roles.kind_of(fault), fault))
     return tracks
+
+
+def whole_cycle_s(model: Model, tracks: Sequence[Track]) -> tuple[float, float]:
+    """Return the start and the end of a timeline that has each schedule and each record once."""
+    schedules = [track.fault.when for track in tracks if track.fault]
+    records_s = [when.length_s for when in schedules if isinstance(when, Recorded)]
+    if records_s and not any(isinstance(when, Once) for when in schedules):
+        return 0.0, max(records_s)
+    return model.run.warmup_s, model.run.warmup_s + max([schedule_cycle_s(model), *records_s])
+
+
+def with_independent_faults(model: Model) -> Model | None:
+    """Return the model with independent faults in place of recorded outages, or None if it has none."""
+    if not any(isinstance(fault.when, Recorded) for fault in model.faults):
+        return None
+    faults = (
+        replace(one, when=one.when.independent) if isinstance(one.when, Recorded) else one for one in model.faults
+    )
+    return replace(model, faults=tuple(faults))
 
 
 @dataclass(frozen=True, eq=False)
@@ -134,9 +158,9 @@ class Timeline:
     spans_s: Sequence[Spans]
 
     @classmethod
-    def draw(cls, tracks: Sequence[Track], seed: int, until_s: float) -> Timeline:
+    def draw(cls, tracks: Sequence[Track], seed: int, until_s: float, replication: int = 0) -> Timeline:
         """Draw the occurrences that start before a time. A longer timeline begins with the same ones."""
-        return cls(tracks, [track.draw(seed, until_s) for track in tracks])
+        return cls(tracks, [track.draw(seed, replication, until_s) for track in tracks])
 
     def part(self, start_s: float, end_s: float) -> Timeline:
         return Timeline(self.tracks, [overlapping(spans_s, start_s, end_s) for spans_s in self.spans_s])
@@ -151,5 +175,12 @@ class Timeline:
 
     def active_at(self, time_s: float) -> list[Track]:
         """Return the tracks that are active at a time, or begin and end at it."""
-        near = zip(self.tracks, self.part(time_s, np.nextafter(time_s, np.inf)).spans_s, strict=True)
-        return [track for track, own in near if any(end_s > time_s or start_s == end_s for start_s, end_s in own)]
+        active = []
+        for track, spans_s in zip(self.tracks, self.spans_s, strict=True):
+            if begun := bisect_right(spans_s[:, 0], time_s):  # `searchsorted` would copy the column
+                start_s, end_s = spans_s[begun - 1]
+                active += [track] if time_s < end_s or time_s == start_s else []
+        return active
+
+    def faults_at(self, time_s: float) -> tuple[Fault, ...]:
+        return tuple(track.fault for track in self.active_at(time_s) if track.fault)

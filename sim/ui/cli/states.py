@@ -1,4 +1,4 @@
-"""`dsim states`: find the failure states that random faults cause, without simulating requests."""
+"""`dsim states`: find the failure states that faults cause, without simulating requests."""
 
 from __future__ import annotations
 
@@ -30,7 +30,8 @@ def states(
     ] = None,
     replications: Annotated[int, typer.Option(help="The number of replications.", metavar="N")] = 20,
     requests: Annotated[
-        bool, typer.Option("--requests", help="Also simulate requests in each state, and weight their availability.")
+        bool,
+        typer.Option("--requests", help="Also simulate requests, for their availability in each state."),
     ] = False,
     seed: options.Seed = None,
     changes: options.Changes = None,
@@ -38,7 +39,7 @@ def states(
     strict: options.Strict = False,
     as_json: options.AsJson = False,
 ) -> None:
-    """Simulate years of random faults alone, to find how often how many instances are up."""
+    """Simulate years of faults alone, to find how often how many instances are up."""
     with exit_status():
         from sim.experiment.state_runs import weigh
         from sim.experiment.states import failure_states
@@ -75,6 +76,8 @@ def _json_document(found: States, weighted: WeightedStates | None) -> dict[str, 
         "states": found.to_frame().to_dict("records"),
         "notes": states_sentences(found, weighted),
     }
+    if found.independent is not None:
+        document["independent_states"] = found.independent.to_frame().to_dict("records")
     if weighted is not None:
         document["requests"] = weighted.to_frame().to_dict("records")
     return document

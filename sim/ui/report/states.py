@@ -5,10 +5,12 @@ from __future__ import annotations
 from sim.core.grid import TextTable, html_paragraph, to_html
 from sim.core.numbers import LEAST_SHARE, MISSING, format_estimate, format_quantity
 from sim.core.statistics import Estimate
+from sim.core.traffic.cron import DAY_S
 from sim.experiment.state_runs import WeightedStates
 from sim.experiment.states import YEAR_S, FailureState, States
 
 STATES_SHOWN = 24
+USUALLY = 0.99
 
 
 def states_grid(states: States, weighted: WeightedStates | None = None) -> TextTable:
@@ -17,13 +19,22 @@ def states_grid(states: States, weighted: WeightedStates | None = None) -> TextT
     found = states.states[:STATES_SHOWN]
     services = list(states.instances)
     sources = [] if weighted is None else list(weighted.availability)
-    headers = [*(f"{name} up" for name in services), "of the time", "lasts", "times a year"]
+    independent = {state.key: state.probability for state in states.independent.states} if states.independent else {}
+    independent_header = ["if independent"] if independent else []
+    headers = [
+        *([f"{name} up" for name in services] or ["up"]),
+        "of the time",
+        *independent_header,
+        "lasts",
+        "times a year",
+    ]
     headers += [f"{name} available" for name in sources]
     runs = {} if weighted is None else {run.state.label: run for run in weighted.runs}
     rows = [
         [
-            *(f"{state.up[name]} of {states.instances[name]}" for name in services),
+            *([f"{state.up[name]} of {states.instances[name]}" for name in services] or ["all"]),
             _probability_text(state.probability),
+            *(_probability_text(independent[state.key]) if state.key in independent else MISSING for _ in independent_header),
             format_estimate(state.mean_duration_s, "time"), _visits_per_year(states, state),
             *(
                 format_estimate(runs[state.label].availability[name], "share") if state.label in runs else MISSING
@@ -38,6 +49,7 @@ def states_grid(states: States, weighted: WeightedStates | None = None) -> TextT
                 "all",
                 *[""] * (len(services) - 1),
                 "100 %",
+                *["100 %"] * len(independent_header),
                 "",
                 "",
                 *(format_estimate(availability, "share") for availability in weighted.availability.values()),
@@ -48,7 +60,7 @@ def states_grid(states: States, weighted: WeightedStates | None = None) -> TextT
         f"Failure states of {states.model.variant}",
         headers,
         rows,
-        names=len(services),
+        names=max(len(services), 1),
         caption=f"and {hidden} rarer ones" if hidden > 0 else "",
         lines=() if weighted is None else (len(rows) - 2,),
     )
@@ -59,12 +71,16 @@ def states_sentences(states: States, weighted: WeightedStates | None = None) -> 
     ignored."""
     episodes = sum(state.visits for state in states.states)
     years = states.total_s / YEAR_S
+    length = f"{format_quantity(years)} years in {states.replications} replications"
+    if states.replications == 1:
+        is_days = states.total_s > DAY_S
+        length = f"{format_quantity(states.total_s / DAY_S)} d" if is_days else format_quantity(states.total_s, "time")
+    visits = f"{episodes:,} visits to {len(states.states):,} states" if states.states[1:] else "there is one state"
     notes = states.notes if weighted is None else weighted.notes
     return [
-        f"Faults alone over {format_quantity(years)} years in {states.replications} replications: "
-        f"{episodes:,} visits to "
-        f"{len(states.states):,} states.",
-        *_lower_bound_sentences(states),
+        f"Faults alone over {length}: {visits}.",
+        *(_lower_bound_sentences(states) if states.replications > 1 else ()),
+        *_recorded_sentences(states),
         *notes,
     ]
 
@@ -85,6 +101,23 @@ def _lower_bound_sentences(states: States) -> list[str]:
                 f"{format_quantity(1.0 - bound.low, 'share', 2).removeprefix('< ')} of the time, with 95 % confidence."
             )
     return found
+
+
+def _recorded_sentences(states: States) -> list[str]:
+    """Return for each service how many instances recorded outages leave, beside what independent faults would."""
+    if (independent := states.independent) is None:
+        return []
+
+    def usually_up(observed: States, service: str) -> int:
+        counts = range(observed.instances[service], 0, -1)
+        return next((count for count in counts if observed.at_least(service, count).value >= USUALLY), 0)
+
+    return [
+        f"For {format_quantity(USUALLY, 'share', 2)} of the time, {name} has at least {usually_up(states, name)} of "
+        f"{total} instances up; with independent faults of the same means, {usually_up(independent, name)}."
+        for name, total in states.instances.items()
+        if total > 1
+    ]
 
 
 def _probability_text(probability: Estimate) -> str:

@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 import numpy as np
 
+from sim._legacy.outages.cases import OutageCase, choose_cases
 from sim.core.statistics import Estimate, ratio_estimate
 from sim.core.statistics.availability import FEW, exact_binomial_interval
 from sim.core.traffic import Diurnal, Trace
@@ -20,7 +21,6 @@ from sim.core.traffic.varying import PiecewiseLinearRate
 from sim.engine.fault_free import without_disturbances
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import scope_outcome_windows
-from sim.engine.outages.cases import OutageCase, choose_cases
 from sim.model import Fault, Model, Once
 
 SETTLE_S = 120

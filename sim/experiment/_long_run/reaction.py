@@ -1,0 +1,48 @@
+"""How long a model may take to react to a change, judged by its settings."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping
+
+from sim.engine.observed.outline import build_outline
+from sim.model import Model
+from sim.scenario._resolution.plan import WARMUP_SHARE
+from sim.scenario.resolved import model_to_plain_data
+
+SHORTEST_PHASE_S = 30.0
+SLOW_REACTION_S = 400.0
+"""The time that a control plane gets. Kubernetes replaces the pods of a dead node after about 340 s."""
+TIMER_MARGIN = 3.0
+"""Timers may run one after the other."""
+SHORTEST_WARMUP_S, LONGEST_WARMUP_S = 5.0, 1800.0
+
+
+class Reaction:
+    """The times, in seconds, that follow from a model's settings."""
+
+    def __init__(self, model: Model) -> None:
+        plain, run = model_to_plain_data(model), model.run
+        outline = build_outline(plain)
+        self.patience_s = outline.patience_s
+        has_memory = any(service.memory or service.cache_bytes for service in model.services)
+        has_slow_state = bool(model.components or outline.caches or has_memory)
+        policies = [source["policy"] for source in plain["sources"]]
+        longest_s = math.inf if has_slow_state else max(_durations_s([plain["services"], policies]), default=0.0)
+        self.settle_s = min(SHORTEST_PHASE_S + TIMER_MARGIN * longest_s, SLOW_REACTION_S)
+        """The least time for which an outage should be simulated."""
+        is_default = math.isclose(run.warmup_s, WARMUP_SHARE * run.duration_s) and not has_slow_state
+        self.warmup_s = max(min(run.warmup_s, self.settle_s if is_default else LONGEST_WARMUP_S), SHORTEST_WARMUP_S)
+
+
+def _durations_s(plain: object) -> Iterator[float]:
+    """Yield the finite durations in a part of a plain-data model, whose names end in their unit."""
+    if isinstance(plain, Mapping):
+        for name, value in plain.items():
+            if isinstance(value, float) and name.endswith("_s") and not name.endswith("_per_s"):
+                yield value if math.isfinite(value) else 0.0
+            else:
+                yield from _durations_s(value)
+    elif isinstance(plain, list):
+        for item in plain:
+            yield from _durations_s(item)
