@@ -33,7 +33,9 @@ def case(number: int) -> Case:
     count = int(rng.integers({"series": 1, "parallel": 2, "k of n": 3}[structure], 4 if structure == "parallel" else 6))
     needed = {"series": count, "parallel": 1, "k of n": int(rng.integers(2, max(count, 3)))}[structure]
     mtbf_s = MTBF_S[frequency]
-    mttr_s = round(max(mtbf_s * 10.0 ** rng.uniform(-3.5, -1.3), LEAST_MTTR_S), 3)
+    # Most systems should fail more than one request in a million, where the interval has to be narrow.
+    lowest = max(-3.5, -6.5 / (count - needed + 1))
+    mttr_s = round(max(mtbf_s * 10.0 ** rng.uniform(lowest, -1.3), LEAST_MTTR_S), 3)
     down = mttr_s / (mtbf_s + mttr_s)
     too_many = range(count - needed + 1, count + 1)
     unavailability = sum(math.comb(count, j) * down**j * (1.0 - down) ** (count - j) for j in too_many)
