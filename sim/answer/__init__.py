@@ -13,6 +13,7 @@ The terminal, the web page, notebooks and JSON all show the same `Answer` (see `
 - `diagnosis`: Read the accounting of one variant's runs for the lines `Why`, `Slowest` and `Failed`.
 - `effects`: Side effects of a fault on services that it does not target: how much their load rises, and for how long.
 - `_breakdowns`: Choose the breakdowns of the default output. `_breakdown_tables`: Their rows as tables of text.
+- `_budget`: The error budget of the long run: its rows, its causes and its wording.
 - `_overview`: The default output of `run` and `compare`: which design is better, why, and when.
 - `_failure_counts`: Count the failures of some calls by the reason and the service at which they arose.
 - `failures`: Classify failed requests: their outcome, the service that did not respond, and the faults active at the
@@ -24,8 +25,7 @@ The terminal, the web page, notebooks and JSON all show the same `Answer` (see `
 - `_jobs`: The duration of the jobs that run once or on a schedule. They are too few for percentiles.
 - `_link`: One line of a causal chain.
 - `locks`: Name the most contended database lock or mutex: a hot row, or a table behind a blocked migration.
-- `long_runs`: Sentences about long runs, such as a day of traffic: whether the worst period holds, and what was
-  sampled.
+- `long_runs`: Sentences about long runs, such as a day of traffic: whether the objective holds, and what was sampled.
 - `metrics`: Backward-compatible metric helpers.
 - `_slow_start`: Say when a verdict rests on the slow start of idle paths, which only one variant simulates.
 - `_outcome`: The outcome of a variant in one line: the harm on the list of concerns, and the objectives that it

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from sim.answer._breakdown_tables import rows_table
+from sim.answer._budget.rows import is_of_long_run
 from sim.answer._slow_start import slow_start_note
 from sim.core.errors import DsimError
 from sim.core.grid import TextTable
@@ -71,6 +72,8 @@ def _with_key(cell: Cell, verdict: OverallVerdict) -> Cell:
 
 
 def _has_breakdown(cell: Cell) -> bool:
+    if is_of_long_run(cell):  # the causes of the error budget explain it
+        return False
     is_of_flow = cell.key is not None and not cell.metric.startswith("done") and cell.state != "not counted"
     return is_of_flow and (cell.topic in ("latency", "success") or cell.metric in FAILURE_METRICS)
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from heapq import nlargest
 from typing import TYPE_CHECKING
 
+from sim.answer._budget.wording import IN_RUNS
 from sim.answer._filling_caches import FILLING, filling_sentence
 from sim.answer._jobs import JOBS, jobs_sentence
 from sim.answer._why.violations import timeline_sentence
@@ -53,18 +54,21 @@ from sim.engine.measures.instance_hours import mean_instances
 from sim.engine.measures.nodes import blocked_drain_reason
 from sim.engine.observed._subjects import Service as ServiceKey
 from sim.engine.observed.collapse import _is_recovering, find_final_failure
-from sim.engine.observed.outline import ServiceOutline
+from sim.engine.observed.outline import ServiceOutline, SourceOutline
 from sim.experiment import Results
+from sim.experiment._long_run.budget import SHARES
 from sim.experiment._metrics.bimodal import BimodalOutcome
 from sim.experiment._metrics.estimates import Estimates, scope_estimates
 from sim.experiment._metrics.flows import FlowSummary, summarize_flows
 from sim.experiment._metrics.groups import OutlierGroup, outlier_groups
 from sim.experiment._selection.activity import Activity, activities
+from sim.experiment._selection.budgets import has_long_run
 from sim.experiment._selection.components import whole_run_values
 from sim.experiment._selection.levels import requests_in_flight
 from sim.experiment._selection.resources import cpu_family, service_families, worker_family
 from sim.experiment._selection.use import Use
-from sim.experiment._verdicts.judging import with_claimed_percentiles
+from sim.experiment._verdicts.concerns import objective_claim
+from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim, with_claimed_percentiles
 from sim.experiment.bottleneck import MeasuredStation, stations
 
 if TYPE_CHECKING:
@@ -159,7 +163,7 @@ class Answer:
     simplifications: tuple[str, ...] = ()
     """At most two sentences about simplifications of the model that matter in these runs."""
     worst_period: str = ""
-    """For a long run, such as a day: whether every period meets the objective, and the worst period."""
+    """For a long run, such as a day: whether the objective is met over its period, and the worst time window."""
     sampling: str = ""
     """How much of the runs was sampled; empty if they were simulated in full."""
     locks: str = ""
@@ -302,7 +306,7 @@ def brief_answer(results: Results, variant: str) -> Answer:
         outlook=corrected_outlook(results.outlook(variant, only_if_shown=True), next(iter(ranked), None)),
         minorities=outlier_groups(results, variant),
         simplifications=simplification_caveats(results.models[variant], results.of(variant)),
-        worst_period=worst_period_sentence(results.models[variant], results.of(variant)),
+        worst_period=_objective_sentence(results, variant),
         sampling=sampling_sentence(results.of(variant)),
         timeline=timeline_sentence(results.of(variant)),
         locks=lock_sentence(results.of(variant)),
@@ -312,6 +316,16 @@ def brief_answer(results: Results, variant: str) -> Answer:
         jobs=jobs_sentence(results.models[variant], runs),
         filling_caches=filling_sentence(runs),
     )
+
+
+def _objective_sentence(results: Results, variant: str) -> str:
+    """Return `worst_period`. If the variant has a long run, its error budget gives the verdict instead."""
+
+    def judge(source: SourceOutline) -> ClaimJudgement | None:
+        claim = objective_claim(source)
+        return judge_claim(results, claim, variant) if claim and not has_long_run(results, variant) else None
+
+    return worst_period_sentence(results.models[variant], results.of(variant), judge=judge)
 
 
 def _job_flows(results: Results, variant: str) -> tuple[FlowSummary, ...]:
@@ -334,6 +348,8 @@ def primary_measure_text(results: Results, variant: str, *, spread: bool = True)
     if (judged := results.judged) is None:
         return ""
     estimate = results.measured(variant)[judged.measure.name]
+    if judged.measure.name in SHARES and has_long_run(results, variant):
+        return f"{judged.label} {judged.measure.text(estimate, spread=spread)} {IN_RUNS}"
     reason = f" ({estimate.reason})" if math.isnan(estimate.value) and estimate.reason else ""
     return f"{judged.label} {judged.measure.text(estimate, spread=spread)}{reason}"
 
@@ -386,7 +402,7 @@ def _alert_sentences(
     for found in bimodal:
         if found.happened != NOT_RECOVERED or no_recovery is None:
             yield bimodal_sentence(found, several=len(results.sources) > 1)
-    yield from ineffective_fault_sentences(results.models[variant], runs)
+    yield from ineffective_fault_sentences(outline, runs, has_long_run=has_long_run(results, variant))
     if blocked := next(filter(None, map(blocked_drain_reason, runs)), ""):
         yield blocked
     violations = [text for run in runs for text in run.violations]

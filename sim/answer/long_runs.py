@@ -1,38 +1,57 @@
-"""Sentences about long runs, such as a day of traffic: whether the worst period holds, and what was sampled."""
+"""Sentences about long runs, such as a day of traffic: whether the objective holds, and what was sampled."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import math
+from collections.abc import Callable, Iterable, Sequence
 
 import numpy as np
 
-from sim.core.numbers import format_configured_duration, format_quantity
-from sim.core.units import format_share
+from sim.answer._budget.wording import objective_text, period_text
+from sim.core.numbers import format_configured_duration, format_estimate, format_quantity
+from sim.engine.observed._subjects import TrafficClass
 from sim.engine.observed.outline import Outline, SourceOutline
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import OutcomeWindows, scope_outcome_windows
+from sim.experiment._selection.flows import Users
+from sim.experiment._selection.objective_periods import judged_period_s, period_availabilities
+from sim.experiment._verdicts.judging import ClaimJudgement
 
 WORST_PERIOD, SAMPLED = "Worst period", "Sampled"
 LONG_RUN_S = 6 * 3600.0
 SIGNIFICANCE = 0.05
-"""The probability that chance alone makes any window of a run look as if it missed the objective."""
+"""The probability that chance alone decides an objective."""
 FAILS, UNDECIDED, HOLDS, NO_OBJECTIVE = range(4)
+_RANKS = {"fails": FAILS, "undecided": UNDECIDED, "holds": HOLDS}
+_VERDICTS = {"fails": "Does not hold", "undecided": "Cannot tell", "holds": "Holds"}
 
 
-def worst_period_sentence(outline: Outline, runs: Sequence[Run]) -> str:
-    """Return whether every window of a long run meets the objective, and describe the worst.
+def worst_period_sentence(
+    outline: Outline,
+    runs: Sequence[Run],
+    *,
+    judge: Callable[[SourceOutline], ClaimJudgement | None] = lambda source: None,
+) -> str:
+    """Return whether a long run meets the objective over its period, and describe its worst time window.
 
-    It is "" for a run that was not sampled, and is short or has no objective. Of several traffic classes, the one
-    with the worst verdict is described.
+    It is "" for a run that was not sampled, and has no objective or is shorter than both six hours and `slo.per`. Of
+    several traffic classes, the one with the worst verdict is described. `judge` gives the verdict on a class, if any.
     """
-    has_objective = any(source.slo_availability is not None for source in outline.sources)
-    if not (has_objective and outline.run.duration_s >= LONG_RUN_S) and not any(run.sampled for run in runs):
+    plan = outline.run
+    periods_s = [one.slo_period_s or math.inf for one in outline.sources if one.slo_availability is not None]
+    is_long = any(plan.duration_s >= LONG_RUN_S or plan.duration_s - plan.warmup_s >= one for one in periods_s)
+    if not is_long and not any(run.sampled for run in runs):
         return ""
     if stopped := [run for run in runs if run.stopped is not None]:
         first = _clock_time(min(run.end_s for run in stopped))
         return f"Does not hold: {len(stopped)} of {len(runs)} runs stopped at a limit, the first at {first}"
-    found = [_judge_source(source, runs, outline.run.window_s) for source in outline.sources]
+    found = [_describe_source(source, runs, plan.window_s, judge(source)) for source in outline.sources]
     return min(filter(None, found), default=(0, 0.0, ""))[2]
+
+
+def period_label(sentences: Iterable[str]) -> str:
+    """Return the label for sentences of `worst_period_sentence`: `Objective` if one of them has a verdict."""
+    return "Objective" if any(text.startswith(tuple(_VERDICTS.values())) for text in sentences) else WORST_PERIOD
 
 
 def sampling_sentence(runs: Sequence[Run]) -> str:
@@ -51,7 +70,9 @@ def sampling_sentence(runs: Sequence[Run]) -> str:
     )
 
 
-def _judge_source(source: SourceOutline, runs: Sequence[Run], window_s: float) -> tuple[int, float, str] | None:
+def _describe_source(
+    source: SourceOutline, runs: Sequence[Run], window_s: float, judged: ClaimJudgement | None
+) -> tuple[int, float, str] | None:
     """Return a traffic class's verdict, its share of good requests in its worst window, and the sentence."""
     windows = [scope_outcome_windows(run, "source", source.name) for run in runs]
     is_judged = windows[0].measured & np.any([one.had_requests for one in windows], axis=0)
@@ -62,30 +83,24 @@ def _judge_source(source: SourceOutline, runs: Sequence[Run], window_s: float) -
     worst = int(shares.argmin())
     good_text = f"within {format_configured_duration(source.slo_latency_s)}" if source.slo_latency_s else "successful"
     period = _describe_window(source.name, runs, windows, worst, f"{_percent(shares[worst])} {good_text}")
-    length, target = format_configured_duration(window_s), source.slo_availability
-    if target is None:
+    length = format_configured_duration(window_s)
+    if judged is None:
         return NO_OBJECTIVE, shares[worst], f"The worst {length} for {source.name}: {period}"
-    objective = f"{format_share(target).replace('%', ' %')} {good_text}"
-    missed = f"{(shares < target).sum()} of {is_judged.sum()} periods of {length}"
-    if failing := sum(_misses_objective(one, target) for one in windows):
-        verdict = FAILS
-        text = f"Does not hold in {failing} of {len(runs)} runs: {source.name} misses {objective} in {missed}"
-    elif shares[worst] < target:
-        verdict, text = UNDECIDED, f"Cannot tell: {source.name} misses {objective} in {missed}, but that may be chance"
-    else:
-        verdict, text = HOLDS, f"Holds: {source.name} has {objective} in all {is_judged.sum()} periods of {length}"
-    return verdict, shares[worst], f"{text}. Worst: {period}"
+    verdict = _verdict_sentence(source, runs, judged, good_text)
+    return _RANKS[judged.status], shares[worst], f"{verdict}. Worst {length}: {period}"
 
 
-def _misses_objective(windows: OutcomeWindows, target: float) -> bool:
-    """Return whether a run has a window with significantly too many bad requests, counting only simulated requests."""
-    from sim.core._scipy import special  # slow to import
-
-    bad, ended = (
-        (counts / windows.weight).astype(np.int64) for counts in (windows.unsuccessful_requests, windows.ended)
-    )
-    chances = special.bdtrc(bad - 1.0, ended, 1.0 - target)[windows.measured]
-    return bool((chances < SIGNIFICANCE / max(len(chances), 1)).any())
+def _verdict_sentence(source: SourceOutline, runs: Sequence[Run], judged: ClaimJudgement, good_text: str) -> str:
+    """Return whether the measured time meets the objective, and how many of the periods of `slo.per` miss it."""
+    objective, period_s = judged.claim.limit, judged_period_s(runs, source.slo_period_s)
+    start, periods = _VERDICTS[judged.status], ""
+    if period_s == source.slo_period_s:
+        shares = period_availabilities(runs, TrafficClass(source.name), Users(), period_s)
+        missed = int((shares < objective).sum())
+        periods = f"; {missed:,} of {len(shares):,} periods of {period_text(period_s)} miss it" if len(shares) else ""
+        start += " on average" if missed and judged.status == "holds" else ""
+    measured = f"{format_estimate(judged.value, 'share')} {good_text} over {period_text(runs[0].measured_s)}"
+    return f"{start}: {source.name} has {measured}, and its objective is {objective_text(objective)}{periods}"
 
 
 def _describe_window(source: str, runs: Sequence[Run], windows: Sequence[OutcomeWindows], index: int, good: str) -> str:

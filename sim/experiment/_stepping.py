@@ -17,6 +17,7 @@ from sim.engine._recording.meters import Window, WindowMeter
 from sim.engine.fault_free import FaultFreeRun
 from sim.engine.observed.blame import default_tracing
 from sim.engine.sampling.load_curve import _replace_arrivals
+from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._running.execution import (
     Experiment,
     _check_number,
@@ -212,6 +213,7 @@ class LiveRun:
                 run.fault_free = FaultFreeRun(self._model, run.replication)
             model = replace(self._model, run=replace(self._model.run, replications=1))
             self._results = build_results(self._scenario, Experiment([model], [run], self._warmup), run.wall_s)
+            self._results._long_runs = LongRuns()  # these results describe one run, which may have been changed
             if self._may_differ or run.replication:
                 self._results.scenario = None
         return self._results

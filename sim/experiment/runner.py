@@ -70,6 +70,7 @@ def run_scenario(
         results.scratch, results.stored = scratch, stored
         results._long_runs.workers = runners if isinstance(runners, int) else None
         if folder is not None and scratch is None:
+            results._estimate_long_runs(workers=runners)
             save_results(results, folder)
     if directory is not None:
         _move_requests(results.runs, Path(directory))

@@ -77,8 +77,8 @@ def test_a_fault_is_simulated_in_full_at_its_own_time() -> None:
 
 def test_the_answer_names_the_worst_period_and_the_sampling() -> None:
     found = answer(crashed(), "baseline")
-    assert found.worst_period.startswith("Does not hold in 2 of 2 runs: users misses 99 % within 200 ms in 1 of 22")
-    assert "Worst: 1:00 to 1:05" in found.worst_period and "run.sampling=none" in found.lines["Sampled"]
+    assert found.worst_period.startswith("Holds: users has 99.5") and "its objective is 99 %" in found.worst_period
+    assert "Worst 5 min: 1:00 to 1:05" in found.worst_period and "run.sampling=none" in found.lines["Sampled"]
 
 
 def test_the_sampled_periods_are_stored(tmp_path: Path) -> None:

@@ -3,6 +3,7 @@
 - `overview`: Assemble the blocks. The terminal, notebooks and Markdown comments render them.
 - `blocks`: What a block is: labelled lines, or a table.
 - `headline`: The alerts, the verdicts, and the harm of each variant.
+- `budget_table`: Lay out the error budget, whose rows are from `sim.answer._budget`.
 - `flow_rows`, `flow_table`: Choose the flows and measures of the first table, and lay them out.
 - `why`: Where these flows fail or spend their time.
 - `resources`: The resources that were saturated, or else the busiest one.

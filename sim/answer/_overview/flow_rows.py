@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
+from sim.answer._budget.rows import is_of_long_run
 from sim.answer._tables.figures import Figure, Figures, distinct_texts
 from sim.answer._tables.flows import Flows, NamedFlow
 from sim.core.names import _RegionalUsers
@@ -180,7 +181,11 @@ class FlowRows:
 
     @cached_property
     def _chosen_cells(self) -> dict[str, list[Cell]]:
-        return {variant: _telling_cells(verdict) for variant, verdict in self._verdicts.items()}
+        """The cells that need a row here. Those of the long run are in the error budget."""
+        return {
+            variant: [cell for cell in _telling_cells(verdict) if not is_of_long_run(cell)]
+            for variant, verdict in self._verdicts.items()
+        }
 
     def _scorecard_row(self, flow: str, example: Cell) -> Row:
         is_of_connects = example.topic == "latency" and any(

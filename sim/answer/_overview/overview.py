@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from functools import cached_property
 
+from sim.answer._budget.rows import BudgetRows
+from sim.answer._budget.wording import IN_RUNS
 from sim.answer._overview import headline
 from sim.answer._overview.blocks import Block, Line, Paragraph, labelled
+from sim.answer._overview.budget_table import budget_blocks
 from sim.answer._overview.events import events_paragraph, violation_paragraphs
 from sim.answer._overview.flow_rows import FlowRows
 from sim.answer._overview.flow_table import flow_table
@@ -85,7 +89,13 @@ class Overview:
             verdicts = headline.verdict_lines(self.comparison)
             yield Paragraph(verdicts, title) if verdicts else Paragraph([Line("", title)])
             yield Paragraph(labelled("", notes))
-        yield flow_table(self.flow_rows.rows, self.variants)
+        baseline = self.comparison.baseline if self.comparison else None
+        budget = (
+            [] if self._period else budget_blocks(BudgetRows(self.results, self.variants, self.comparison), baseline)
+        )
+        yield from budget
+        flows = flow_table(self.flow_rows.rows, self.variants)
+        yield replace(flows, title=IN_RUNS.capitalize()) if flows and budget else flows
 
     def _why_blocks(self) -> Iterator[Block | None]:
         yield why_table(self.why_sections, self.variants, is_compared=self.comparison is not None)

@@ -9,7 +9,7 @@ from sim.answer._jobs import JOBS, job_caveats
 from sim.answer._overview.blocks import Line, labelled
 from sim.answer._overview.headline import ranked_verdicts, with_owners
 from sim.answer.answer import Answer
-from sim.answer.long_runs import WORST_PERIOD
+from sim.answer.long_runs import period_label
 from sim.answer.simplifications import SIMPLIFIED, most_important_caveats
 from sim.answer.unknowns import comparison_lines, variant_lines
 from sim.core.numbers import format_number
@@ -39,7 +39,9 @@ def remarks_before(found: Sequence[Answer], comparison: Comparison | None) -> li
     filling = [f"{listed([one.variant for one in cold])}: " if found[1:] else ""] if cold else []
     return [
         *_lines(JUDGED, found, ("" if comparison else answer.judged for answer in found)),
-        *_lines(WORST_PERIOD, found, (answer.worst_period for answer in found)),
+        *_lines(
+            period_label(answer.worst_period for answer in found), found, (answer.worst_period for answer in found)
+        ),
         *(Line(label, text) for label, text in unknowns),
         *labelled(FILLING, [owners + cold[0].filling_caches for owners in filling]),
     ]

@@ -3,6 +3,8 @@
 - `selection`, `sweeps`: what `select` returns, with its tables and comparisons.
 - `criteria`: its arguments. `subjects` and `names` find what they mean, and `periods` their times.
 - `readers`: the measures of one subject in any periods, from `flows` or from `components`.
+- `budgets`, `cause_table`: the error budget of a flow, from the long run or from the `objective_periods` of its runs.
+  `restricted_long_run` has the long run of only the selected flows, for comparisons.
 - `curves`: a traffic class over whole runs, for pictures. `window_curves` has the times that lack periods.
 - `breakdown`: where the selected requests and jobs spent their time, and where they failed.
 - `accept_queues`, `caller_failures`: the use of accept queues, and the failures of instances as their callers see them.

@@ -49,6 +49,15 @@ class PlainMeasure(Measure):
         self.name, self.label, self.unit, self.better = name, label, unit, better
 
 
+LONG_RUN_AVAILABILITY, DOWNTIME, MISSED_PERIODS = "long_run_availability", "downtime", "missed_periods"
+LONG_RUN_MEASURES: dict[str, Measure] = {
+    LONG_RUN_AVAILABILITY: PlainMeasure(LONG_RUN_AVAILABILITY, "long-run availability", "share", "more"),
+    DOWNTIME: PlainMeasure(DOWNTIME, "downtime", "time", "less"),
+    MISSED_PERIODS: PlainMeasure(MISSED_PERIODS, "periods that miss the objective", "share", "less"),
+}
+"""The measures of an error budget. `sim.experiment._selection.budgets` reads them for any flow."""
+
+
 def percentile(name: str) -> LatencyQuantile | None:
     """Return the measure for a name such as `p99` or `p90_ok`, or None if that is no percentile of a response."""
     measure = find_measure(name)

@@ -18,15 +18,20 @@ from sim.engine.measures import Measure
 from sim.engine.measures._names import claim_name
 from sim.engine.measures.measure import MARGIN
 from sim.engine.observed.run import Run
+from sim.experiment._long_run.budget import ErrorBudget
+from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._selection.breakdown.breakdown import Breakdown, break_down
 from sim.experiment._selection.breakdown.cohorts import read_cohort
 from sim.experiment._selection.breakdown.sources import PathSource, parts_of
 from sim.experiment._selection.breakdown.waterfall import choose_request, replay_request
+from sim.experiment._selection.budgets import budget_measure, error_budget
+from sim.experiment._selection.cause_table import cause_table
 from sim.experiment._selection.criteria import Criteria, Keywords, Names, Time, read_names
 from sim.experiment._selection.flows import period_edges_s, restricted_run
 from sim.experiment._selection.periods import SLACK_S, Span, Steps, Timing, covered_span, read_seconds, span_text
-from sim.experiment._selection.readers import FlowReader, Masks, SubjectReader, check_histograms
+from sim.experiment._selection.readers import LONG_RUN_MEASURES, FlowReader, Masks, SubjectReader, check_histograms
+from sim.experiment._selection.restricted_long_run import restricted_long_run
 from sim.experiment._selection.subjects import ChosenSubjects, check_periods
 from sim.experiment._storage.tables import make_data_frame
 from sim.experiment._verdicts import comparison
@@ -77,7 +82,8 @@ class Row(NamedTuple):
 class Selection(NotebookDisplay):
     """The result of `Results.select`. It prints as a table of its main measures.
 
-    Only `breakdown` and `waterfall` may simulate its runs again.
+    Only `breakdown` and `waterfall` may simulate its runs again. The first use of an error budget may simulate the
+    long run.
     """
 
     def __init__(self, results: Replications, criteria: Criteria) -> None:
@@ -119,7 +125,8 @@ class Selection(NotebookDisplay):
         `high` for its 95 % interval. Times are in seconds, rates per second, shares from 0 to 1, and counts per run.
 
         Args:
-            measures: names as in claims, such as `p99` or `errors`; by default the main ones.
+            measures: names as in claims, such as `p99` or `errors`; by default the main ones. Whole runs of a flow also
+                have `long_run_availability`, `downtime` per `slo.per` or 30 days, and the share of `missed_periods`.
             every: divide the time into ranges of this length, such as "10s".
             each: return a row for each replication, without intervals.
 
@@ -141,12 +148,41 @@ class Selection(NotebookDisplay):
         drawn: Figure | Axes | Sequence[Axes] = plot_selection(self, measures, every, ax=ax)
         return drawn
 
+    def downtime_by_cause(self) -> pd.DataFrame:
+        """Return the long-run downtime of the selected flows, one row per variant, subject, region and cause.
+
+        `downtime_s` is the length of a full outage that would fail as many items, in each `period_s` (`slo.per`, or
+        30 days). `low_s` and `high_s` are its 95 % interval, and `share` is its part of the subject's downtime.
+        The largest cause comes first. A subject without downtime has one row, with the cause `no fault`.
+
+        Raises: DsimError for a period, or for subjects that are not flows.
+        """
+        return cause_table(self._budgets("downtime_by_cause", splits_causes=True))
+
+    def plot_downtime(self, *, ax: Axes | None = None) -> Figure | Axes:
+        """Plot `downtime_by_cause` as stacked bars with the objective, and return the new figure, or `ax`."""
+        from sim.ui.report._budget_plots import plot_downtime
+
+        drawn: Figure | Axes = plot_downtime(self, ax=ax)
+        return drawn
+
+    def plot_periods(self, *, ax: Axes | Sequence[Axes] | None = None) -> Figure | Axes | Sequence[Axes]:
+        """Plot the downtime in each period of the objective, such as a month, and return the new figure, or `ax`.
+
+        Each variant and subject has a panel, in which the periods that miss the objective stand out.
+        """
+        from sim.ui.report._budget_plots import plot_periods
+
+        drawn: Figure | Axes | Sequence[Axes] = plot_periods(self, ax=ax)
+        return drawn
+
     def compare(
         self, baseline: str | None = None, *, margin: float = MARGIN, confidence: float = CONFIDENCE
     ) -> Comparison:
         """Compare the variants on this selection, as `Results.compare` does on everything.
 
         Without a subject, all requests and jobs of the selected time and users count. Regions are judged together.
+        Without a period, the availability of flows is that of the long run if the runs see too few faults.
         """
         if len(self._results.variants) < 2 <= len(self._all_results.variants):
             raise DsimError("compare: this selection has one variant; select at least two")
@@ -299,8 +335,10 @@ class Selection(NotebookDisplay):
             return list(dict.fromkeys(name for reader in self._readers for name in reader.default_measures))
         names = list(dict.fromkeys(map(claim_name, read_names("measures", measures))))
         for name in names:
-            if not any(reader.has(name) for reader in self._readers):
-                raise DsimError(f"measure of {self._readers[0].name}: {unknown('measure', name, self.measures)}")
+            if not any(_has(reader, name) for reader in self._readers):
+                of_budgets = (one for one in LONG_RUN_MEASURES if _has(self._readers[0], one))
+                known = [*self.measures, *of_budgets]
+                raise DsimError(f"measure of {self._readers[0].name}: {unknown('measure', name, known)}")
         return names
 
     def _rows(self, measures: Names | None, every: Time | None, *, each: bool = False) -> Iterator[Row]:
@@ -310,8 +348,10 @@ class Selection(NotebookDisplay):
             raise DsimError(f'every: got {every!r}; must be longer than 0, such as "10s"')
         if every_s and any(isinstance(reader, FlowReader) for reader in self._readers):
             check_periods(self._results)
+        if of_budgets := [name for name in names if name in LONG_RUN_MEASURES]:
+            self._check_whole_runs(of_budgets[0], "every" if every_s else "each" if each else "")
         for reader in self._readers:
-            own = reader.default_measures if measures is None else list(filter(reader.has, names))
+            own = reader.default_measures if measures is None else [name for name in names if _has(reader, name)]
             if span := self._unresolved_span(reader):
                 unknown_value = Estimate(math.nan, reason=TOO_SHORT)
                 for replication in [run.replication for run in reader.runs] if each else [None]:
@@ -323,8 +363,44 @@ class Selection(NotebookDisplay):
                 if each:
                     groups = {reader.runs[position].replication: {position: mask} for position, mask in masks.items()}
                 for replication, group in groups.items():
-                    for name, (measure, _, estimate) in zip(own, reader.read(own, group), strict=True):
+                    for name, measure, estimate in self._read(reader, own, group):
                         yield Row(reader, replication, _span_of(reader, group), name, measure, estimate, notes)
+
+    def _read(
+        self, reader: SubjectReader, names: Sequence[str], masks: Masks
+    ) -> Iterator[tuple[str, Measure, Estimate]]:
+        of_runs = [name for name in names if reader.has(name)]
+        readings = dict(zip(of_runs, reader.read(of_runs, masks), strict=True))
+        needs_budget = len(of_runs) < len(names)
+        budget = error_budget(self._all_results, reader) if needs_budget and isinstance(reader, FlowReader) else None
+        for name in names:
+            if name in readings:
+                yield name, readings[name].measure, readings[name].estimate
+            else:
+                yield name, LONG_RUN_MEASURES[name], budget_measure(budget, name)
+
+    # Error budgets
+
+    def _check_whole_runs(self, subject: str, keyword: str = "") -> None:
+        """Raises: DsimError if a period was selected, or if `keyword` names an argument that divides the runs."""
+        if self._criteria.conditions or keyword:
+            given = keyword or "a period (time, fault, before or after)"
+            raise DsimError(
+                f"{subject}: got {given}, but an error budget covers the long run as a whole; leave that out, or use "
+                "the measure availability for a part of the simulated runs"
+            )
+
+    def _budgets(self, caller: str, *, splits_causes: bool = False) -> list[tuple[FlowReader, ErrorBudget]]:
+        """Return the error budget of each selected flow in each variant. Raises: DsimError if there is none."""
+        self._check_whole_runs(caller)
+        flows = [reader for reader in self._readers if isinstance(reader, FlowReader)]
+        found = [(one, error_budget(self._all_results, one, splits_causes=splits_causes)) for one in flows]
+        if not any(budget for _, budget in found):
+            raise DsimError(
+                f"{caller}: this selection has no error budget; select traffic classes, their regions, or flows that "
+                "have requests or jobs"
+            )
+        return [(reader, budget) for reader, budget in found if budget]
 
     # Comparisons
 
@@ -335,6 +411,8 @@ class Selection(NotebookDisplay):
     def _restricted(self) -> Replications:
         """Return results with only the selected flows and periods."""
         results, chosen = self._results, self._chosen
+        whole_variants = () if self._criteria.conditions else results.variants
+        long_runs = {variant: self._all_results._long_run(variant) for variant in whole_variants}
         if not self._criteria.conditions and self._criteria.names.keys() <= {"variant", "replication"}:
             return results
         self._measure_names(None)
@@ -349,8 +427,12 @@ class Selection(NotebookDisplay):
                 runs.append(restricted_run(run, flows, chosen.users, periods))
             sources = tuple(source for source in model.sources if ("source", source.name) in runs[-1].scope_of)
             models[variant] = replace(model, sources=sources)
+            if long_run := long_runs.get(variant):
+                long_runs[variant] = restricted_long_run(long_run, results.of(variant), flows, chosen.users)
         origin = replace(results.origin, expectations=())
-        return type(results)(models, runs, 0.0, origin=origin, warmup=results.warmup, _part=self._text)
+        part = type(results)(models, runs, 0.0, origin=origin, warmup=results.warmup, _part=self._text)
+        part._long_runs = LongRuns(known=long_runs)
+        return part
 
     def _samples(self) -> dict[str, list[tuple[str, Measure, Samples]]]:
         samples: dict[str, list[tuple[str, Measure, Samples]]] = {variant: [] for variant in self._results.variants}
@@ -364,6 +446,10 @@ class Selection(NotebookDisplay):
             readings = reader.read(reader.default_measures, masks)
             samples[reader.variant] += [(reader.name, one.measure, one.samples) for one in readings]
         return samples
+
+
+def _has(reader: SubjectReader, name: str) -> bool:
+    return reader.has(name) or (name in LONG_RUN_MEASURES and isinstance(reader, FlowReader))
 
 
 def _span_of(reader: SubjectReader, masks: Masks) -> Span:

@@ -16,6 +16,7 @@ from sim.engine.measures._names import is_claim_name
 from sim.engine.measures._workloads import guarantees
 from sim.engine.measures.wording import subject
 from sim.engine.observed._killed_jobs import KILLED_JOBS, killed_job_share
+from sim.engine.observed.outline import SourceOutline
 from sim.engine.observed.run import Run
 from sim.experiment._metrics.replications import Replications
 from sim.model.claims import Claim, Expectation
@@ -125,6 +126,14 @@ def harms(seen: MeasureInput) -> list[tuple[Concern, float]]:
     return [(concern, amount) for concern, amount in means if amount > concern.notable]
 
 
+def objective_claim(source: SourceOutline) -> Claim | None:
+    """Return the availability objective of a traffic class as a claim, or None if it has none."""
+    if (target := source.slo_availability) is None:
+        return None
+    text = f"{source.name}.availability >= {100 * target:.10g}%"
+    return Claim(text, "availability", ">=", target, source=source.name)
+
+
 def objectives(results: Replications, variant: str, expectations: Iterable[Expectation] = ()) -> Sequence[Claim]:
     """Return a variant's availability objectives, and the claims under `expect` that limit how bad it may be."""
     outline = results.models[variant]
@@ -139,8 +148,5 @@ def objectives(results: Replications, variant: str, expectations: Iterable[Expec
         if claim.source in (None, *(part.name for part in outline.services))
         or _RegionalUsers.parse(str(claim.source)).source in classes  # a traffic class, or its users in one region
     ]
-    for source in outline.sources:
-        if (target := source.slo_availability) is not None:
-            text = f"{source.name}.availability >= {100 * target:.10g}%"
-            claims.append(Claim(text, "availability", ">=", target, source=source.name))
+    claims += filter(None, map(objective_claim, outline.sources))
     return list({(claim.text, claim.after_s, claim.before_s): claim for claim in claims}.values())

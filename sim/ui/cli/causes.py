@@ -62,10 +62,10 @@ class CauseTests:
     @property
     def hints(self) -> list[str]:
         """The hint at `--why`, if there is harm whose cause was not asked for."""
-        from sim.answer._outcome import outcome_sentence
+        from sim.answer._outcome import has_harm_in_runs
 
         untested = () if self.is_shown else (name for name in self.results.variants if name not in self.results.causes)
-        return ["--why tries changes"] if any(outcome_sentence(self.results, name) for name in untested) else []
+        return ["--why tries changes"] if any(has_harm_in_runs(self.results, name) for name in untested) else []
 
     def run(self) -> dict[str, RootCause]:
         """Make the reruns, and add their outcome to the results and to the folder that this command has saved."""

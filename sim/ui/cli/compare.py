@@ -20,6 +20,7 @@ from sim.ui.cli.options import read_budget
 from sim.ui.cli.output import print_json, print_rich
 from sim.ui.cli.simulate import (
     _simulated,
+    _with_long_runs,
     exit_for_results,
     load_saved_results,
     print_doubts,
@@ -111,7 +112,9 @@ def compare(
             print_doubts(scenario, variants, given, is_for_tools=as_json or as_markdown)
             if until_known:
                 given, confidence = _plan_until_known(scenario, variants, stage, given, share, budget, during)
-            results, save = stack.enter_context(_simulated(scenario, variants, stage, given, out))
+            has_whole_runs = during is None or as_json or bool(scenario.expectations)
+            simulated = _simulated(scenario, variants, stage, given, out, needs_long_runs=has_whole_runs)
+            results, save = stack.enter_context(simulated)
             if any(map(scenario.unknowns_in, variants)):
                 save()  # the verdict needs further runs, which the user may interrupt
         output = _Output(plots or (out / PLOTS if out else None), full, as_json, as_markdown, given.quiet)
@@ -230,7 +233,9 @@ def _plan_until_known(
 
     def look(replications: int) -> Replications:
         results = simulate(without_recording(scenario), variants, stage, replace(given, replications=replications))
-        return results if during is None else _during.select_period(during, results)._restricted()
+        if during is None:
+            return _with_long_runs(results, stage, given)
+        return _during.select_period(during, results)._restricted()
 
     allowed = read_budget(given.replications, budget).for_sequential_test(len(variants))
     enough, confidence = replications_to_decide(look, margin, allowed)
@@ -243,7 +248,7 @@ def _compare_results(
     from sim.core.statistics.means import CONFIDENCE
 
     def run_corner(corner: Scenario, replications: int) -> Results:
-        return simulate(corner, None, stage, replace(given, replications=replications))
+        return _with_long_runs(simulate(corner, None, stage, replace(given, replications=replications)), stage, given)
 
     return results.compare(results.variants[0], margin=margin, confidence=confidence or CONFIDENCE, corners=run_corner)
 

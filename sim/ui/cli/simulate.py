@@ -93,25 +93,46 @@ def simulate(
         )
 
 
+def _with_long_runs(results: Results, stage: CommandStage, given: RunOptions) -> Results:
+    """Return the results once the long runs that they need have been estimated, with a status line."""
+    from sim.experiment._selection.budgets import has_long_run
+
+    known = results._long_runs.known
+    if any(has_long_run(results, variant) and variant not in known for variant in results.variants):
+        from sim.ui.cli.progress import search_arguments
+
+        with search_arguments(given, stage) as search:
+            results._estimate_long_runs(search["progress"], search["executor"] or given.workers)
+    return results
+
+
 @contextmanager
 def _simulated(
-    scenario: Scenario, variants: Sequence[str] | None, stage: CommandStage, given: RunOptions, out: Path | None
+    scenario: Scenario,
+    variants: Sequence[str] | None,
+    stage: CommandStage,
+    given: RunOptions,
+    out: Path | None,
+    *,
+    needs_long_runs: bool = True,
 ) -> Iterator[tuple[Results, Callable[[], None]]]:
     """Yield the results, and a function that saves them once, so that a command can print its verdict first.
 
-    They are saved at the latest when the block ends, even by an error such as a closed pipe.
+    They are saved at the latest when the block ends, even by an error such as a closed pipe. A folder always has
+    the long runs.
     """
     from sim.experiment._storage.folder import atomic_output_folder
     from sim.experiment.store import save_results
 
     if out is None or scenario.records:  # runs write their recorded requests to the folder themselves
-        yield simulate(scenario, variants, stage, given, out), lambda: None
+        results = simulate(scenario, variants, stage, given, out)
+        yield _with_long_runs(results, stage, given) if needs_long_runs else results, lambda: None
         return
 
     @contextmanager
     def saved_on_exit() -> Iterator[Results]:
         with atomic_output_folder(out) as folder:
-            yield (results := simulate(scenario, variants, stage, given))
+            yield (results := _with_long_runs(simulate(scenario, variants, stage, given), stage, given))
             save_results(results, folder)
         results.directory = out
 

@@ -9,7 +9,7 @@ from rich.text import Text
 
 from sim.answer import Answer
 from sim.answer._jobs import JOBS
-from sim.answer.long_runs import WORST_PERIOD
+from sim.answer.long_runs import period_label
 from sim.answer.unknowns import LabelledLine
 from sim.core.grid import TextTable, to_html
 from sim.ui.report.screen import print_paragraph
@@ -40,8 +40,9 @@ def job_lines(found: Sequence[Answer]) -> list[LabelledLine]:
 
 
 def worst_period_lines(found: Sequence[Answer]) -> list[LabelledLine]:
-    """Return a line for each variant of a long run, which says whether it holds in its worst period."""
-    return labelled_lines(WORST_PERIOD, [f"{one.variant}: {one.worst_period}" for one in found if one.worst_period])
+    """Return a line for each variant of a long run, with its verdict on the objective and its worst window."""
+    label = period_label(one.worst_period for one in found)
+    return labelled_lines(label, [f"{one.variant}: {one.worst_period}" for one in found if one.worst_period])
 
 
 def labelled_lines(label: str, texts: Sequence[str]) -> list[LabelledLine]:

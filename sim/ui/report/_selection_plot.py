@@ -17,7 +17,7 @@ from sim.engine.measures.latency import LatencyQuantile
 from sim.experiment import Results
 from sim.experiment._selection.criteria import Names, Time
 from sim.experiment._selection.periods import SLACK_S
-from sim.experiment._selection.readers import percentile
+from sim.experiment._selection.readers import LONG_RUN_MEASURES, percentile
 from sim.experiment._selection.selection import TOO_SHORT, Row, Selection
 from sim.ui.report import style
 from sim.ui.report._time_panels import DEFAULT_PANELS, mark_faults, set_value_axis, time_panels
@@ -35,6 +35,8 @@ Lines = dict[str, list[Row]]
 def plot_selection(selection: Selection, measures: Names | None, every: Time | None) -> style.Picture:
     """Implement `Selection.plot`. Raises: DsimError."""
     names = selection._measure_names(measures)[: DEFAULT_PANELS if measures is None else None]
+    if of_budgets := [name for name in names if name in LONG_RUN_MEASURES]:
+        raise DsimError(f"plot: {of_budgets[0]} has no value over time; use plot_downtime() or plot_periods()")
     notes = [f"{note[0].upper()}{note[1:]}." for note in selection.notes]
     replications = selection._replications()
     if not replications:

@@ -11,6 +11,7 @@ from sim.experiment import Results
 from sim.experiment._verdicts.comparison import Comparison
 from sim.experiment._verdicts.concerns import NOTABLE_SHARE
 from sim.ui.report import style
+from sim.ui.report._budget_plots import MOST_BARS, is_about_error_budget, plot_downtime
 from sim.ui.report.finding.layout import draw_picture
 from sim.ui.report.finding.selection import plan_picture
 from sim.ui.report.finding.title import finding_title
@@ -31,6 +32,7 @@ def answer(results: Results, source: str | None = None, *, comparison: Compariso
 
     The picture is a timeline for outages, queues and autoscaling, a trade-off plot if one measure is bought with
     another, latency against load if only the load differs, the latency distribution for tails, and otherwise bars.
+    If the question is an availability that depends on rare faults, it is the long-run downtime by cause.
 
     Args:
         source: the only traffic class to show; by default those in which the variants differ most.
@@ -41,6 +43,9 @@ def answer(results: Results, source: str | None = None, *, comparison: Compariso
 
         return system(results)
     sources = chosen_sources(results, source)
+    is_whole = comparison is None or not comparison.part
+    if is_whole and len(sources) * len(results.variants) <= MOST_BARS and is_about_error_budget(results):
+        return plot_downtime(results.select(source=sources))
     if comparison is None:
         with suppress(DsimError):  # a single variant, or variants with different replications
             comparison = results.compare(corners=False)

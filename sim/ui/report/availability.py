@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from sim.answer._budget.wording import IN_RUNS
 from sim.core.grid import TextTable
 from sim.core.numbers import MISSING, format_estimate, format_quantity
 from sim.core.units import format_duration
@@ -13,6 +14,7 @@ from sim.experiment import Results
 from sim.experiment._metrics.availability import AvailabilityReport, availability_reports
 from sim.experiment._metrics.blast_radius import OVERLAPPED, BlastRadius, aggregate_blast_radii, fault_impacts
 from sim.experiment._metrics.downtime import DOWN_BELOW
+from sim.experiment._selection.budgets import has_long_run
 
 SERVICES_SHOWN = 8
 """Maximum number of services with downtime that get a row; the rest are counted in the caption."""
@@ -79,7 +81,8 @@ def _availability_grid(results: Results, found: Sequence[AvailabilityReport]) ->
         "MTBF": lambda report: format_estimate(report.mtbf_s, "time"),
         "during": _format_causes,
     }
-    title = "Availability: good requests, and downtimes per replication"
+    scope = f" {IN_RUNS}" if any(has_long_run(results, variant) for variant in results.variants) else ""
+    title = f"Availability{scope}: good requests, and downtimes per replication"
     grid = TextTable.of(
         title, sorted(shown, key=lambda report: results.variants.index(report.variant)), columns, names=1 + several
     )

@@ -24,7 +24,7 @@ from sim.scenario._editing.pairing import ScenarioPair
 from sim.ui.report._blocks import blocks_html, print_blocks
 from sim.ui.report._causes import known_causes
 from sim.ui.report._comparison_blocks import comparison_blocks
-from sim.ui.report._details import resource_grids, verdict_grids
+from sim.ui.report._details import resource_grids, titled_as_simulated, verdict_grids
 from sim.ui.report._flows import compared_jobs_grid
 from sim.ui.report._labelled_lines import job_lines, print_first_lines
 from sim.ui.report._scorecard import interval_grids, scorecard_grid
@@ -83,14 +83,14 @@ def _print_details(overview: Overview, comparison: Comparison, console: Console)
     results, found = overview.results, overview.answers
     print_tables(console, scorecard_grid(comparison, full=True))
     console.print()
-    print_fitting_columns(
-        console, values_grid(found) if len(found) <= MOST_COLUMNS else variants_grid(found, comparison)
-    )
+    values = values_grid(found) if len(found) <= MOST_COLUMNS else variants_grid(found, comparison)
+    print_fitting_columns(console, titled_as_simulated(values, results))
     if len(found) <= MAX_UNSORTED_VARIANTS:
         print_parts(console, compared_jobs_grid({answer.variant: answer._background_flows for answer in found}))
     print_first_lines(job_lines(found), console)
     print_tables(console, [*verdict_grids(results, comparison), *resource_grids(overview)])
-    print_parts(console, (*interval_grids(comparison), *difference_grids(comparison), *full_details(results)))
+    differences = (titled_as_simulated(grid, results) for grid in difference_grids(comparison))
+    print_parts(console, (*interval_grids(comparison), *differences, *full_details(results)))
 
 
 def comparison_headline(results: Results, comparison: Comparison, found: Sequence[Answer]) -> str:

@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Any
 
 from sim.answer import Answer, answer, verdicts
 from sim.answer._breakdowns import outcome_breakdowns, verdict_breakdowns
+from sim.answer._budget.json_data import differing_causes_data, long_run_data
+from sim.answer._budget.rows import BudgetRows
 from sim.answer._outcome import outcome_sentence
 from sim.answer._tables import Tables
 from sim.answer.bimodal import bimodal_sentences
@@ -91,6 +93,8 @@ def comparison_document(results: Results, comparison: Comparison) -> dict[str, A
         "notes": comparison.notes,
         "across_unknowns": {entry.variant: _robustness_document(entry) for entry in comparison.robustness},
     }
+    if not comparison.part and (budgets := BudgetRows(results, [comparison.baseline, *comparison.overall])).rows:
+        found["differing_causes"] = differing_causes_data(budgets, comparison.baseline)
     return {**document(results), "comparison": _to_json_data(found)}
 
 
@@ -131,6 +135,7 @@ def _variant_document(results: Results, variant: str) -> dict[str, Any]:
         "events": [asdict(one) for one in found.cause.observations] if found.cause else [],
         "sources": {traffic.name: traffic.estimates for traffic in found.classes},
         **{f"{kind}s": estimates for kind, estimates in machine_estimates(results, variant).items()},
+        **({"long_run": long_run_data(long_run)} if (long_run := results._long_run(variant)) else {}),
     }
 
 

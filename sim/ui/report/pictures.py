@@ -11,8 +11,10 @@ from sim.answer.traffic import display_order
 from sim.core._paths import distinct_stems
 from sim.core.errors import DsimError
 from sim.experiment import Results
+from sim.experiment._selection.budgets import has_long_run
 from sim.experiment._storage.folder import write_atomically
 from sim.experiment._verdicts.comparison import Comparison
+from sim.ui.report._budget_plots import MOST_PANELS, is_about_error_budget, plot_downtime, plot_periods
 from sim.ui.report.answer import answer
 from sim.ui.report.elections import elections, variants_with_elections
 from sim.ui.report.forest import forest
@@ -28,7 +30,7 @@ def write_pictures(results: Results, comparison: Comparison, folder: Path) -> li
     """Write all plots that apply to the results, and return their paths.
 
     They are the answer, each traffic class over time, latency, the differences, the overview, queue lag, clients'
-    views and elections. Each file is written atomically and replaces an older one.
+    views, elections and the error budget. Each file is written atomically and replaces an older one.
 
     Raises: DsimError if the folder is not writable.
     """
@@ -45,7 +47,20 @@ def write_pictures(results: Results, comparison: Comparison, folder: Path) -> li
         drawings[f"views-{stem}.png"] = partial(views, results, variant)
     for variant, stem in distinct_stems(variants_with_elections(results)).items():
         drawings[f"elections-{stem}.png"] = partial(elections, results, variant)
-    return _write_drawings(drawings, folder)
+    return _write_drawings(drawings | ({} if comparison.part else _budget_drawings(results)), folder)
+
+
+def _budget_drawings(results: Results) -> dict[str, Callable[[], Picture]]:
+    """Return the plots of the long run, without the one that is the answer already."""
+    is_small = len(results.sources) * len(results.variants) <= MOST_PANELS
+    if not is_small or not any(has_long_run(results, variant) for variant in results.variants):
+        return {}
+    drawings: dict[str, Callable[[], Picture]] = {"periods.png": partial(plot_periods, results.select())}
+    return (
+        drawings
+        if is_about_error_budget(results)
+        else drawings | {"downtime.png": partial(plot_downtime, results.select())}
+    )
 
 
 def _write_answer(results: Results, folder: Path) -> list[Path]:

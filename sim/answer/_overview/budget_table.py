@@ -1,0 +1,167 @@
+"""Lay out the error budget: the variants side by side, or the lines of each subject and variant."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from sim.answer._budget.causes import MOST_CAUSES, OTHER_CAUSES, differing_causes, downtimes_s, main_causes
+from sim.answer._budget.rows import BudgetRow, BudgetRows
+from sim.answer._budget.wording import downtime_text, objective_text, period_text, total_downtime_text
+from sim.answer._overview.blocks import Block, Paragraph, labelled, without_repeated_labels
+from sim.answer._overview.flow_rows import is_side_by_side
+from sim.answer._overview.flow_table import ABSENT
+from sim.answer._overview.headline import with_owners
+from sim.core.grid import TextTable
+from sim.core.numbers import MISSING, format_configured_duration, format_estimate, format_quantity
+from sim.core.words import listed, quoted, truncate_names
+from sim.experiment._selection.budgets import objective_status
+
+TITLE = "Error budget"
+AVAILABILITY, OBJECTIVE = "long-run availability", "objective"
+ALL_CAUSES = "in total"
+
+
+def budget_blocks(found: BudgetRows, baseline: str | None = None) -> list[Block]:
+    """Return the table, and the remarks on wide intervals and on the causes that differ from those of `baseline`."""
+    if not found.rows:
+        return []
+    layout = _side_by_side if is_side_by_side(found.variants) else _line_by_line
+    grid = replace(layout(found.rows, found.variants, _Headers(found.rows)), caption=method_remark(found))
+    differences = list(_difference_sentences(found, baseline)) if baseline else []
+    remarks = [*labelled("Causes", differences), *labelled("Uncertain", _reasons(found))]
+    return [grid, Paragraph(remarks)] if remarks else [grid]
+
+
+class _Headers:
+    """The names of the figures. A period is named here if all budgets share it, and otherwise with each figure."""
+
+    def __init__(self, rows: Sequence[BudgetRow]) -> None:
+        budgets = [budget for row in rows for budget in row.budgets.values()]
+        self._downtime_periods = {period_text(one.downtime_period_s) for one in budgets}
+        self._periods = {period_text(one.period_s) for one in budgets if one.objective is not None}
+        self.downtime = f"downtime per {min(self._downtime_periods)}" if self._has_one_downtime_period else "downtime"
+        self.missed = f"periods of {min(self._periods)} missed" if len(self._periods) == 1 else "periods missed"
+
+    @property
+    def _has_one_downtime_period(self) -> bool:
+        return len(self._downtime_periods) == 1
+
+    def figures(self, row: BudgetRow, variant: str) -> dict[str, str]:
+        """Return the figures of a budget by their names, without its causes. Only whole classes have objectives."""
+        budget = row.budgets[variant]
+        texts = {AVAILABILITY: format_estimate(budget.availability, "share"), OBJECTIVE: "", self.missed: ""}
+        if budget.objective is not None and row.role != "part":
+            texts[OBJECTIVE] = f"{objective_text(budget.objective)} {objective_status(budget)}"
+            missed = budget.missed_periods.value
+            period = f" of {period_text(budget.period_s)}" if len(self._periods) > 1 else ""
+            texts[self.missed] = MISSING if math.isnan(missed) else format_quantity(missed, "share", 2) + period
+        per = "" if self._has_one_downtime_period else f" per {period_text(budget.downtime_period_s)}"
+        return texts | {self.downtime: total_downtime_text(budget) + per}
+
+
+def _cause_texts(row: BudgetRow, variants: Sequence[str]) -> dict[str, dict[str, str]]:
+    """Return the downtime of a traffic class in some variants, by cause and variant."""
+    budgets = {variant: row.budgets[variant] for variant in variants if variant in row.budgets and row.role == "class"}
+    named = main_causes(budgets.values(), MOST_CAUSES + len(budgets) - 1)
+    texts: dict[str, dict[str, str]] = {name: {} for name in (*map(str, named), OTHER_CAUSES)}
+    for variant, budget in budgets.items():
+        for name, downtime_s in downtimes_s(budget, named).items():
+            texts[name][variant] = downtime_text(downtime_s, budget.downtime_period_s)
+    return {name: dict.fromkeys(budgets, "0") | own for name, own in texts.items() if own}
+
+
+def _state_text(row: BudgetRow, variant: str) -> str:
+    cell = row.cells.get(variant)
+    if cell is None or cell.state in ("same", "not counted"):
+        return ""
+    return "open" if cell.state == "open" else cell.state_text
+
+
+def _side_by_side(rows: Sequence[BudgetRow], variants: Sequence[str], headers: _Headers) -> TextTable:
+    lines = []
+    for row in rows:
+        figures = {variant: headers.figures(row, variant) for variant in row.budgets}
+        names = next(iter(figures.values()))
+        measures: dict[str, Mapping[str, str]] = {name: {v: own[name] for v, own in figures.items()} for name in names}
+        causes = _cause_texts(row, variants)
+        if len(causes) == 1:
+            measures[f"{headers.downtime}: {min(causes)}"] = measures.pop(headers.downtime)
+        else:
+            measures |= {f"· {name}": texts for name, texts in causes.items()}
+        for name, texts in (entry for entry in measures.items() if any(entry[1].values())):
+            cells = (
+                (texts.get(one, ABSENT), _state_text(row, one) if name == AVAILABILITY else "") for one in variants
+            )
+            lines.append([row.label, name, *(text for pair in cells for text in pair)])
+    titles = ["", "", *(text for variant in variants for text in (variant, ""))]
+    return _without_empty_columns(TextTable(TITLE, titles, without_repeated_labels(lines, names=1), names=2))
+
+
+def _line_by_line(rows: Sequence[BudgetRow], variants: Sequence[str], headers: _Headers) -> TextTable:
+    lines = []
+    for row in rows:
+        for variant in row.budgets:
+            labels = [row.label, variant] if variants[1:] else [row.label]
+            availability, *figures = headers.figures(row, variant).values()
+            causes = _cause_texts(row, [variant])
+            total = ALL_CAUSES if len(causes) > 1 else "".join(causes)
+            lines.append([*labels, availability, _state_text(row, variant), *figures, total])
+            if len(causes) > 1:
+                lines += [[*labels, "", "", "", "", texts[variant], name] for name, texts in causes.items()]
+    names = 2 if variants[1:] else 1
+    two_lines = (headers.missed.replace(" missed", "\nmissed"), headers.downtime.replace(" per ", "\nper "))
+    titles = [*[""] * names, AVAILABILITY.replace(" ", "\n"), "", OBJECTIVE, *two_lines, ""]
+    return _without_empty_columns(TextTable(TITLE, titles, without_repeated_labels(lines, names), names))
+
+
+def _without_empty_columns(grid: TextTable) -> TextTable:
+    return grid.select_columns([column for column, cells in enumerate(zip(*grid.rows, strict=True)) if any(cells)])
+
+
+def _difference_sentences(found: BudgetRows, baseline: str) -> Iterator[str]:
+    """Yield `two has 237 min less downtime from “hosts”` for each traffic class and variant in which causes differ."""
+    classes = [row for row in found.rows if row.role == "class"]
+    for row in (row for row in classes if baseline in row.budgets):
+        owners: dict[str, list[str]] = {}
+        for variant, budget in row.budgets.items():
+            period_s = budget.downtime_period_s
+            clauses = [
+                f"{downtime_text(abs(change.value) * period_s, period_s)} {'more' if change.value > 0.0 else 'less'} "
+                f"{'' if number else 'downtime '}from {quoted(str(cause))}"
+                for number, (cause, change) in enumerate(differing_causes(row.budgets[baseline], budget).items())
+            ]
+            if clauses:
+                owners.setdefault(listed(truncate_names(clauses, MOST_CAUSES)), []).append(variant)
+        subject = f"for {row.label}, " if classes[1:] else ""
+        yield from (f"{subject}{listed(own)} {'have' if own[1:] else 'has'} {text}" for text, own in owners.items())
+
+
+def _reasons(found: BudgetRows) -> list[str]:
+    """Return what widens the intervals of the traffic classes, each reason once."""
+    classes = [row for row in found.rows if row.role == "class"]
+    reasons = (
+        (variant, row.budgets[variant].availability.reason)
+        for variant in found.long_runs
+        for row in classes
+        if variant in row.budgets
+    )
+    return with_owners(dict.fromkeys(reasons), found.variants)
+
+
+def method_remark(found: BudgetRows) -> str:
+    """Return how the figures were obtained, and what they assume."""
+    long_runs = found.long_runs.values()
+    drawn = period_text(min(one.timeline_s for one in long_runs))
+    hold_s = min(one.hold_s for one in long_runs)
+    hold = format_configured_duration(60.0 * round(hold_s / 60.0) if hold_s >= 120.0 else round(hold_s))
+    clauses = [f"from {drawn} of faults, with outages simulated for their first {hold}"]
+    outlines = [found.results.models[variant] for variant in found.long_runs]
+    if scheduled := [one for one in outlines if not all(fault.at_random for fault in one.faults)]:
+        periods_s = (source.slo_period_s or 0.0 for source in scheduled[0].sources)
+        cycle_s = max(scheduled[0].run.duration_s - scheduled[0].run.warmup_s, *periods_s)
+        clauses.append(f"scheduled faults count once in {period_text(cycle_s)}")
+    if others := [variant for variant in found.variants if variant not in found.long_runs]:
+        clauses.append(f"{listed(others)}: from the simulated runs")
+    return "; ".join(clauses)

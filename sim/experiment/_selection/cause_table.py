@@ -1,0 +1,37 @@
+"""The table of `Selection.downtime_by_cause`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from sim.engine.measures._names import subtracted_from
+from sim.experiment._long_run.budget import Cause, ErrorBudget
+from sim.experiment._selection.readers import FlowReader
+from sim.experiment._storage.tables import make_data_frame
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+
+def cause_table(budgets: Sequence[tuple[FlowReader, ErrorBudget]]) -> pd.DataFrame:
+    return make_data_frame(row for reader, budget in budgets for row in _rows(reader, budget))
+
+
+def _rows(reader: FlowReader, budget: ErrorBudget) -> Iterator[dict[str, object]]:
+    bad = subtracted_from(1.0, budget.availability)
+    for cause, share in (budget.causes or {Cause(): bad}).items():
+        downtime = budget.as_downtime_s(share)
+        yield {
+            "variant": reader.variant,
+            "kind": reader.subject.keyword,
+            "subject": str(reader.subject),
+            "region": reader.region,
+            "cause": str(cause),
+            "downtime_s": downtime.value,
+            "low_s": downtime.low,
+            "high_s": downtime.high,
+            "share": min(share.value / bad.value, 1.0) if bad.value else 0.0,
+            "period_s": budget.downtime_period_s,
+            "note": bad.reason,
+        }

@@ -1,0 +1,161 @@
+"""The error budget in the output of `run` and `compare`, and objectives that are judged over their period."""
+
+from __future__ import annotations
+
+import json
+import re
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import sim
+from sim.answer import answer
+from sim.answer._outcome import has_harm_in_runs, outcome_sentence
+from sim.core.statistics import Estimate
+from sim.experiment._long_run import estimates, summary
+from sim.experiment._long_run.estimates import LongRuns
+from sim.experiment._selection.budgets import objective_status
+from sim.scenario import load_text
+from sim.ui.cli import app
+from sim.ui.report import comparison_document, document
+from sim.ui.report.comments import comparison_comment
+from tests.answer.budgets import HOST_S, SINGLE, run, shop
+from tests.ui.cli.command import CachingRunner
+
+MONTH = """\
+scenario: month
+run: {duration: 30d, warmup: 1min, replications: 3}
+services: {api: {io: 5ms}}
+traffic: {users: {to: api, arrivals: poisson(0.03/s), slo: {availability: 99.9%}}}
+failures: {one outage: {at: 10d, crash: api-1, for: 10min}}
+"""
+
+
+def words(shown: object) -> str:
+    return " ".join(str(shown).split())
+
+
+def test_one_variant_has_its_budget_before_the_figures_of_its_runs() -> None:
+    text = words(shop().only("two"))
+    assert re.search(r"users 99\.9\d+ ±[\d.]+ % 99\.9 % holds [\d.]+ % 1\d min in total 1\d min psp is out", text)
+    assert text.index("Error budget") < text.index("years of faults") < text.index("In the simulated runs")
+    assert "never occurred" not in text and "Outcome" not in text
+
+
+def test_only_a_flow_that_is_worse_than_its_class_gets_a_row() -> None:
+    text = str(shop().only("two"))
+    assert "users → web.pay" in text and "web.browse" not in text
+
+
+def test_the_outcome_is_that_of_the_long_run() -> None:
+    sentence = outcome_sentence(shop(), "one")
+    assert re.fullmatch(r"the long-run unavailability is 0\.5\d %; it misses users\.availability >= 99\.9%", sentence)
+    assert not has_harm_in_runs(shop(), "one")
+
+
+def test_a_comparison_names_the_causes_that_differ() -> None:
+    comparison = shop().only(["one", "two"]).compare()
+    text = words(comparison)
+    assert re.search(r"Causes two has 2\d\d min less downtime from “hosts” In the simulated runs", text)
+    assert "objective 99.9 % misses 99.9 % holds" in text
+    assert "long-run" not in text.partition("In the simulated runs")[2] and "spends its time" not in text
+    assert "Error budget" in comparison._repr_html_()
+    assert "| · psp is out |" in comparison_comment(shop().only(["one", "two"]), comparison)
+
+
+def test_a_variant_without_faults_has_the_figures_of_its_runs() -> None:
+    assert "calm: from the simulated runs" in words(shop())
+
+
+@pytest.mark.parametrize(
+    "low, high, status", [(0.999, 1.0, "holds"), (0.99, 0.9989, "misses"), (0.9989, 0.9999, "undecided")]
+)
+def test_the_interval_decides_an_objective(low: float, high: float, status: str) -> None:
+    budget = next(iter(shop()._long_runs.known["one"].budgets.values()))  # type: ignore[union-attr]
+    assert objective_status(replace(budget, availability=Estimate((low + high) / 2, low, high))) == status
+
+
+def test_the_reason_for_a_wide_interval_is_printed() -> None:
+    long_run = shop()._long_run("one")
+    assert long_run
+    doubtful = {
+        subject: replace(budget, availability=replace(budget.availability, reason="requests still fail"))
+        for subject, budget in long_run.budgets.items()
+    }
+    results = replace(shop().only("one"), _long_runs=LongRuns(known={"one": replace(long_run, budgets=doubtful)}))
+    assert words(results).count("Uncertain requests still fail") == 1
+
+
+def test_json_gains_the_budgets() -> None:
+    data = json.loads(json.dumps(comparison_document(shop(), shop().compare()), allow_nan=False))
+    users = next(one for one in data["variants"]["one"]["long_run"]["budgets"] if one["name"] == "users")
+    assert users["status"] == "misses" and users["causes"][0]["cause"] == "hosts"
+    assert users["causes"][0]["downtime_s"]["value"] == pytest.approx(HOST_S, rel=0.08)
+    assert data["variants"]["one"]["sources"]["users"]["availability"]["value"] == 1.0
+    assert "long_run" not in data["variants"]["calm"]
+    assert {one["cause"] for one in data["comparison"]["differing_causes"]} == {"hosts"}
+
+
+def test_recorded_outages_are_shown_beside_independent_ones(tmp_path: Path) -> None:
+    (tmp_path / "log.csv").write_text("start,end\n1000,4000\n90000,95000\n5000000,5000600\n", "utf-8")
+    faults = "failures: {down: {errors: api, outages: {file: log.csv, start: start, end: end, unit: s, length: 90d}}}"
+    (tmp_path / "log.yaml").write_text(SINGLE.partition("failures")[0] + faults, "utf-8")
+    text = words(sim.run(tmp_path / "log.yaml", workers=1))
+    assert "users, independent faults" in text and "from 90 d of faults" in text
+
+
+def test_a_scheduled_fault_counts_once_in_the_period() -> None:
+    text = words(run(SINGLE, "failures.dies={at: 10s, crash: api-1, for: 30s}"))
+    assert "of the requests fail in the simulated runs" in text and "misses" not in text
+    assert "99.9 % holds" in text and "scheduled faults count once in 30 d" in text
+
+
+def test_without_the_long_run_the_alert_stays() -> None:
+    results = run(SINGLE, "run.long_run=none")
+    assert "“dies” never occurred" in str(results) and "Error budget" not in str(results)
+    assert "long_run" not in document(results)["variants"]["baseline"]
+
+
+def test_explaining_runs_does_not_estimate_the_long_run(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(estimates, "long_run_of_model", lambda *given: pytest.fail("it was estimated"))
+    results = run(SINGLE)
+    assert answer(results, "baseline").alerts == ()
+    assert str(results.select()) and str(results.select().breakdown(replay=True)) and str(sim.why(results))
+    assert "Error budget" not in str(sim.start(load_text(SINGLE, "single.yaml")).finish())
+
+
+def test_full_output_says_which_figures_are_those_of_the_runs(tmp_path: Path) -> None:
+    (tmp_path / "single.yaml").write_text(SINGLE, "utf-8")
+    text = words(CachingRunner().invoke(app, ["run", str(tmp_path / "single.yaml"), "--full"]).output)
+    assert "answered in the simulated runs" in text and "Availability in the simulated runs: good requests" in text
+
+
+def test_the_command_estimates_with_its_workers_before_it_saves(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    given: list[Any] = []
+
+    def interrupted(model: object, workers: object, progress: Any) -> None:
+        given.append(workers)
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(summary, "estimate_long_run", interrupted)
+    (tmp_path / "single.yaml").write_text(SINGLE.replace("4h", "5h"), "utf-8")
+    arguments = ["run", str(tmp_path / "single.yaml"), "--workers", "1", "--out", str(tmp_path / "out")]
+    assert CachingRunner().invoke(app, arguments).exit_code == 130
+    assert given == [1] and [path.name for path in tmp_path.glob("*out*")] == []
+
+
+def test_a_month_is_judged_as_a_whole() -> None:
+    text = words(run(MONTH))
+    assert "Objective Holds: users has 99.97" in text and "Worst 2 h: 240:00 to 242:00" in text
+    assert "Does not hold" not in text and "misses" not in text
+
+
+def test_shorter_periods_are_counted_in_the_runs() -> None:
+    results = run(MONTH, "run.duration=12d", "traffic.users.slo.per=1d")
+    sentence = answer(results, "baseline").worst_period
+    assert sentence.startswith("Holds on average") and "3 of 36 periods of 1 d miss it" in sentence
+    assert results.select().table("missed_periods").value.item() == pytest.approx(3 / 36)
