@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import re
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import KW_ONLY, dataclass, replace
 from datetime import timedelta
 
@@ -46,15 +46,19 @@ class Budget:
         seconds = self.work * BUDGET_S if math.isfinite(self.work) else self.seconds
         return Budget(seconds, replications=int(min(self.replications, self.runs / variants)))
 
-    def interim_analyses(self) -> Iterator[tuple[int, float]]:
-        """Yield the number of replications for each interim analysis, and the confidence level of its intervals."""
+    def interim_analyses(self, unrepeated_s: Callable[[], float] = lambda: 0.0) -> Iterator[tuple[int, float]]:
+        """Yield the number of replications for each interim analysis, and the confidence level of its intervals.
+
+        `unrepeated_s` returns the wall time so far of the work that does not grow with the replications.
+        """
         sizes = [self.replications]
         while sizes[0] >= 2 * FIRST_LOOK:
             sizes.insert(0, -(-sizes[0] // 2))
         started_s = time.perf_counter()
         for size in sizes:
             yield size, 1.0 - (1.0 - CONFIDENCE) * size / sum(sizes)
-            if 2.0 * (time.perf_counter() - started_s) > self.seconds:  # the next look takes as long as all before it
+            # The runs of the next look take as long as all before them.
+            if 2.0 * (time.perf_counter() - started_s) - unrepeated_s() > self.seconds:
                 return
 
 

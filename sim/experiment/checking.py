@@ -9,13 +9,15 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 
 from sim.experiment import _budget
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._running.execution import without_recording
+from sim.experiment._running.jobs import Workers
 from sim.experiment._verdicts.comparison import compare
-from sim.experiment._verdicts.judging import ClaimJudgement, Status, claim_variant_pairs, judge_claim
+from sim.experiment._verdicts.judging import ClaimJudgement, Status, claim_variant_pairs, is_about_long_run, judge_claim
 from sim.experiment.display import _PrintsAnswer
 from sim.experiment.results import Results
 from sim.model.claims import Claim
@@ -23,6 +25,8 @@ from sim.scenario import Scenario
 
 Run = Callable[[Scenario, Sequence[str], int], Results]
 """A function that runs the given variants of a scenario, with the given number of replications each."""
+_LongRunContext = Callable[[], AbstractContextManager[tuple[Callable[[str], None], Workers]]]
+"""A function that provides the progress callback and the workers for long runs. It is called only if one is needed."""
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -40,19 +44,40 @@ class CheckResult(_PrintsAnswer):
         return "fails" if "fails" in statuses else "holds" if statuses == {"holds"} else "undecided"
 
 
-def check_scenario(scenario: Scenario, run: Run, budget: _budget.Budget) -> CheckResult:
-    """Judge each claim for each variant that it applies to. A decided claim is not simulated again."""
+def check_scenario(
+    scenario: Scenario,
+    run: Run,
+    budget: _budget.Budget,
+    long_run_context: _LongRunContext = lambda: nullcontext((lambda text: None, None)),
+) -> CheckResult:
+    """Judge each claim for each variant that it applies to. A decided claim is not simulated again.
+
+    Long runs belong to the first look, which always finishes. Their time counts against the budget of further looks.
+    """
     lines = claim_variant_pairs(scenario.expectations, scenario.variants)
     judged: dict[tuple[Claim, str], ClaimJudgement] = {}
     started_s = time.perf_counter()
-    for replications, confidence in budget.interim_analyses():
+    long_runs_s: list[float] = []
+    for replications, confidence in budget.interim_analyses(lambda: sum(long_runs_s)):
         left = [line for line in lines if line not in judged or _may_be_decided(judged[line])]
         if not left:
             break
         needed = {name for claim, variant in left for name in (variant, claim.of)}
         results = run(without_recording(scenario), [name for name in scenario.variants if name in needed], replications)
+        long_runs_s.append(_estimate_long_runs(results, left, long_run_context))
         judged |= {line: judge_claim(results, *line, confidence=confidence) for line in left}
     return CheckResult(scenario, [judged[line] for line in lines], time.perf_counter() - started_s)
+
+
+def _estimate_long_runs(results: Results, lines: Sequence[tuple[Claim, str]], context: _LongRunContext) -> float:
+    """Simulate the long runs that these claims need, and return the wall time that this took."""
+    started_s, estimates = time.perf_counter(), results._long_runs
+    claimed = {name for claim, variant in lines if is_about_long_run(claim) for name in (variant, claim.of)}
+    if needed := [name for name in results.variants if name in claimed and estimates.is_needed(name, results.of(name))]:
+        with context() as (progress, workers):
+            for name in needed:
+                estimates.of(name, results.of(name), progress, workers)
+    return time.perf_counter() - started_s
 
 
 def _may_be_decided(judged: ClaimJudgement) -> bool:

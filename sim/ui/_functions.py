@@ -8,6 +8,7 @@ import subprocess
 import sys
 from collections.abc import Mapping, Sequence
 from concurrent.futures import Executor
+from contextlib import nullcontext
 from dataclasses import asdict
 from datetime import timedelta
 from importlib.util import find_spec
@@ -61,7 +62,8 @@ def check(
         )
 
     allowed = sequential_budget(budget, replications).for_sequential_test(len(scenario.variants))
-    return check_scenario(scenario, run, allowed)
+    runners = check_workers(workers, executor)
+    return check_scenario(scenario, run, allowed, lambda: nullcontext((lambda text: None, runners)))
 
 
 def diff(before: ScenarioLike, now: ScenarioLike | None = None, variant: str | None = None) -> list[KeyChange]:

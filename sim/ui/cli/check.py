@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -11,13 +13,14 @@ import typer
 
 from sim.core.errors import DsimError
 from sim.ui.cli import options
-from sim.ui.cli.errors import ExitStatus, exit_status
+from sim.ui.cli.errors import CommandStage, ExitStatus, exit_status
 from sim.ui.cli.options import read_budget
 from sim.ui.cli.output import escape_control_characters
 from sim.ui.cli.simulate import simulate
 
 if TYPE_CHECKING:
     from sim.experiment import Results
+    from sim.experiment._running.jobs import Workers
     from sim.experiment.checking import CheckResult
     from sim.scenario import Scenario
 
@@ -45,6 +48,9 @@ def check(
     Each claim holds (✓), fails (✗), or is undecided (?). Runs are added until
     every claim is decided or the budget is spent. The exit status is 0 if all
     hold, 1 if one fails, and 4 if one is undecided.
+
+    If the runs see too few faults, a claim about availability is judged by its
+    long-run estimate. More runs or a larger budget do not change that.
     """
     with exit_status() as stage:
         from sim.answer.claims import checked_claim_lines
@@ -66,7 +72,8 @@ def check(
 
         checked: dict[str, CheckResult] = {}
         for path, scenario in scenarios.items():
-            checked[path] = check_scenario(scenario, run, allowed.for_sequential_test(len(scenario.variants)))
+            looks = allowed.for_sequential_test(len(scenario.variants))
+            checked[path] = check_scenario(scenario, run, looks, partial(_long_run_context, stage, given))
             if not given.quiet and not as_markdown:
                 heading = [f"{path}:"] if len(scenarios) > 1 else []
                 print(
@@ -83,6 +90,17 @@ def check(
         statuses = {line.status for result in checked.values() for line in checked_claim_lines(result)}
         if statuses != {"holds"}:
             raise typer.Exit(ExitStatus.VIOLATED if "fails" in statuses else ExitStatus.UNDECIDED)
+
+
+@contextmanager
+def _long_run_context(
+    stage: CommandStage, given: options.RunOptions
+) -> Iterator[tuple[Callable[[str], None], Workers]]:
+    from sim.experiment._running.execution import check_workers
+    from sim.ui.cli.progress import search_arguments
+
+    with search_arguments(given, stage) as arguments:
+        yield arguments["progress"], check_workers(given.workers, arguments["executor"])
 
 
 def _write_junit_file(file: Path, checked: dict[str, CheckResult]) -> None:
