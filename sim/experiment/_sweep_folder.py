@@ -33,6 +33,8 @@ class SweepManifest:
     """The variant and the values of each point, and why it is invalid, or ""."""
     runs: int
     stored: int
+    lacks_long_runs: bool = False
+    """Whether the runs of some points see too few faults, and their long-run availability was not estimated."""
 
 
 def point_folder(folder: Path, number: int) -> Path:

@@ -8,6 +8,7 @@ from dataclasses import replace
 from sim.engine.fault_free import FaultFreeRun
 from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
+from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._running.serialization import pack_run, unpack_run
 from sim.experiment._storage.spool import Spool
 from sim.experiment.results import Results
@@ -22,11 +23,19 @@ class SweepRuns:
     def __init__(self) -> None:
         self._spool = Spool()
         self._numbers: dict[PointKey, int] = {}
+        self._long_runs: dict[PointKey, LongRuns] = {}
+        """The estimates of the points that need one. They are not pickled, since their models may hold any code."""
 
     def add(self, key: PointKey, results: Results) -> None:
         runs = [(pack_run(run), _known_fault_free_windows(run)) for run in results.runs]
-        rest = replace(results, runs=(), scenario=None, directory=None, _saved=None)
+        rest = replace(results, runs=(), scenario=None, directory=None, _saved=None, _long_runs=LongRuns())
+        if results._long_runs.is_needed(key[0], results.runs):
+            self._long_runs[key] = results._long_runs
         self._numbers[key] = self._spool.append(pickle.dumps((rest, runs)))
+
+    def needs_long_run(self, key: PointKey) -> bool:
+        """Return whether a point has a long-run estimate, or can get the one that it needs."""
+        return key in self._long_runs
 
     def results_of(self, key: PointKey) -> Results | None:
         """Return a new copy of a point's results, or None if it has none."""
@@ -34,6 +43,7 @@ class SweepRuns:
             return None
         rest, runs = pickle.loads(self._spool.read(self._numbers[key]))
         results: Results = replace(rest, runs=[_restored_run(*run) for run in runs])
+        results._long_runs = self._long_runs.get(key, results._long_runs)
         return results
 
 

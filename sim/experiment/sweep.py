@@ -18,9 +18,11 @@ from sim.core.names import _FlowName
 from sim.core.statistics import Estimate
 from sim.engine.measures import CLAIMED, MEASURES, Measure, measures_of
 from sim.engine.measures._names import ERRORS, SUCCESSES, ByMeasure, claim_name
+from sim.engine.measures.availability import Availability
 from sim.engine.observed.backlog_growth import growing_backlogs
 from sim.engine.observed.collapse import find_final_failure
 from sim.engine.observed.outline import SourceOutline
+from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._metrics.groups import OutlierGroup, endpoint_groups, outlier_groups
 from sim.experiment._running.execution import (
     Experiment,
@@ -30,11 +32,13 @@ from sim.experiment._running.execution import (
     resolve_variant_models,
     run_experiments,
 )
+from sim.experiment._running.jobs import Workers
 from sim.experiment._selection.criteria import Criteria, Keywords
 from sim.experiment._selection.sweeps import SweepSelection
 from sim.experiment._storage.folder import atomic_output_folder
 from sim.experiment._storage.tables import estimate_columns, make_data_frame
 from sim.experiment._sweep_folder import SweepManifest, point_folder, read_sweep_manifest, write_sweep_manifest
+from sim.experiment._sweep_long_runs import LONG_RUN_AVAILABILITY, judges_availability, with_long_run_column
 from sim.experiment._sweep_runs import SweepRuns
 from sim.experiment._swept_values import with_numeric_keys
 from sim.experiment._verdicts.scorecard.harm import harm_clauses
@@ -104,6 +108,8 @@ class Sweep(NotebookDisplay):
     """Names of the optional measures that are relevant at some point."""
     _cost_caveats: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)
     _runs: SweepRuns | None = field(default=None, kw_only=True, repr=False, compare=False)
+    _lacks_long_runs: bool = field(default=False, kw_only=True, repr=False, compare=False)
+    """Whether the runs of some points see too few faults, and their long-run availability was not estimated."""
 
     def __repr__(self) -> str:
         return f"<Sweep of {self.title}: {' × '.join(span.key for span in self.ranges)}; {len(self.points)} points>"
@@ -122,6 +128,29 @@ class Sweep(NotebookDisplay):
             worst.setdefault(minority.name, minority)
         return list(worst.values())
 
+    @property
+    def _has_long_runs(self) -> bool:
+        return any(LONG_RUN_AVAILABILITY.name in row for point in self.points for row in point.estimates.values())
+
+    def _with_long_runs(self, workers: Workers = None, progress: Callable[[Progress], None] | None = None) -> Sweep:
+        """Return the sweep with the long-run availability of all points, if any has that estimate or can get it."""
+        kept = self._runs
+        needed = [point for point in self.points if kept and kept.needs_long_run((point.variant, point.values))]
+        if not needed:
+            return self
+        points, done = [], 0
+
+        def report(text: str) -> None:
+            if progress:
+                progress(Progress(done, len(needed), done, len(needed), 0, f"point {done + 1:,}: {text}"))
+
+        for point in self.points:
+            if results := self._results_of(point):
+                results._estimate_long_runs(report, workers)
+                done += results._long_run(point.variant) is not None
+            points.append(_with_long_run(point, results) if results else point)
+        return replace(self, points=tuple(points), _lacks_long_runs=False)
+
     def select(self, **keywords: Unpack[Keywords]) -> SweepSelection:
         """Select the same subjects and times at every point, with the arguments of `Results.select`."""
         return SweepSelection(self, Criteria().with_keywords(keywords))
@@ -132,7 +161,8 @@ class Sweep(NotebookDisplay):
         """Plot a metric, and return the new matplotlib Figure, or `ax` if it is given.
 
         Args:
-            metric: its name in tables (`latency_p99_s`) or in claims (`p99`, `worker.mail.p99`).
+            metric: its name in tables (`latency_p99_s`) or in claims (`p99`, `worker.mail.p99`). If the runs see too
+                few faults, `availability` is that of the long run, which is estimated now unless the sweep has it.
             kind: `lines` with 95 % intervals, or a `heatmap`, which is the default for two keys.
         """
         subject, name = _FlowName.split_measure(metric)
@@ -141,6 +171,11 @@ class Sweep(NotebookDisplay):
             is_consumer = name in CLAIMED and CLAIMED[name]._of_consumers
             selection = self.select(service=subject) if is_consumer else self.select(flow=subject)
             return selection.plot(name, kind=kind, ax=ax)
+        if name in (Availability.name, LONG_RUN_AVAILABILITY.name):
+            sweep = self if self._has_long_runs else self._with_long_runs()
+            if sweep._has_long_runs:
+                return sweep._draw(LONG_RUN_AVAILABILITY, kind, ax)
+            metric = metric if self._lacks_long_runs else Availability.name
         return self._draw(MEASURES[self._metric_name(metric)], kind, ax)
 
     def _draw(self, measure: Measure, kind: str | None, ax: Any) -> Any:
@@ -169,11 +204,15 @@ class Sweep(NotebookDisplay):
         for index, point in enumerate(self.points):
             if results := self._results_of(point):
                 point_folder(folder, index).mkdir(parents=True)
+                if self._lacks_long_runs:  # saving would estimate them
+                    results._long_runs = LongRuns()
                 save_results(results, point_folder(folder, index))
             elif not point.invalid:
                 raise DsimError("save: this sweep has not kept its runs; run it again")
         points = [(point.variant, point.values, point.invalid) for point in self.points]
-        manifest = SweepManifest(self.title, self.ranges, self.variants, points, self.runs, self.stored)
+        manifest = SweepManifest(
+            self.title, self.ranges, self.variants, points, self.runs, self.stored, self._lacks_long_runs
+        )
         write_sweep_manifest(manifest, folder)
 
     def _results_of(self, point: SweepPoint) -> Results | None:
@@ -193,7 +232,8 @@ class Sweep(NotebookDisplay):
 
         A point that could not be run has one row without numbers; `note` says why. A swept key's column has the
         values as written, as text. Sort by the further column of their amounts, whose name ends in their unit:
-        `services.db.cpu_s`, `run.load_share`, or without a unit `services.db.instances_value`.
+        `services.db.cpu_s`, `run.load_share`, or without a unit `services.db.instances_value`. If the sweep judges
+        availability and its runs see too few faults, `long_run_availability` has the estimate over months.
         """
         return with_numeric_keys(self._text_frame(), (span.key for span in self.ranges))
 
@@ -229,6 +269,9 @@ def run_sweep(
 ) -> Sweep:
     """Run a scenario at every point of one or more ranges.
 
+    If `judge_by`, a claim or an `slo` is about availability, each point whose runs see too few faults also gets its
+    long-run estimate, on which the verdicts then rest.
+
     Args:
         over: ranges by key, such as {"nodes.app.count": "2..10", "defaults.calls.balance": ["random", "round_robin"]};
             keys are those of `--set`.
@@ -254,7 +297,10 @@ def run_sweep(
 
     stored = run_experiments(list(groups.values()), finish, runners, progress)
     runs = sum(model.run.replications for models in groups.values() for model in models)
-    return builder.sweep(scenario.title or scenario.name, ranges, names, runs, stored)
+    sweep = builder.sweep(scenario.title or scenario.name, ranges, names, runs, stored)
+    if any(judges_availability(model, scenario.expectations) for (model,) in groups.values()):
+        return sweep._with_long_runs(runners, progress)
+    return replace(sweep, _lacks_long_runs=builder.needs_long_runs)
 
 
 def load_sweep(directory: str | Path, *, plugins: Iterable[str | Path] = ()) -> Sweep:
@@ -280,7 +326,8 @@ def load_sweep(directory: str | Path, *, plugins: Iterable[str | Path] = ()) -> 
         if results.variants != [point.variant] or results.origin.overrides[-len(changes) :] != changes:
             raise DsimError(f"{folder}: holds the results of another point; {REPAIR}")
         builder.add(index, results)
-    return builder.sweep(manifest.title, manifest.ranges, manifest.variants, manifest.runs, manifest.stored)
+    sweep = builder.sweep(manifest.title, manifest.ranges, manifest.variants, manifest.runs, manifest.stored)
+    return replace(sweep, _lacks_long_runs=manifest.lacks_long_runs)._with_long_runs()
 
 
 def _point_overrides(ranges: Sequence[KeyRange], point: SweepPoint) -> tuple[str, ...]:
@@ -296,6 +343,7 @@ class _SweepBuilder:
         self._relevant: set[str] = set()
         self._runs = SweepRuns()
         self._billings: list[Billing] = []
+        self.needs_long_runs = False
 
     def add(self, index: int, results: Results) -> None:
         point = self._points[index]
@@ -317,10 +365,10 @@ class _SweepBuilder:
             group.name: group.estimates(results, point.variant).estimates_for_tables("traffic") for group in mixes
         }
         suffering = outlier_groups(results, point.variant)
-        readings = replace(read_variant(results, point.variant), design={})  # the model is too large to keep
         point = replace(point, estimates=estimates, stopped=stopped, endpoints=endpoints, minorities=suffering)
-        self._points[index] = replace(point, harm=_harm(results, point.variant), _readings=readings)
+        self._points[index] = replace(point, harm=_harm(results, point.variant), _readings=_readings(results))
         self._runs.add((point.variant, point.values), results)
+        self.needs_long_runs |= self._runs.needs_long_run((point.variant, point.values))
 
     def sweep(
         self, title: str, ranges: tuple[KeyRange, ...], variants: tuple[str, ...], runs: int, stored: int
@@ -330,6 +378,18 @@ class _SweepBuilder:
         shown = tuple(name for name in extras if name in self._relevant)
         sweep = Sweep(title, ranges, variants, self._objectives, points, runs, stored, shown, _runs=self._runs)
         return replace(sweep, _cost_caveats=tuple(cost_caveats(self._billings)))
+
+
+def _readings(results: Results) -> VariantReadings:
+    return replace(read_variant(results, results.variants[0]), design={})  # the model is too large to keep
+
+
+def _with_long_run(point: SweepPoint, results: Results) -> SweepPoint:
+    """Return a point with the column of the long-run availability, and with the readings that use it."""
+    long_run = results._long_run(point.variant)
+    estimates, endpoints = (with_long_run_column(rows, long_run) for rows in (point.estimates, point.endpoints))
+    readings = _readings(results) if long_run else point._readings
+    return replace(point, estimates=estimates, endpoints=endpoints, _readings=readings)
 
 
 def _harm(results: Results, variant: str) -> tuple[str, ...]:

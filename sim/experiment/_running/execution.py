@@ -29,6 +29,8 @@ class Progress:
     simulated_s: float
     to_simulate_s: float
     events: int
+    activity: str = ""
+    """What is simulated after the runs, such as the availability over months; "" during the runs."""
 
     @property
     def completed_share(self) -> float:

@@ -10,6 +10,8 @@ from sim.core.errors import DsimError
 from sim.core.statistics import Estimate
 from sim.core.statistics.means import CONFIDENCE
 from sim.engine.measures.measure import MARGIN
+from sim.experiment._long_run.estimates import LongRuns
+from sim.experiment._metrics.replications import Replications
 from sim.experiment._selection.breakdown.breakdown import Breakdown, break_down
 from sim.experiment._selection.breakdown.cohorts import read_cohort
 from sim.experiment._selection.criteria import Criteria, Keywords, Names, Time
@@ -99,8 +101,9 @@ class SweepSelection:
             models = {variant: model for part in parts for variant, model in part.models.items()}
             designs = {variant: design for part in parts for variant, design in part.origin.models.items()}
             runs, origin = [run for part in parts for run in part.runs], replace(parts[0].origin, models=designs)
+            together = replace(parts[0], models=models, runs=runs, origin=origin, _long_runs=_joined_long_runs(parts))
             try:
-                selection = Selection(replace(parts[0], models=models, runs=runs, origin=origin), self._criteria)
+                selection = Selection(together, self._criteria)
             except DsimError as missing:  # another point may have it, such as a third instance
                 error = missing
             else:
@@ -108,3 +111,11 @@ class SweepSelection:
                 yield values, selection
         if not has_any:
             raise error
+
+
+def _joined_long_runs(parts: Sequence[Replications]) -> LongRuns:
+    """Return the long-run estimates of the variants at one point, and the models of those that are not known yet."""
+    estimates = [part._long_runs for part in parts]
+    models = {variant: model for one in estimates for variant, model in one.models.items()}
+    known = {variant: long_run for one in estimates for variant, long_run in one.known.items()}
+    return LongRuns(models, known, code=next((one.code for one in estimates if one.models), None))

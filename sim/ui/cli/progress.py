@@ -10,6 +10,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, TypedDict
 
 from rich.console import Console
+from rich.markup import escape
 from rich.text import Text
 
 from sim.core.startup import enable_garbage_collector
@@ -62,11 +63,12 @@ class ProgressBar:
             self._bar = _new_bar(self._console)
             self._bar.start()
         self._first = self._first or (now, progress.events)
+        runs = f"{progress.done} of {progress.jobs} runs done, {progress.simulated_s:.0f} s simulated"
         self._bar.update(
             self._bar.task_ids[0],
             completed=progress.completed_share,
-            description=f"{progress.done} of {progress.jobs} runs done, {progress.simulated_s:.0f} s simulated",
-            pace=_event_rate_text(progress.events - self._first[1], now - self._first[0]),
+            description=escape(escape_control_characters(progress.activity)) or runs,
+            pace="" if progress.activity else _event_rate_text(progress.events - self._first[1], now - self._first[0]),
         )
 
     def __exit__(

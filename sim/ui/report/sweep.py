@@ -15,9 +15,10 @@ from sim.core.grid import TextTable, html_paragraph, to_html
 from sim.core.numbers import Kind, format_quantity
 from sim.core.statistics import Estimate
 from sim.core.words import listed
-from sim.engine.measures import MEASURES
+from sim.engine.measures import MEASURES, Measure
 from sim.engine.measures.measure import MARGIN
 from sim.experiment._metrics.groups import OutlierGroup
+from sim.experiment._sweep_long_runs import LONG_RUN_AVAILABILITY
 from sim.experiment._verdicts.concerns import NOTABLE_SHARE
 from sim.experiment._verdicts.scorecard.evidence import LARGE_MARGINS
 from sim.experiment.sweep import Objective, Sweep, SweepPoint
@@ -30,6 +31,11 @@ PRIMARY = ("latency_p99_s", "availability", "throughput_per_s")
 ROWS_SHOWN = 60
 ALIKE = 0.01
 """Relative difference up to which values without intervals count as equal."""
+LONG_RUN = LONG_RUN_AVAILABILITY.name
+NOT_JUDGED = (
+    "Availability is not judged, because the runs see too few of the faults; "
+    "--set judge_by=availability estimates it over months."
+)
 
 
 @dataclass(frozen=True)
@@ -53,6 +59,15 @@ class SweepSeries:
 def reported_metrics(sweep: Sweep) -> tuple[str, ...]:
     """Return the metrics that get a sentence, a column and a plot."""
     return (*PRIMARY, *sweep.extras)
+
+
+def _judged_measure(sweep: Sweep, metric: str) -> Measure:
+    """Return the measure that sentences and plots show for a metric: availability is that of the long run, if known."""
+    return LONG_RUN_AVAILABILITY if metric in ("availability", LONG_RUN) and sweep._has_long_runs else MEASURES[metric]
+
+
+def _measure_of(metric: str) -> Measure:
+    return LONG_RUN_AVAILABILITY if metric == LONG_RUN else MEASURES[metric]
 
 
 def sweep_series(sweep: Sweep) -> Iterator[SweepSeries]:
@@ -94,16 +109,17 @@ def sweep_sentences(sweep: Sweep) -> list[str]:
         *_verdict_sentences(sweep),
     ]
     series, shared = list(sweep_series(sweep)), _metrics_of_whole_system(sweep)
+    left_out = [*shared, "availability"] if sweep._lacks_long_runs else shared
+    own = [_judged_measure(sweep, metric).name for metric in reported_metrics(sweep) if metric not in left_out]
     for line in series:
-        own = [metric for metric in reported_metrics(sweep) if metric not in shared]
         sentences.append(f"{series_label(sweep, line)}: {_trends_text(line, own)}.")
         if line.source in sweep.objectives:
-            sentences.append(
-                f"  {_objective_sentence(line, sweep.objectives[line.source])}{_hidden_slo_miss_sentence(sweep, line)}"
-            )
+            objective = _judged_objective(sweep, line.source)
+            sentences.append(f"  {_objective_sentence(line, objective)}{_hidden_slo_miss_sentence(sweep, line)}")
     for line in {(line.variant, line.held): line for line in series}.values():
         if changes := _trends_text(line, shared):
             sentences.append(f"{series_label(sweep, replace(line, source='whole system'))}: {changes}.")
+    sentences += [NOT_JUDGED] if sweep._lacks_long_runs else []
     sentences += [f"{text}." for text in sweep._cost_caveats]
     troubles = [(point.invalid, "Not run", point) for point in sweep.points if point.invalid]
     troubles += [(point.stopped, "Unstable", point) for point in sweep.points if point.stopped]
@@ -111,6 +127,11 @@ def sweep_sentences(sweep: Sweep) -> list[str]:
         places = [_point_label(sweep, point) for *_, point in found]
         sentences.append(f"{label} at {words.join_first_few(places)}: {reason}")
     return sentences
+
+
+def _judged_objective(sweep: Sweep, source: str) -> Objective:
+    objective = sweep.objectives[source]
+    return replace(objective, metric=_judged_measure(sweep, objective.metric).name)
 
 
 def _metrics_of_whole_system(sweep: Sweep) -> list[str]:
@@ -146,7 +167,7 @@ def _outlier_range_sentence(sweep: Sweep, minority: OutlierGroup) -> str:
 
 def _hidden_slo_miss_sentence(sweep: Sweep, line: SweepSeries) -> str:
     """Return a sentence about endpoints that miss the objective although their traffic class as a whole meets it."""
-    objective = sweep.objectives[line.source]
+    objective = _judged_objective(sweep, line.source)
     if objective.metric == "latency_p99_s":  # a rare endpoint has no p99, but its share within the limit says the same
         objective = Objective("availability", 0.99, at_least=True)
     points = [point for point in sweep.points if any(point.estimates.get(line.source) is row for row in line.estimates)]
@@ -156,6 +177,7 @@ def _hidden_slo_miss_sentence(sweep: Sweep, line: SweepSeries) -> str:
         for minority in point.minorities
         if minority.source == line.source
         and minority.name in point.endpoints
+        and not math.isnan(point.endpoints[minority.name][objective.metric].value)
         and _is_met(point.estimates[line.source][objective.metric], objective) is not False
         and _is_met(point.endpoints[minority.name][objective.metric], objective) is False
     }
@@ -186,7 +208,7 @@ def _verdict_sentences(sweep: Sweep) -> Iterator[str]:
 
 def _trend_text(line: SweepSeries, metric: str) -> str:
     """Return `p99 falls from 545 ms to 61 ms`; for unordered values, the lowest and the highest."""
-    found, name = line.estimates_by_value(metric), MEASURES[metric].label
+    found, name = line.estimates_by_value(metric), _measure_of(metric).label
     is_infinite = metric == "latency_p99_s" and any(math.isinf(estimate.value) for estimate in found.values())
     if (
         is_infinite
@@ -198,7 +220,7 @@ def _trend_text(line: SweepSeries, metric: str) -> str:
         return ""
 
     def show(value: str) -> str:
-        return MEASURES[metric].text(found[value], spread=False)
+        return _measure_of(metric).text(found[value], spread=False)
 
     lowest, highest = (choose(found, key=lambda value: found[value].value) for choose in (min, max))
     if math.isinf(found[lowest].value):
@@ -228,7 +250,7 @@ def _are_alike(metric: str, one: Estimate, other: Estimate) -> bool:
     """Return whether a difference is neither significant nor large."""
     if not _indistinguishable(one, other):
         return False
-    if MEASURES[metric].unit == "share":
+    if _measure_of(metric).unit == "share":
         return abs(one.value - other.value) <= NOTABLE_SHARE
     return math.isclose(one.value, other.value, rel_tol=LARGE_MARGINS * MARGIN)
 
@@ -241,8 +263,9 @@ def _indistinguishable(one: Estimate, other: Estimate) -> bool:
 
 def _objective_sentence(line: SweepSeries, objective: Objective) -> str:
     """Return where the objective is met: `The objective (p99 at most 300 ms) is met at 2 to 7, not met at 8 to 10`."""
-    limit = format_quantity(objective.limit, MEASURES[objective.metric].unit)
-    goal = f"{MEASURES[objective.metric].label} at {'least' if objective.at_least else 'most'} {limit}"
+    measure = _measure_of(objective.metric)
+    limit = format_quantity(objective.limit, measure.unit)
+    goal = f"{measure.label} at {'least' if objective.at_least else 'most'} {limit}"
     found = {
         value: _is_met(estimate, objective) for value, estimate in line.estimates_by_value(objective.metric).items()
     }
@@ -279,6 +302,7 @@ def sweep_grid(sweep: Sweep) -> TextTable:
     ]
     known = [_estimates_by_row(point)[name] for point, name in rows if name]
     figures = latency_columns(known, ["p99"], spread=True) | {"availability": partial(_format_metric, "availability")}
+    figures |= {LONG_RUN_AVAILABILITY.label: partial(_format_metric, LONG_RUN)} if sweep._has_long_runs else {}
     figures |= outcome_columns(known)
     figures |= {
         MEASURES[metric].label: partial(_format_metric, metric) for metric in ("throughput_per_s", *sweep.extras)
@@ -305,7 +329,7 @@ def _short_keys(sweep: Sweep) -> list[str]:
 
 
 def _format_metric(metric: str, estimates: Mapping[str, Estimate]) -> str:
-    return MEASURES[metric].text(estimates[metric]) if metric in estimates else ""
+    return _measure_of(metric).text(estimates[metric]) if metric in estimates else ""
 
 
 def _format_cell(figure: Callable[[Mapping[str, Estimate]], str], row: tuple[SweepPoint, str]) -> str:

@@ -11,12 +11,12 @@ import numpy as np
 from matplotlib.axes import Axes
 from matplotlib.ticker import NullLocator
 
-from sim.engine.measures import MEASURES, Measure
+from sim.engine.measures import Measure
 from sim.experiment._swept_values import in_numeric_order
 from sim.experiment.sweep import Sweep
 from sim.scenario._variants.ranges import KeyRange
 from sim.ui.report import style
-from sim.ui.report.sweep import SweepSeries, series_label, sweep_series
+from sim.ui.report.sweep import SweepSeries, _judged_measure, series_label, sweep_series
 
 MOST_TICKS = 12
 BESIDE = 0.08
@@ -28,7 +28,8 @@ TALL = 20.0
 @style.styled
 def plot_sweep(sweep: Sweep, metric: str = "latency_p99_s", *, _measure: Measure | None = None) -> style.Picture:
     """Plot a metric of `Results.estimates` along the swept range. Points without an interval have no band."""
-    measure = _measure or MEASURES[metric]
+    measure = _measure or _judged_measure(sweep, metric)
+    metric = measure.name
     sweep = replace(sweep, ranges=tuple(map(in_numeric_order, sweep.ranges)))
     lines = {series_label(sweep, line): line for line in sweep_series(sweep)}
     values = [estimate.value for line in lines.values() for estimate in line.estimates_by_value(metric).values()]
