@@ -12,6 +12,7 @@ The other modules:
   shrink it.
 - `_latency_ranges`: Ranges of latency percentiles across the unknowns of a scenario, widened by the error of the
   model itself.
+- `_rare_faults`: How searches treat faults that are too rare for their runs.
 - `stability`: The condition that every claim of a search implies: the system recovers, no backlog grows without
   bound, and no consumer keeps up only by dropping messages.
 - `_step_limit`: Limit the work of a lab's code by counting, so that it ends at the same point on every machine.

@@ -13,15 +13,20 @@ from sim.core.errors import DsimError
 from sim.core.numbers import format_configured_duration
 from sim.engine.observed.run import Run
 from sim.experiment._budget import MAX_BUDGET, parse_budget
+from sim.experiment._long_run.budget import LongRun
+from sim.experiment._long_run.estimates import long_run_of_model
 from sim.experiment._running.execution import Experiment, Progress, run_experiments
 from sim.experiment._running.jobs import Workers
 from sim.experiment.results import Results, build_results
 from sim.model import Model
 from sim.scenario import Scenario
+from sim.search._rare_faults.results import runs_only
 from sim.search.trials import with_plan
 
 _PLANNED_SHARE = 0.8
 """The share of the remaining wall time for which runs are planned; later runs may be slower than earlier ones."""
+LONG_RUN_COST = 5
+"""The number of runs that a long-run estimate counts as. It takes dozens of simulations, but they are short."""
 
 
 class BudgetSpentError(Exception):
@@ -60,6 +65,7 @@ class RunBudget:
     is_interrupted: bool = False
     _report_answer: Callable[[], None] = lambda: None
     """Reports the search's interim answer. It is called before each batch, and when a model's runs have been taken."""
+    _long_runs: list[tuple[Model, LongRun]] = field(default_factory=list)
 
     @classmethod
     def parse(
@@ -112,11 +118,45 @@ class RunBudget:
         return with_plan(model, warmup_s=settled[0].run.warmup_s)
 
     def results(self, scenario: Scenario, models: Sequence[Model]) -> list[Results]:
-        """Simulate each model with its own seed and replications, all in parallel. Raises: as `run` does."""
+        """Simulate each model with its own seed and replications, all in parallel. Raises: as `run` does.
+
+        Claims about these results rest on the runs alone; `long_run` gives the availability over months.
+        """
         ended: dict[int, Experiment] = {}
         self._simulate([with_plan(model) for model in models], ended.__setitem__)
         tried = [replace(scenario, variants=(model.variant,), models={model.variant: model}) for model in models]
-        return [build_results(one, ended[index], 0.0) for index, one in enumerate(tried)]
+        return [runs_only(build_results(one, ended[index], 0.0)) for index, one in enumerate(tried)]
+
+    def known_long_run(self, model: Model) -> LongRun | None:
+        """Return what `long_run` has estimated for this model with any number of replications, or None."""
+        key = with_plan(model, replications=1)
+        return next((long_run for known, long_run in self._long_runs if known == key), None)
+
+    def long_run(self, model: Model, warmup_s: float | None = None, reserve: int = 0) -> LongRun:
+        """Return a model's availability over months, which is estimated and counted once.
+
+        `warmup_s` is the length that the model's runs detected for an automatic warm-up.
+        Raises: BudgetSpentError if fewer than `reserve` runs would be left, or when the wall time ends.
+        """
+        if known := self.known_long_run(model):
+            return known
+        if self.left - reserve < LONG_RUN_COST:
+            raise BudgetSpentError
+
+        def watch(text: str) -> None:
+            if time.perf_counter() > self._ends_s:
+                self.limit = self.spent
+                raise BudgetSpentError
+            self.watch(Progress(0, 1, 0.0, 1.0, 0, text))
+            self.progress(f"{self.activity}: {text}")
+
+        started_s = time.perf_counter()
+        found = long_run_of_model(with_plan(model, warmup_s=warmup_s), self.workers, watch)
+        self._long_runs.append((with_plan(model, replications=1), found))
+        self.spent += LONG_RUN_COST
+        self._simulating_s += time.perf_counter() - started_s
+        self._estimate_limit()
+        return found
 
     def run(
         self, models: Sequence[Model], replications: range, take: Callable[[int, list[Run]], None], reserve: int = 0

@@ -9,19 +9,25 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from typing import Any
 
+from sim.answer.claims import claim_sentence
 from sim.core.numbers import format_configured_duration
+from sim.core.statistics.samples import FEW_OUTAGES
+from sim.core.words import listed
 from sim.engine.observed._effects import violations_text
 from sim.engine.observed.collapse import find_final_failure
 from sim.engine.observed.run import Run
 from sim.experiment._running.work import run_work
-from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim
+from sim.experiment._verdicts.judging import ClaimJudgement, is_about_long_run, judge_claim
 from sim.experiment._verdicts.scorecard.harm import harm_clauses
 from sim.experiment.results import Results
 from sim.model import Model
 from sim.model.claims import Claim
 from sim.model.forms.fields import LARGEST_SEED
 from sim.scenario import Scenario
+from sim.search._rare_faults.claims import is_undisturbed, long_run_claims, unproven
+from sim.search._rare_faults.results import with_long_run
 from sim.search.budget import RunBudget
 from sim.search.objectives import claim_holds
 from sim.search.stability import Instability, StabilityCheck
@@ -53,6 +59,10 @@ class Confirmation:
     """The violations of the rules for effects per run, such as `288 duplicated effects`; empty if there are none."""
     harms: tuple[str, ...] = ()
     """Further harm that a claim about requests does not see, such as `12 % of the reads are stale`."""
+    long_run: tuple[ClaimJudgement, ...] = ()
+    """The claims that rest on the estimate over months of faults, because the fresh runs see too few of those."""
+    unproven: tuple[str, ...] = ()
+    """The claims that have no such estimate, as with `run.long_run: none`, and that unseen outages could violate."""
 
     @property
     def collapse_probability_high(self) -> float:
@@ -73,6 +83,11 @@ class Confirmation:
     def _collapse_text(self) -> str:
         runs = f"{self.runs} fresh runs of {format_configured_duration(self.duration_s)}"
         chance = f"{math.ceil(100.0 * self.collapse_probability_high - 1e-6)} % per run (95 % confidence)"
+        if self.long_run:
+            return f"{self._long_run_text}. In {runs}, which see too few faults to confirm that, {self._ends(chance)}"
+        if self.unproven:
+            doubt = f"Not proven, because the runs see too few faults: {listed(self.unproven)}"
+            return f"{doubt}. In {runs}, {self._ends(chance)}"
         if self.collapsed:
             return (
                 f"The claim held over {runs}, but {self.collapsed} collapsed; the risk of a collapse may be up to "
@@ -85,7 +100,19 @@ class Confirmation:
             )
         return f"Confirmed on {runs}: none collapsed, so the risk of a collapse is below {chance}"
 
-    def to_json_data(self) -> dict[str, float]:
+    @property
+    def _long_run_text(self) -> str:
+        return f"Estimated over months of faults: {'; '.join(map(claim_sentence, self.long_run))}"
+
+    def _ends(self, chance: str) -> str:
+        """Return a clause on how the runs ended. `chance` is the bound on the probability of a collapse."""
+        if self.collapsed:
+            return f"{self.collapsed} collapsed; the risk of a collapse may be up to {chance}"
+        if self.still_failing:
+            return f"{self.still_failing} were still failing at the end, so a collapse is not ruled out"
+        return f"none collapsed, so the risk of a collapse is below {chance}"
+
+    def to_json_data(self) -> dict[str, Any]:
         """Return the figures for JSON."""
         counts = {
             "runs": self.runs,
@@ -93,7 +120,12 @@ class Confirmation:
             "still_failing": self.still_failing,
             "seed": self.seed,
         }
-        return {**counts, "collapse_probability_high": self.collapse_probability_high}
+        long_run = [
+            {"claim": one.claim.text, "value": one.value.value, "low": one.value.low, "high": one.value.high}
+            for one in self.long_run
+        ]
+        figures = {**counts, "collapse_probability_high": self.collapse_probability_high}
+        return {**figures, "long_run": long_run} if long_run else figures
 
 
 def risk_of_attempt(attempt: int) -> float:
@@ -143,6 +175,8 @@ class JudgedTrial:
     stability: Instability
     confirmation: Confirmation | None = None
     """The summary of the runs, if they are fresh ones."""
+    unestimated: tuple[Claim, ...] = ()
+    """The claims that need a long run, which was left out because the runs already fail."""
 
     @property
     def instability(self) -> str:
@@ -152,13 +186,17 @@ class JudgedTrial:
     @property
     def holds(self) -> bool:
         """Return whether the runs are stable and meet the claims; fresh runs must also confirm them."""
-        is_met = not self.instability and all(map(claim_holds, self.judged))
+        is_met = not (self.instability or self.unestimated) and all(map(claim_holds, self.judged))
         return is_met and (self.confirmation is None or confirms_claims(self.results, self.judged))
 
 
 @dataclass(frozen=True)
 class ClaimTrials:
-    """Runs variations of a scenario within a budget, and judges them by the same claims."""
+    """Runs variations of a scenario within a budget, and judges them by the same claims.
+
+    If the runs see too few faults, a variation that they do not refute gets one long run, which judges its claims about
+    availability. That estimate also serves its confirmation.
+    """
 
     scenario: Scenario
     claims: Sequence[Claim]
@@ -166,14 +204,44 @@ class ClaimTrials:
 
     def judge(self, model: Model, risk: float = RISK) -> JudgedTrial:
         """Judge a model on its own seed and replications. Raises: BudgetSpentError."""
-        (results,) = self.budget.results(self.scenario, [model])
-        judged = tuple(judge_claim(results, claim, model.variant, confidence=1.0 - risk) for claim in self.claims)
-        return JudgedTrial(results, judged, StabilityCheck(model, results.models[model.variant]).worst(results.runs))
+        return self._judge(model, model, risk)
 
     def confirm(self, model: Model, runs: int, attempt: int = 1, risk: float = RISK) -> JudgedTrial:
         """Judge a model on `runs` runs with a fresh seed. Raises: BudgetSpentError."""
-        trial = self.judge(with_plan(model, seed=fresh_seed(model.run.seed, attempt), replications=runs), risk)
-        return replace(trial, confirmation=summarize_confirmation_runs(trial.results, model.variant, risk))
+        trial = self._judge(model, with_plan(model, seed=fresh_seed(model.run.seed, attempt), replications=runs), risk)
+        summary = summarize_confirmation_runs(trial.results, model.variant, risk)
+        long_run = tuple(one for one in trial.judged if one.is_long_run)
+        doubted = (one for one in trial.judged if (one.status, one.reason) == ("undecided", FEW_OUTAGES))
+        summary = replace(summary, long_run=long_run, unproven=tuple(one.claim.text for one in doubted))
+        return replace(trial, confirmation=summary)
+
+    def _judge(self, model: Model, planned: Model, risk: float) -> JudgedTrial:
+        """Judge a model on the runs of `planned`, which may have another seed."""
+        (results,) = self.budget.results(self.scenario, [planned])
+        outline = results.models[model.variant]
+        trial = JudgedTrial(
+            results, self._judgements(results, risk), StabilityCheck(planned, outline).worst(results.runs)
+        )
+        if not self.budget.known_long_run(model):
+            if not (beyond_runs := long_run_claims(self.claims, model, results.runs)):
+                return trial
+            if self._is_refuted(trial, model, risk):
+                judged = tuple(unproven(one) if one.claim in beyond_runs else one for one in trial.judged)
+                return replace(trial, judged=judged, unestimated=tuple(beyond_runs))
+        results = with_long_run(results, self.budget.long_run(model, outline.run.warmup_s))
+        return replace(trial, results=results, judged=self._judgements(results, risk))
+
+    def _judgements(self, results: Results, risk: float) -> tuple[ClaimJudgement, ...]:
+        return tuple(judge_claim(results, claim, results.variants[0], confidence=1.0 - risk) for claim in self.claims)
+
+    def _is_refuted(self, trial: JudgedTrial, model: Model, risk: float) -> bool:
+        """Return whether the runs show that a trial fails, whatever its long run would give."""
+        if trial.instability or any(one.status == "fails" for one in trial.judged if not is_about_long_run(one.claim)):
+            return True
+        outline = trial.results.models[model.variant]
+        runs = [run for run in trial.results.runs if is_undisturbed(run, model, outline)]
+        judged = self._judgements(replace(trial.results, runs=runs), risk) if runs else ()
+        return any(one.status == "fails" for one in judged if is_about_long_run(one.claim))
 
 
 def confirms_claims(results: Results, judged: Sequence[ClaimJudgement]) -> bool:

@@ -88,7 +88,10 @@ def parse_single_variant_claims(text: str) -> Sequence[Claim]:
 
 
 def claim_holds(judged: ClaimJudgement) -> bool:
-    """Return whether a claim holds; if it is undecided, go by the point estimate."""
-    if judged.status != "undecided":
+    """Return whether a claim holds; if it is undecided in the runs, go by the point estimate.
+
+    No further runs test an undecided long-run claim, so that one does not hold.
+    """
+    if judged.status != "undecided" or judged.is_long_run:
         return judged.status == "holds"
     return bool(HOLDS[judged.claim.op](float(judged.value.value), float(judged.claim.limit)))

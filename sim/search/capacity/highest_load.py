@@ -11,6 +11,7 @@ from functools import partial
 
 import numpy as np
 
+from sim.answer.claims import claim_sentence
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.statistics import Estimate
 from sim.core.statistics.crossing import ObjectiveExcess, interpolate_crossing_load
@@ -29,9 +30,11 @@ from sim.scenario.analysis.outlook import Outlook, outlook
 from sim.scenario.analysis.ranges import saturation_point
 from sim.scenario.loader import ScenarioLike
 from sim.search._interim import report_interim
+from sim.search._rare_faults.claims import long_run_claims
 from sim.search._work import is_large_system
-from sim.search.budget import EventLimitError, RunBudget
+from sim.search.budget import LONG_RUN_COST, EventLimitError, RunBudget
 from sim.search.capacity._first_range import bracket, probe_loads
+from sim.search.capacity._long_run_loads import goal_budgets, goal_values, proven_load
 from sim.search.capacity.goals import CapacityGoal, read_goals
 from sim.search.capacity.load_search import (
     LEAST,
@@ -74,6 +77,8 @@ def find_capacity(
     budget: int | str | timedelta | None = None,
 ) -> Capacities:
     """Find the highest load at which a claim holds, for each variant.
+
+    If the runs see too few faults, a claim about availability must hold in the long run, with its whole interval.
 
     Args:
         scenario: a scenario, the path of its file, or the name of a gallery scenario.
@@ -209,6 +214,7 @@ class _CapacitySearch:
         """For each load, the number of confirmation runs that the budget allows."""
         self.probes: dict[float, tuple[LoadTrial, JudgedTrial]] = {}
         """The single runs that give the first range, by load."""
+        self.may_need_long_runs = bool(long_run_claims(self.trials.claims, self.model))
         self.is_corner = is_coarse
         self.is_open = bool(opened)
         self.is_coarse, self.ceiling, self.most = is_coarse, math.inf, self.explained.factor
@@ -222,7 +228,8 @@ class _CapacitySearch:
         start = 0.0
         if is_rough := may_economize and is_large_system(sum(one.rate_per_s for one in self.explained.endpoints)):
             self.model, self.is_coarse, replications = _shortened(self.model), True, 1
-            self.trials.budget.limit, start = _LARGE_RUNS, _LARGE_START * self.most if math.isfinite(self.most) else 1.0
+            self.trials.budget.limit = _LARGE_RUNS * (1 + LONG_RUN_COST if self.may_need_long_runs else 1)
+            start = _LARGE_START * self.most if math.isfinite(self.most) else 1.0
         with self.trials.budget.until_stopped():
             found = self._search(replications, start)
             if not is_rough:
@@ -263,7 +270,8 @@ class _CapacitySearch:
             users = [f"{load * self.declared_users:,.0f} users"] if self.declared_users else []
             return " plus ".join(rate + users)
 
-        known = [f"{verb} at {amount(load)}" for verb, load in (("holds", holds), ("fails", fails)) if load]
+        above = "is undecided" if fails in self.points and self.points[fails]._is_undecided else "fails"
+        known = [f"{verb} at {amount(load)}" for verb, load in (("holds", holds), (above, fails)) if load]
         if known and not self.is_corner:
             name, claim = self.model.variant, " and ".join(goal.claim.text for goal in self.goals)
             values = " with the most plausible values" if self.trials.scenario.unknowns_in(name) else ""
@@ -296,7 +304,7 @@ class _CapacitySearch:
             is_coarse=self.is_coarse,
             _start=start,
         )
-        if not self.is_coarse:
+        if not (self.is_coarse or self.may_need_long_runs):  # a long run is too slow for a first range
             probe_loads(self.search, self._probe)
         is_limit = True
         try:
@@ -309,6 +317,8 @@ class _CapacitySearch:
             highest = max(self.points)
             load, is_limit = Estimate(highest, highest, highest), False
         found = self._capacity(load, is_limit=is_limit)
+        if is_limit and found._is_long_run(found.binding):
+            found = replace(found, load=proven_load(found.curve))
         return self._confirm_capacity(found, replications) if is_limit and not self.is_coarse else found
 
     def _capacity(self, load: Estimate, *, is_limit: bool) -> Capacity:
@@ -330,14 +340,16 @@ class _CapacitySearch:
     def _confirm_capacity(self, found: Capacity, replications: int) -> Capacity:
         """Rerun the load that was found on fresh seeds, and lower it until the claim is not refuted.
 
-        At the limit itself the claim is undecided, so only a clear failure or instability counts against a load.
+        At the limit itself the claim is undecided, so only a clear failure or instability counts against a load. A
+        long-run claim must hold, because these runs add no evidence for it.
         """
         runs = max(self.fresh_runs[found.at.load], replications)
         load, step, refuted = self._whole_users(found.load.value), STEP_BACK, list[LoadPoint]()
         while True:
             fresh = self.trials.confirm(self._start_load(load), runs)
             trial, point = self._evaluate_load(load, fresh)
-            if point.holds or not (fresh.instability or any(one.status == "fails" for one in fresh.judged)):
+            is_refuted = fresh.instability or fresh.unestimated or any(one.status == "fails" for one in fresh.judged)
+            if point.holds or not (is_refuted or point._is_undecided):
                 break
             refuted.append(point)
             found = replace(found, binding=self._first_failing_goal(trial))
@@ -370,6 +382,7 @@ class _CapacitySearch:
         """Simulate one load of the capacity search, with the same random numbers as every other load."""
         judged = self.trials.judge(with_plan(self._start_load(load), replications=replications))
         trial, self.points[load] = self._evaluate_load(load, judged)
+        self.search._has_long_runs |= bool(self.points[load].long_run)
         self.fresh_runs[load] = runs_to_confirm(judged.results.runs, None)
         self.trials.budget.start_pacing()
         return trial
@@ -382,8 +395,7 @@ class _CapacitySearch:
         return scenario_at_load(self.trials.scenario, self.model, load).models[name]
 
     def _load_trial(self, load: float, judged: JudgedTrial, throughput_per_s: float) -> LoadTrial:
-        outline = judged.results.models[self.model.variant]
-        measured = [[goal.amount_and_allowance(run, outline) for run in judged.results.runs] for goal in self.goals]
+        measured = goal_budgets(self.goals, judged)
         return LoadTrial(load, np.array([*measured, judged.stability.budgets]).transpose(0, 2, 1), throughput_per_s)
 
     def _evaluate_load(self, load: float, judged: JudgedTrial) -> tuple[LoadTrial, LoadPoint]:
@@ -397,12 +409,13 @@ class _CapacitySearch:
             load,
             offered_per_s,
             throughput_per_s,
-            tuple(one.value for one in judged.judged),
+            goal_values(judged),
             trial.worst_log_excess < 0.0,
             len(results.runs),
             busiest_stations(results, self.model.variant, self.explained.stations),
             results.fates(),
             judged.instability,
+            tuple(one for one in judged.judged if one.is_long_run),
         )
 
     def _first_failing_goal(self, failed: LoadTrial | None) -> CapacityGoal | NoBacklogGrowthGoal:
@@ -419,6 +432,14 @@ class _CapacitySearch:
         excess = [sums[0].sum() / max(sums[1].sum(), 1.0) for sums in trial.excess[: len(self.goals)]]
         number = int(np.argmax(excess))
         goal, value = self.goals[number], self.points[trial.load].values[number]
+        for judged in self.points[trial.load].long_run:
+            if judged.claim == goal.claim and excess[number] >= 1.0:
+                verb = "meets" if judged.status == "fails" else "is proven to meet"
+                return (
+                    f"{self.model.variant}: no load {verb} {goal.claim.text}: even at "
+                    f"{words.format_percentage(trial.load)} of the file's load, {claim_sentence(judged)}; "
+                    "dsim run gives the downtime by cause"
+                )
         reason = "the work alone takes that long" if goal.is_latency else "the load is not the cause"
         if goal.is_latency and math.isinf(value.value):
             reason = "too many requests fail whatever the load; ask for errors, or for a lower percentile"

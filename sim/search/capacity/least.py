@@ -17,7 +17,7 @@ from typing import Any
 from sim.answer.claims import claim_sentence
 from sim.answer.failures import summarize_failures
 from sim.core.errors import DsimError
-from sim.experiment._running.execution import check_plan, check_workers
+from sim.experiment._running.execution import Progress, check_plan, check_workers
 from sim.experiment._verdicts.judging import ClaimJudgement
 from sim.experiment.bottleneck import FULL, MeasuredStation, stations
 from sim.experiment.display import _PrintsAnswer
@@ -60,7 +60,16 @@ class TriedValue:
     @property
     def worst_claim(self) -> ClaimJudgement:
         """Return the claim that fails, else one that is undecided, else the first."""
-        return min(self.judged, key=lambda one: (claim_holds(one), one.status == "holds"))
+        return min(self.judged, key=lambda one: (claim_holds(one), one.status == "holds", _is_open_in_long_run(one)))
+
+    @property
+    def _is_undecided(self) -> bool:
+        """Whether the value is rejected only because a long-run interval includes the limit of its claim."""
+        return _is_open_in_long_run(self.worst_claim) and not self.instability
+
+
+def _is_open_in_long_run(judged: ClaimJudgement) -> bool:
+    return judged.is_long_run and judged.status == "undecided"
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -97,7 +106,7 @@ class MinimumSearchResult(_PrintsAnswer):
         the result with the values in the scenario file."""
         if self.stopped_after:
             held, little = self.enough, self.last_insufficient_value
-            known = [f"{verb} with {one.value}" for verb, one in (("holds", held), ("fails", little)) if one]
+            known = [f"{_verb(one)} with {one.value}" for one in (held, little) if one]
             caveat = f"This is a partial answer after {self.stopped_after} runs; a larger --budget searches further"
             return [f"{self.key}: so far, {self.claim} {' and '.join(known)}", caveat]
         first, *rest = self._point_sentences()
@@ -124,7 +133,7 @@ class MinimumSearchResult(_PrintsAnswer):
         rejected = [] if little is None else _rejection_sentences(little)
         if self.enough is None:
             assert little is not None
-            is_close = claim_holds(little.worst_claim) and not little.instability
+            is_close = (claim_holds(little.worst_claim) or little._is_undecided) and not little.instability
             verdict = "is not proven to be enough" if is_close else "is not enough"
             return [f"{self.key}: even {little.value} {verdict} for {self.claim}", *rejected]
         confirmed = [self.enough.confirmation.sentence] if self.enough.confirmation else []
@@ -132,6 +141,10 @@ class MinimumSearchResult(_PrintsAnswer):
             first = f"{self.key}: {self.enough.value}, the first value of the range, is enough for {self.claim}"
             return [first, *confirmed]
         return [f"{self.key}: {self.enough.value} is enough for {self.claim}", *rejected, *confirmed]
+
+
+def _verb(tried: TriedValue) -> str:
+    return "holds" if tried.holds else "is undecided" if tried._is_undecided else "fails"
 
 
 def _rejection_sentences(tried: TriedValue) -> list[str]:
@@ -159,14 +172,15 @@ def find_least(
 ) -> MinimumSearchResult:
     """Return the first value of a range with which a claim holds, confirmed on 10 to 60 fresh runs.
 
-    The claim is assumed to hold for all later values too.
+    The claim is assumed to hold for all later values too. If the runs see too few faults, a claim about availability
+    must hold in the long run, with its whole interval.
 
     Args:
         claim: `[source.]metric < quantity`, several joined by `and`.
         over: a key and its range, such as `services.api.instances=4..40` or `{key: range(4, 41)}`, in increasing order.
         variant: by default the scenario's baseline.
         replications, seed, workers, executor: see `run_scenario`.
-        progress: called with each value that is tried.
+        progress: called with each value that is tried, and repeatedly during its long run.
         budget: `200runs`, `60s` or `5x`; by default 2,000 runs. If it ends first, the answer is what is known so far.
     Raises: DsimError for a claim or a range that cannot be read.
     """
@@ -256,7 +270,8 @@ class _MinimumValueSearch:
             return self.tried[index].holds
         value, name = self.values[index], self.variant
         stage = ", ".join(filter(None, (self.corner, "confirming" if is_fresh else "")))
-        self.progress(f"{self.key}: {value}{f' ({stage})' if stage else ''}")
+        self.progress(text := f"{self.key}: {value}{f' ({stage})' if stage else ''}")
+        self.trials.budget.watch = partial(self._report_long_run, text)
         changed = self.trials.scenario.changed({self.key: value}, [name])
         model = trial_model(changed, name, corner=self.corner, seed=self.seed, replications=self.replications)
         if self.corner:
@@ -271,10 +286,14 @@ class _MinimumValueSearch:
             self._report_range()
         return self.tried[index].holds
 
+    def _report_long_run(self, text: str, reached: Progress) -> None:
+        if reached.activity:
+            self.progress(f"{text}; {reached.activity}")
+
     def _report_range(self) -> None:
         fails = max((index for index, one in self.tried.items() if not one.holds), default=-1)
         holds = min((index for index in self.tried if index > fails), default=-1)
-        known = [f"{verb} with {self.values[at]}" for verb, at in (("holds", holds), ("fails", fails)) if at >= 0]
+        known = [f"{_verb(self.tried[at])} with {self.values[at]}" for at in (holds, fails) if at >= 0]
         report_interim(f"for {self.key}, the claim {' and '.join(known)}")
 
 

@@ -38,6 +38,8 @@ NEAR, FAR = 1.01, 1.1
 """Ratios between the passing and the failing load at which the search stops narrowing: NEAR always, and FAR if the
 metric changes gradually with load."""
 COARSE = 1.05
+LONG_RUN_NEAR = 1.04
+"""The ratio at which a search stops narrowing if its loads need long runs. It gives an interval of ±`PRECISION`."""
 PRECISION = 0.02
 """Relative half-width of the capacity's confidence interval below which the search adds no more replications."""
 MAX_REPLICATION_FACTOR = 4
@@ -99,6 +101,8 @@ class LoadSearch:
     replications: int = 0
     """Number of replications that the runs at a load currently need for the search to use their result."""
     _start: float = 0.0
+    _has_long_runs: bool = False
+    """Whether loads get a long run. Its estimate is not interpolated, so the search narrows a gradual change too."""
     _steps: int = 0
     """Number of narrowing steps so far."""
 
@@ -210,8 +214,9 @@ class LoadSearch:
         the excess jumps.
         """
         rise, factor = above.worst_log_excess - below.worst_log_excess, above.load / below.load
-        near = COARSE if self.is_coarse else NEAR
-        if factor <= near or (factor <= FAR and (rise <= STEEP or self.replications < self.wanted)):
+        near = COARSE if self.is_coarse else LONG_RUN_NEAR if self._has_long_runs else NEAR
+        is_gradual = rise <= STEEP and not self._has_long_runs
+        if factor <= near or (factor <= FAR and (is_gradual or self.replications < self.wanted)):
             return None
         level = 0.4 * STEEP if above.worst_log_excess > -below.worst_log_excess else -0.4 * STEEP
         self._steps += 1

@@ -14,6 +14,7 @@ from sim.core.statistics import Estimate
 from sim.experiment._metrics.bimodal import BimodalOutcome
 from sim.experiment._running.execution import Progress
 from sim.experiment._storage.tables import estimate_columns, make_data_frame
+from sim.experiment._verdicts.judging import ClaimJudgement
 from sim.experiment.busiest import BusiestStations
 from sim.experiment.display import NotebookDisplay, _PrintsAnswer
 from sim.scenario.analysis import Explanation, words
@@ -46,9 +47,10 @@ class SearchProgress:
         """Return `monolith at 212 % of the file's load (33 % done); it holds at 200 % and fails at 250 %`."""
         known = [("holds", self.holds), ("fails", self.fails)]
         between = " and ".join(f"{verb} at {words.format_percentage(load)}" for verb, load in known if load is not None)
+        state = self.progress.activity or f"{words.format_percentage(self.progress.completed_share)} done"
         return (
             f"{self.variant} at {words.format_percentage(self.load)} of the file's load "
-            f"({words.format_percentage(self.progress.completed_share)} done){'; it ' if between else ''}{between}"
+            f"({state}){'; it ' if between else ''}{between}"
         )
 
 
@@ -66,6 +68,15 @@ class LoadPoint:
     fates: tuple[BimodalOutcome, ...]
     instability: str = ""
     """Why the load fails whatever the claim says, such as `it never recovers`; "" if the runs are stable."""
+    long_run: tuple[ClaimJudgement, ...] = ()
+    """The claims that were judged over months of faults, because the runs see too few of those. A load that fails in
+    its runs gets no long run; the value of such a claim is then nan, unless the runs refute it."""
+
+    @property
+    def _is_undecided(self) -> bool:
+        """Whether a long-run interval includes the limit of its claim, and no other is beyond its limit."""
+        statuses = {one.status for one in self.long_run}
+        return "undecided" in statuses and "fails" not in statuses and not self.instability
 
 
 @dataclass(frozen=True, repr=False)
@@ -108,6 +119,11 @@ class Capacity(_PrintsAnswer):
     stopped_after: int = 0
     """The number of runs after which the budget or Ctrl-C ended the search, or 0. `load` is then the highest load that
     held, its upper bound the lowest that failed, and nothing is confirmed."""
+
+    def _is_long_run(self, goal: CapacityGoal | NoBacklogGrowthGoal) -> bool:
+        """Return whether a condition was judged over months of faults at any load."""
+        claims = [one.claim for point in self.curve for one in point.long_run]
+        return isinstance(goal, CapacityGoal) and goal.claim in claims
 
     @property
     def amount(self) -> float:

@@ -17,7 +17,9 @@ from sim.experiment._verdicts.judging import judge_claim
 from sim.experiment._verdicts.scorecard.cells import Cell
 from sim.experiment._verdicts.scorecard.harm import harm_clauses
 from sim.experiment._verdicts.scorecard.verdict import OverallVerdict, first_look, without_repeats
+from sim.model import Model
 from sim.model.claims import Expectation
+from sim.search._rare_faults.claims import long_run_claims, unproven
 from sim.search.causes._fix_options import Plan
 from sim.search.causes._fix_trials import FixTrials
 from sim.search.causes._judging import Pair, cost_text
@@ -46,7 +48,7 @@ def fix_scorecard(trials: FixTrials, plan: Plan, replications: Sequence[int]) ->
         rows=rows,
         remaining=tuple(harm_clauses(*after).values()),
         cost=f"unknown, because the scenario has no price for {listed(unpriced)}" if unpriced else cost,
-        claims=tuple(_claim_lines(after, reruns.expectations, knows_cost=not unpriced)),
+        claims=tuple(_claim_lines(after, fixed.model, reruns.expectations, knows_cost=not unpriced)),
     )
 
 
@@ -61,13 +63,16 @@ def _verdict(pair: Pair) -> OverallVerdict:
     return compare(Results(models, runs, 0.0)).overall["fixed"]
 
 
-def _claim_lines(side: Side, expectations: Sequence[Expectation], *, knows_cost: bool) -> Iterator[str]:
+def _claim_lines(side: Side, model: Model, expectations: Sequence[Expectation], *, knows_cost: bool) -> Iterator[str]:
     results, variant = side
-    for claim in objectives(results, variant, expectations):
+    claims = objectives(results, variant, expectations)
+    beyond_runs = long_run_claims(claims, model, results.runs)
+    for claim in claims:
         if not knows_cost and CLAIMED[claim.metric].name == MONTHLY_COST:
             yield f"{MARKS['undecided']} {claim.text} is undecided: the cost is unknown"
         else:
             judged = judge_claim(results, claim, variant)
+            judged = unproven(judged) if claim in beyond_runs else judged
             yield f"{MARKS[judged.status]} {claim_text(judged, several=False)}"
 
 

@@ -45,6 +45,13 @@ class JudgedDesign:
     confirmation: Confirmation | None = None
     instability: str = ""
     """Why a run failed although it met the claim, such as `it never recovers`."""
+    long_run: tuple[ClaimJudgement, ...] = ()
+    """The claims that were judged over months of faults, because the runs see too few of those."""
+
+    @property
+    def _open_claims(self) -> list[ClaimJudgement]:
+        """The long-run claims whose interval includes their limit, unless the design fails anyway."""
+        return [one for one in self.long_run if one.status == "undecided" and self.status == "undecided"]
 
 
 @dataclass(frozen=True, repr=False)
@@ -84,6 +91,14 @@ class Advice(NotebookDisplay):
         return next(others, None)
 
     @property
+    def _undecided(self) -> JudgedDesign | None:
+        """The cheapest design that the long run neither proves nor refutes, or None."""
+        return min((one for one in self.designs if one._open_claims), key=lambda one: one.cost, default=None)
+
+    def _undecided_text(self, design: JudgedDesign) -> str:
+        return f"{self._design_text(design)}, with {'; '.join(map(claim_sentence, design._open_claims))}"
+
+    @property
     def sentences(self) -> list[str]:
         """Return the answer, followed by its evidence and its limits."""
         if self.best is None:
@@ -96,12 +111,16 @@ class Advice(NotebookDisplay):
             True: ", with the pessimistic values of the unknowns",
             False: ", but only if the unknowns have their most plausible values",
         }
-        found = [
-            f"{action}: {self._cost_change_text(best)}. {self.claim} held on {assured.runs} fresh runs"
-            f"{scope[self.holds_across_unknowns]}",
-            f"On those runs (--seed {assured.seed}): {'; '.join(map(claim_sentence, best.claims))}",
-            assured.sentence,
-        ]
+        in_runs = [judged for judged in best.claims if not judged.is_long_run]
+        held = " and ".join(judged.claim.text for judged in in_runs) if assured.long_run else self.claim
+        evidence = [f"{judged.claim.text} holds in the long run" for judged in assured.long_run]
+        evidence += [f"{held} held on {assured.runs} fresh runs"] if in_runs else []
+        found = [f"{action}: {self._cost_change_text(best)}. {listed(evidence)}{scope[self.holds_across_unknowns]}"]
+        if in_runs:
+            found.append(f"On those runs (--seed {assured.seed}): {'; '.join(map(claim_sentence, in_runs))}")
+        found.append(assured.sentence)
+        if (undecided := self._undecided) and undecided.cost.is_below(best.cost):
+            found.append(f"Cheaper, but not proven: {self._undecided_text(undecided)}")
         if self.price:
             found.append(f"Price, in one paired run: {'; '.join(self.price)}")
         if best.changes and self.current.instability and self.current.status == "fails":
@@ -128,12 +147,17 @@ class Advice(NotebookDisplay):
             return [f"{cause}; the best design so far is not confirmed: {self._design_text(self.runner_up)}"]
         if not self.is_complete:
             first = "Interrupted before any design passed" if self.is_interrupted else "Cannot tell within this budget"
+        elif undecided := self._undecided:
+            first = f"No design that was tried is proven to meet {self.claim}"
+            return [first, f"The cheapest that may meet it: {self._undecided_text(undecided)}"]
         else:
             first = f"No design that was tried meets {self.claim}"
         if not self.designs:
             return [first]
         closest = self.designs[0]
         used = f"which used {format_number(closest.excess)} times the claim's allowance"
+        if missed := [judged for judged in closest.long_run if judged.status == "fails"]:
+            used = f"with {'; '.join(map(claim_sentence, missed))}"
         reason = f"with which {closest.instability}" if closest.instability else used
         return [first, f"The closest: {self._design_text(closest)}, {reason}"]
 

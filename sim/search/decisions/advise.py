@@ -59,6 +59,7 @@ def find_cheapest_design(
 
     Cost is money per month if the scenario has `prices`, and cores otherwise. Among designs of the same cost, the one
     farthest from the claim's limit wins. With `unknowns`, the design must also hold at their pessimistic values.
+    If the runs see too few faults, a claim about availability must hold in the long run, with its whole interval.
     Ctrl-C ends the search and returns the best design so far.
 
     Args:
@@ -242,14 +243,18 @@ class _ConfirmedSearch:
     def judged_designs(self) -> tuple[JudgedDesign, ...]:
         """Return the simulated designs: those that pass, the best first, and then the others by their excess."""
         ranked, trials = self._search.ranked(), self.trials.trials
-        others = sorted((d for d in trials if d not in ranked and trials[d].excesses), key=lambda d: trials[d].excess)
+        judged = [design for design, trial in trials.items() if design not in ranked and self.trials._is_judged(trial)]
+        others = sorted(judged, key=lambda design: trials[design].excess)
         return tuple(map(self._judged, (*ranked, *others)))
 
 
 def _judged_design(trials: DesignTrials, trial: DesignTrial, changes: Mapping[str, str]) -> JudgedDesign:
     status = "passes" if trials.passes(trial) else "fails" if trials.fails_clearly(trial) else "undecided"
     status, instability = "rejected" if trial.is_rejected else status, "" if status == "passes" else trial.instability
-    return JudgedDesign(changes, trial.cost, trial.excess, len(trial.excesses), status, instability=instability)
+    runs = len(trial.excesses)
+    return JudgedDesign(
+        changes, trial.cost, trial.excess, runs, status, instability=instability, long_run=trial._long_run
+    )
 
 
 def _check_variables(trials: DesignTrials) -> None:

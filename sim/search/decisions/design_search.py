@@ -70,7 +70,7 @@ class DesignSearch:
         if one.cost.is_below(two.cost) or two.cost.is_below(one.cost):
             return one.cost.is_below(two.cost)
         runs = min(len(one.excesses), len(two.excesses))
-        own, theirs = (sum(trial.excesses[:runs]) / runs + NEGLIGIBLE_EXCESS for trial in (one, two))
+        own, theirs = (trial._excess_in(runs) + NEGLIGIBLE_EXCESS for trial in (one, two))
         if min(own, theirs) < CLEAR_GAIN * max(own, theirs):
             return own < theirs
         return self._change_count(design) < self._change_count(other)
@@ -87,9 +87,9 @@ class DesignSearch:
         The prediction corrects for the luck of that run, which `best` shares.
         """
         new = [design for design in designs if design not in self._visited and not self.larger_failures(design)]
-        trials, luck = self.trials.trials, self._excess(best) - self.trials.trials[best].excesses[0]
+        trials, luck = self.trials.trials, self._excess(best) - self.trials.trials[best]._excess_in(1)
         left = [design for design in self.trials.probe(new) if not self.trials.is_settled_failure(trials[design])]
-        predicted = {design: trials[design].excesses[0] + luck for design in left}
+        predicted = {design: trials[design]._excess_in(1) + luck for design in left}
         return {design: excess for design, excess in predicted.items() if excess < PROMISING * self.trials.threshold}
 
     def _best_improvement(self, best: Design, candidates: Sequence[Design]) -> Design | None:
@@ -135,7 +135,7 @@ class DesignSearch:
 
     def _first_excess(self, design: Design) -> float:
         trial = self.trials.trials.get(design)
-        return trial.excesses[0] if trial and not trial.is_rejected else math.inf
+        return trial._excess_in(1) if trial and not trial.is_rejected else math.inf
 
     def _shrink(self, best: Design, divisor: float) -> Design | None:
         """Reduce each capacity by up to its `divisor`th part, and combine the reductions that do the least harm."""

@@ -1,4 +1,8 @@
-"""Judge designs by racing: all get the same requests, and only those close to the claim's limit get more runs."""
+"""Judge designs by racing: all get the same requests, and only those close to the claim's limit get more runs.
+
+If the runs see too few faults, each design that they do not refute also gets one long run, which judges its claims
+about availability.
+"""
 
 from __future__ import annotations
 
@@ -17,11 +21,14 @@ from sim.engine.measures.instance_hours import HOUR_S
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 from sim.experiment._metrics.replications import Replications
+from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim
 from sim.experiment._verdicts.scorecard.readings import VariantReadings, read_variant
 from sim.model import Model, RunPlan
 from sim.model.claims import Claim
 from sim.scenario import Scenario
 from sim.scenario._variants.unknowns import Corner
+from sim.search._rare_faults.claims import is_undisturbed, long_run_claims, long_run_excess
+from sim.search._rare_faults.results import with_long_run
 from sim.search.budget import RunBudget
 from sim.search.decisions.variables import Design, DesignVariable, design_overrides
 from sim.search.objectives import MAX_EXCESS, claim_budget, measure_input, used_share
@@ -90,6 +97,12 @@ class DesignTrial:
     """Why a run failed although it met the claims, such as `it never recovers`."""
     _readings: VariantReadings | None = field(default=None, kw_only=True, repr=False)
     """The figures of the first run, which all designs make on the same requests."""
+    _beyond_runs: Sequence[Claim] = field(default=(), kw_only=True)
+    """The claims for which the runs see too few faults."""
+    _long_run: tuple[ClaimJudgement, ...] = field(default=(), kw_only=True)
+    """The judgements of those claims, once the design has had its long run."""
+    _waiting: Replications | None = field(default=None, kw_only=True, repr=False)
+    """The first run, as long as the design needs a long run and has not had it."""
 
     @cached_property
     def stability(self) -> StabilityCheck:
@@ -97,17 +110,28 @@ class DesignTrial:
 
     @property
     def excess(self) -> float:
-        return statistics.fmean(self.excesses) if self.excesses else math.inf
+        return self._excess_in(len(self.excesses))
+
+    def _excess_in(self, runs: int) -> float:
+        """Return the mean excess of the first runs, or that of the long run if it is larger."""
+        in_runs = statistics.fmean(self.excesses[:runs]) if self.excesses else math.inf
+        return max([in_runs, *(long_run_excess(judged).value for judged in self._long_run)])
+
+    @property
+    def _is_open_in_long_run(self) -> bool:
+        """Whether a long-run interval includes the limit of its claim. No further run can decide that."""
+        return any(judged.status == "undecided" for judged in self._long_run)
 
     def excess_interval(self) -> tuple[float, float]:
-        """Return the interval of the mean excess by which the race is decided."""
+        """Return the interval of the runs' mean excess, by which the race is decided."""
         count = len(self.excesses)
         least = sum(self.excesses) / LOOKS[-1]  # even if all further runs are flawless
         if count < 2:
             return least, math.inf
-        spread = max(statistics.stdev(self.excesses), MIN_SPREAD * self.excess)
+        mean = statistics.fmean(self.excesses)
+        spread = max(statistics.stdev(self.excesses), MIN_SPREAD * mean)
         reach = student_factor(count - 1, RACE_CONFIDENCE) * spread / math.sqrt(count)
-        return max(self.excess - reach, min(self.excesses) / 2.0, least), self.excess + reach
+        return max(mean - reach, min(self.excesses) / 2.0, least), mean + reach
 
 
 @dataclass
@@ -176,32 +200,59 @@ class DesignTrials:
                     trial.unmeasured = _unmeasured_claim_reason(self.claims, runs, trial.outline)
                     results = Replications({runs[0].variant: trial.outline}, runs, 0.0)
                     trial._readings = read_variant(results, runs[0].variant)
+                    trial._beyond_runs = long_run_claims(self.claims, trial.model, runs)
+                    trial._waiting = results if trial._beyond_runs else None
                 trial.excesses += [self.excess_of(run, trial) for run in runs]
 
             self.budget.run([trial.model for trial in undecided], range(first, stop), take, self.reserve)
+            for trial in trials:
+                self._judge_long_run(trial)
+
+    def _judge_long_run(self, trial: DesignTrial) -> None:
+        """Give a trial the long run that it needs, unless its runs speak against it. Raises: BudgetSpentError."""
+        if trial._waiting is None or not self._awaits_long_run(trial):
+            return
+        results = with_long_run(trial._waiting, self.budget.long_run(trial.model, reserve=self.reserve))
+        trial._long_run = tuple(judge_claim(results, claim, results.variants[0]) for claim in trial._beyond_runs)
+        trial._waiting = None
 
     def passes(self, trial: DesignTrial) -> bool:
+        if trial._waiting is not None or any(judged.status != "holds" for judged in trial._long_run):
+            return False
         return bool(trial.excesses) and not trial.is_rejected and trial.excess_interval()[1] < self.threshold
 
     def fails_clearly(self, trial: DesignTrial) -> bool:
+        if any(judged.status == "fails" for judged in trial._long_run):
+            return True
         return trial.is_rejected or (bool(trial.excesses) and trial.excess_interval()[0] > self.threshold)
 
     def is_settled_failure(self, trial: DesignTrial) -> bool:
         """Return whether more runs cannot make the trial pass."""
-        return self.fails_clearly(trial) or (len(trial.excesses) == LOOKS[-1] and not self.passes(trial))
+        is_raced = len(trial.excesses) == LOOKS[-1] or trial._is_open_in_long_run
+        return self.fails_clearly(trial) or (is_raced and not self.passes(trial))
 
     def excess_of(self, run: Run, trial: DesignTrial) -> float:
         """Return the largest share of its allowance that a claim, or the growth of a backlog, used in one run."""
         if run.stopped is not None or run.violations:
             return MAX_EXCESS
-        used = max((used_share(*claim_budget(claim, run, trial.outline)) for claim in self.claims), default=0.0)
+        claims = self.claims
+        if trial._beyond_runs and not is_undisturbed(run, trial.model, trial.outline):
+            claims = [claim for claim in claims if claim not in trial._beyond_runs]
+        used = max((used_share(*claim_budget(claim, run, trial.outline)) for claim in claims), default=0.0)
         worst = trial.stability.worst([run])
         if used < 1.0 <= worst.excess:
             trial.instability = worst.text
         return max(used, COLLAPSE if worst.is_collapse else worst.excess)
 
+    def _is_judged(self, trial: DesignTrial) -> bool:
+        """Return whether a trial's excess is known. It is not if the budget ended before its run or its long run."""
+        return bool(trial.excesses) and not self._awaits_long_run(trial)
+
+    def _awaits_long_run(self, trial: DesignTrial) -> bool:
+        return trial._waiting is not None and not trial.is_rejected and trial.excess < self.threshold
+
     def _is_decided(self, trial: DesignTrial) -> bool:
-        return self.passes(trial) or self.fails_clearly(trial)
+        return self.passes(trial) or self.fails_clearly(trial) or trial._is_open_in_long_run
 
     def _try_counterexample(self, trials: Sequence[DesignTrial], seed: int, replication: int) -> None:
         def take(index: int, runs: list[Run]) -> None:

@@ -21,6 +21,7 @@ from sim.experiment.results import Results, build_results
 from sim.model import Model
 from sim.model.claims import Claim
 from sim.model.forms.scalar import to_inline_yaml
+from sim.search._rare_faults.results import runs_only
 from sim.search.budget import RunBudget
 from sim.search.disturbances import SPIKE, Disturbance
 from sim.search.linting.trials import FAULT_AT_S, LENGTH_S, WARMUP_S
@@ -139,7 +140,7 @@ class FaultTrials:
     def results_of(self, trial: FaultTrial) -> Results:
         """Return the runs that a trial has kept, with the scenario that repeats them."""
         changed = self.system.scenario.changed(trial.changes, [self.system.variant])
-        return build_results(changed, Experiment([trial.model], trial.runs, None), 0.0)
+        return runs_only(build_results(changed, Experiment([trial.model], trial.runs, None), 0.0))
 
     def applicable_trials(self, plans: Sequence[FaultPlan]) -> Iterator[FaultTrial]:
         """Yield a trial for each plan that the scenario allows."""
@@ -205,6 +206,8 @@ def plan_overrides(system: LintedSystem, plan: FaultPlan, timeline: Timeline) ->
         if time_s != getattr(current, f"{key}_s") or system.value_in_file(f"run.{key}") in (None, "auto")
     }
     changes |= system._without_faults()
+    if system.model.long_run == "always" or any(source.slo_period_s for source in system.model.sources):
+        changes["run.long_run"] = "none"  # so that a command that repeats the trial judges its runs too
     for name, traffic in system.form.traffic.items():
         if isinstance(traffic.arrivals, Spike):
             changes[f"traffic.{name}.arrivals"] = f"poisson({_rate_text(traffic.arrivals.base_per_s)})"

@@ -23,6 +23,7 @@ from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.statistics import Estimate, mean_estimate
 from sim.engine.measures import Measure
 from sim.engine.observed.run import Run
+from sim.experiment._long_run.budget import SHARES
 from sim.experiment._metrics.estimates import Estimates
 from sim.experiment._running.execution import check_plan, check_workers
 from sim.experiment._verdicts.judging import claim_estimate
@@ -32,6 +33,7 @@ from sim.scenario._variants.unknowns import Corner
 from sim.scenario._yaml.tree import YamlList, YamlMapping
 from sim.scenario.loader import ScenarioLike
 from sim.search._interim import report_interim
+from sim.search._rare_faults.claims import sees_too_few_faults
 from sim.search.budget import BudgetSpentError, RunBudget
 from sim.search.confirmation import fresh_seed
 from sim.search.decisions.ranking import STEP, NumberEffect, Ranking
@@ -103,6 +105,7 @@ def rank_numbers(
     report_interim(f"{metric} is {measure.text(mean_estimate(values.tolist()))}; no number has been varied")
     factors = list(study.factors())
     ranking = Ranking(scenario.name, metric, measure, mean_estimate(values.tolist()), len(factors), runs.limit)
+    ranking = replace(ranking, has_rare_faults=study.has_rare_faults)
     try:
         ranking = replace(ranking, unknowns=study.unknown_effects())
         screening = study.screen(factors)
@@ -131,6 +134,8 @@ class _SensitivityStudy:
     """The effects that have been measured so far, the largest first."""
     elementary_effects: dict[str, float] = field(default_factory=dict)
     """The latest absolute change per 10 % of each number that the screening has reached."""
+    has_rare_faults: bool = False
+    """Whether the metric is an availability, and the runs of the file's design see too few faults to measure it."""
 
     def values(
         self,
@@ -145,16 +150,18 @@ class _SensitivityStudy:
         """
         plan, found = self.model.run, np.full((len(models), len(replications)), np.nan)
         seed = plan.seed if seed is None else seed
-        models = [with_plan(model, seed=seed, warmup_s=plan.warmup_s, spans=()) for model in models]
+        planned = [with_plan(model, seed=seed, warmup_s=plan.warmup_s, spans=()) for model in models]
 
         def take(index: int, runs: list[Run]) -> None:
-            facts = outline_of(models[index])
+            facts = outline_of(planned[index])
             for column, run in enumerate(runs):
                 value = claim_estimate(self.measure, Estimates(measure_input([run], facts, self.source))).value
                 found[index, column] = math.inf if run.stopped and self.measure.unit == "time" else value
+            if models[index] is self.model and self.measure.name in SHARES:
+                self.has_rare_faults = sees_too_few_faults(self.model, runs)
             on_row(index, found[index])
 
-        self.budget.run(models, replications, take)
+        self.budget.run(planned, replications, take)
         return found
 
     def factors(self) -> Iterator[Factor]:

@@ -70,6 +70,8 @@ class Ranking(NotebookDisplay):
     unknowns: tuple[NumberEffect, ...] = ()
     runs: int = 0
     is_interrupted: bool = False
+    has_rare_faults: bool = False
+    """Whether the runs see too few faults, so that the value and the effects are not those of the long run."""
 
     def __repr__(self) -> str:
         return f"<Ranking for {self.scenario}: {self.sentences[0]}>"
@@ -77,7 +79,13 @@ class Ranking(NotebookDisplay):
     @property
     def sentences(self) -> list[str]:
         """Return the answer, followed by the unknown that is worth measuring and by the method."""
-        return [self._answer(), *self._unknown_sentences(), self._method_sentence()]
+        answer = self._answer()
+        if self.has_rare_faults:
+            answer += (
+                f". This is only about runs that see too few of the faults; dsim run gives the long-run {self.metric} "
+                "and its causes"
+            )
+        return [answer, *self._unknown_sentences(), self._method_sentence()]
 
     def change_text(self, change: Estimate) -> str:
         """Format a change of the metric with its sign and its 95 % interval."""

@@ -102,13 +102,15 @@ class Worker:
         }
 
     def _simulate(self, scenario: sim.Scenario, variants: Sequence[str], replications: int | None) -> sim.Results:
-        return sim.run(
+        results = sim.run(
             scenario,
             variants=variants,
             replications=replications,
             workers=1,
             progress=lambda state: self._report(f"{state.done} of {state.jobs} runs finished"),
         )
+        results._estimate_long_runs(self._report, workers=1)
+        return results
 
     def _report(self, activity: str) -> None:
         if time.perf_counter() - self._reported_s >= PROGRESS_INTERVAL_S:

@@ -16,6 +16,7 @@ from sim.model import Model
 from sim.model.claims import Claim
 from sim.scenario._yaml.reader import read_tree
 from sim.search._counterexamples.plans import workloads_of
+from sim.search._rare_faults.results import runs_only
 from sim.search.challenges._lab_grading import grade_code
 from sim.search.challenges.challenge import Challenge
 from sim.search.challenges.definition import _parse_challenge
@@ -91,7 +92,7 @@ def scores(challenge: Challenge, results: Results) -> list[Line]:
         if is_counterexample and claim.metric not in guaranteed:
             found.append({"value": "–", "detail": "not judged in a counterexample", "is_met": None})
             continue
-        judged = judge_claim(results, claim, results.variants[0])
+        judged = judge_claim(runs_only(results), claim, results.variants[0])  # as the grading does
         value, text = judged.value.value, _measured_text(judged)
         is_met = None if math.isnan(value) and judged.status == "undecided" else claim_holds(judged)
         found.append({"value": "∞" if math.isinf(value) else text, "detail": judged.reason or text, "is_met": is_met})

@@ -41,7 +41,7 @@ def advise(
     The cost is money if the file has prices:, and cores otherwise. The best
     design is confirmed on fresh runs; --replications sets their number.
     The exit status is 1 if no design meets the claim, and 4 if the budget ran
-    out before one was confirmed.
+    out before one was confirmed, or if its long-run availability is undecided.
     """
     with exit_status() as stage:
         from sim.experiment._storage.folder import check_file_writable
@@ -71,7 +71,8 @@ def advise(
             raise KeyboardInterrupt
         options.write_plot(plot, advice.plot)
         if advice.best is None:
-            raise typer.Exit(ExitStatus.VIOLATED if advice.is_complete else ExitStatus.UNDECIDED)
+            is_refuted = advice.is_complete and advice._undecided is None
+            raise typer.Exit(ExitStatus.VIOLATED if is_refuted else ExitStatus.UNDECIDED)
         if out is not None:
             advice.save(out)
             if not (as_json or given.quiet):

@@ -10,11 +10,13 @@ from typing import Any
 import numpy as np
 from matplotlib.ticker import FuncFormatter, LogLocator, NullLocator
 
+from sim.answer.claims import claim_sentence
 from sim.core.grid import TextTable, html_paragraph, to_html
 from sim.core.statistics import Estimate
 from sim.core.words import listed
 from sim.scenario.analysis import words
 from sim.scenario.analysis.sentences import name_stations
+from sim.search._rare_faults.claims import TOO_FEW_FAULTS
 from sim.search.capacity.load_search import PRECISION
 from sim.search.capacity.results import Capacities, Capacity, LoadPoint
 from sim.search.capacity.unknowns import CapacityRange
@@ -105,9 +107,13 @@ def _capacity_remarks(capacity: Capacity) -> Iterator[str]:
         yield f"The search found {refuted}, but fresh runs failed there, so the answer is lower."
     if capacity.confirmation:
         yield f"{capacity.confirmation.sentence}."
+    is_long_run = capacity._is_long_run(capacity.binding)
+    if is_long_run and (undecided := [point for point in capacity.curve if point._is_undecided]):
+        open_claims = [judged for judged in undecided[0].long_run if judged.status == "undecided"]
+        yield f"At {_load_text(capacity, undecided[0].load)}: {'; '.join(map(claim_sentence, open_claims))}."
     if (
         capacity.refuted_load is None
-        and not capacity.stopped_after
+        and not (capacity.stopped_after or is_long_run)
         and capacity.values != "pessimistic"
         and capacity.load.half_width > PRECISION * capacity.load.value
     ):
@@ -177,12 +183,22 @@ def curve_grid(found: Capacities) -> TextTable:
         "load": lambda row: _load_text(row[0], row[1].load),
         "% of the file's": lambda row: words.format_number(100.0 * row[1].load),
     }
-    for number, goal in enumerate(found.found[0].goals):
-        columns[goal.metric] = lambda row, n=number: row[0].goals[n].format_value(row[1].values[n].value)
+    for number in range(len(found.found[0].goals)):
+        columns[_goal_label(found, number)] = lambda row, n=number: _value_text(row[0], row[1], n)
     columns["busiest"] = lambda row: _utilization_text(row[1])
     columns["runs"] = lambda row: str(row[1].replications)
-    columns["holds"] = lambda row: "yes" if row[1].holds else "no"
+    columns["holds"] = lambda row: "yes" if row[1].holds else "undecided" if row[1]._is_undecided else "no"
     return TextTable.of("Loads that were tried", rows, columns, names=1 + several)
+
+
+def _goal_label(found: Capacities, number: int) -> str:
+    metric = found.found[0].goals[number].metric
+    return f"long-run {metric}" if any(one._is_long_run(one.goals[number]) for one in found) else metric
+
+
+def _value_text(capacity: Capacity, point: LoadPoint, number: int) -> str:
+    value = point.values[number]
+    return "–" if value.reason == TOO_FEW_FAULTS else capacity.goals[number].format_value(value.value)
 
 
 def _utilization_text(point: LoadPoint) -> str:
@@ -222,7 +238,7 @@ def draw_capacity(found: Capacities) -> style.Picture:
             goal.claim.text, (0.01, limit), xycoords=("axes fraction", "data"), xytext=(0, 3),
             textcoords="offset points", color=style.GREY,
         )  # fmt: skip
-        axes.set_ylabel(goal.metric)
+        axes.set_ylabel(_goal_label(found, number))
         axes.set_xlabel("requests a second" if found.found[0].declared_per_s else "users")
     style.draw_heading(figure, capacity_sentences(found)[0].partition(";")[0], [capacity.variant for capacity in found])
     return figure
