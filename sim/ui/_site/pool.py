@@ -20,9 +20,11 @@ from sim.core.errors import DsimError
 from sim.engine.observed.blame import default_tracing
 from sim.engine.observed.run import Run
 from sim.engine.observed.traces import Tracing
+from sim.experiment._long_run.budget import LongRun
 from sim.experiment._running.pool import JobCancelled
 from sim.model import Model
 from sim.ui.page._inside import LogWindow, event_log_json
+from sim.ui.page._long_run import estimate_for_page
 from sim.ui.page.worker import simulate_for_page
 from sim.ui.page.workers import Watch, WorkerPool
 
@@ -56,6 +58,10 @@ class InProcessPool(WorkerPool):
     async def more(self, model: Model, replication: int, tracing: Tracing | None = None) -> Run:
         async with self._background:  # at most one of these runs is ahead of an urgent one
             return await self.first(model, replication, lambda windows: None, tracing)
+
+    async def _long_run(self, model: Model) -> LongRun:
+        async with self._background:
+            return await self.run_exclusively(partial(estimate_for_page, model))
 
     async def run_search(self, search: Callable[[Callable[[Model, int], Run]], object]) -> None:
         """Run a deterministic search. It ends early to let other work in, and starts again with the runs so far."""

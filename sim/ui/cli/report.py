@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -17,10 +17,12 @@ from sim.core.units import format_duration
 from sim.ui.cli import options
 from sim.ui.cli.errors import CommandStage, exit_status
 from sim.ui.cli.output import escape_control_characters
-from sim.ui.cli.simulate import load_saved_results, progress_and_executor
+from sim.ui.cli.simulate import _with_long_runs, load_saved_results, progress_and_executor
 
 if TYPE_CHECKING:
     from sim.experiment import Results
+    from sim.experiment._long_run.estimates import LongRuns
+    from sim.experiment._running.execution import Experiment
     from sim.scenario import Scenario
     from sim.ui.page.precomputed import PrecomputedReport, RunAll
 
@@ -55,7 +57,8 @@ def report(
 ) -> None:
     """Write a scenario's page as one HTML file, which works offline and without dsim."""
     with exit_status() as stage:
-        target = _write_report(file, over, ask, out, given, partial(_run_all, stage, given), why=why)
+        estimate = partial(_with_long_runs, stage=stage, given=given)
+        target = _write_report(file, over, ask, out, given, partial(_run_all, stage, given), why=why, estimate=estimate)
         if not given.quiet:
             print(f"The report is in {escape_control_characters(str(target))}. Open it in a browser.")
 
@@ -69,8 +72,12 @@ def _write_report(
     run_all: RunAll,
     *,
     why: bool = False,
+    estimate: Callable[[Results], Results] = lambda results: results,
 ) -> Path:
-    """Write the report of a scenario or a folder of results, and return its path. Raises: DsimError."""
+    """Write the report of a scenario or a folder of results, and return its path. Raises: DsimError.
+
+    `estimate` can add the long runs to fresh results, with progress. Otherwise they are estimated silently.
+    """
     from sim.experiment import Results
     from sim.experiment._storage.folder import check_file_writable, write_atomically
     from sim.scenario import load
@@ -91,7 +98,9 @@ def _write_report(
             else load(file, fixed)
         )
         check_file_writable(out or Path(f"{scenario.name}.html"))
-        precomputed, results = _report_from_scenario(scenario, over or (), run_all, quiet=given.quiet, why=why)
+        precomputed, results = _report_from_scenario(
+            scenario, over or (), run_all, estimate, quiet=given.quiet, why=why
+        )
     given_options = {"--over": over, "--set": fixed, "--plugin": map(_without_folder, given.plugins or ())}
     words = [word for name, values in given_options.items() for value in values or () for word in (name, str(value))]
     name, overrides = next(iter(precomputed.scenario.files)), list(precomputed.scenario.overrides)
@@ -130,12 +139,20 @@ def _report_from_results(results: Results, *, why: bool = False) -> tuple[Precom
     models = [replace(precomputed.scenario.resolve(variant), run=plan) for variant, plan in plans.items()]
     if code_used_by(models) and results._code not in (None, code_version(models)):
         raise DsimError("the Python code of this scenario has changed since these runs; run the scenario again")
-    precomputed.add_variant_runs(Experiment(models, results.runs, results.warmup), results.causes)
+    precomputed.add_variant_runs(
+        Experiment(models, results.runs, results.warmup), results.causes, _long_runs=results._long_runs
+    )
     return precomputed, results
 
 
 def _report_from_scenario(
-    scenario: Scenario, over: Sequence[str], run_all: RunAll, *, quiet: bool, why: bool = False
+    scenario: Scenario,
+    over: Sequence[str],
+    run_all: RunAll,
+    estimate: Callable[[Results], Results],
+    *,
+    quiet: bool,
+    why: bool = False,
 ) -> tuple[PrecomputedReport, Results]:
     from sim.experiment.results import build_results
     from sim.scenario._variants.ranges import read_ranges
@@ -143,7 +160,13 @@ def _report_from_scenario(
 
     precomputed = PrecomputedReport(scenario, list(scenario.models), read_ranges(over) if over else (), why=why)
     started = time.perf_counter()
-    results = build_results(scenario, precomputed.simulate_variants(run_all), time.perf_counter() - started)
+    built: list[Results] = []
+
+    def long_runs_of(experiment: Experiment) -> LongRuns:
+        built.append(estimate(build_results(scenario, experiment, time.perf_counter() - started)))
+        return built[0]._long_runs
+
+    precomputed.simulate_variants(run_all, _long_runs_of=long_runs_of)
     if precomputed.slider_position_count:
         forecast = RemainingTimeEstimator(precomputed.slider_position_count, SAMPLE + len(precomputed.variants))
 
@@ -158,7 +181,7 @@ def _report_from_scenario(
             )
         started = time.perf_counter()
         precomputed.simulate_positions(run_all, report_progress)
-    return precomputed, results
+    return precomputed, built[0]
 
 
 @dataclass

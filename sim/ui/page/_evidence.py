@@ -17,6 +17,7 @@ from sim.experiment import Results
 from sim.experiment._selection.periods import Span
 from sim.experiment._verdicts.comparison import Comparison, compare
 from sim.ui.page._flow_table import flows_grid
+from sim.ui.page._long_run import budget_grids, is_pending
 from sim.ui.page._table_data import Json, tables_json
 from sim.ui.report._scorecard import scorecard_grid
 
@@ -29,8 +30,9 @@ def measured_lines(answer: Answer) -> dict[str, str]:
 
 
 def evidence_json(now: Results, before: Results | None) -> Json:
-    """Return the breakdown of the verdict and what differs from the compared state, and then the state's own tables."""
-    variant, tables = now.variants[0], list[TextTable]()
+    """Return the error budget, the breakdown of the verdict and what differs, and then the state's other tables."""
+    variant = now.variants[0]
+    tables = budget_grids(now, [variant])
     if before and len(now.runs) > 1:
         with suppress(DsimError):  # the states have nothing in common
             both = _side_by_side(before, now)
@@ -82,4 +84,7 @@ def _side_by_side(before: Results, now: Results) -> Results:
     states = dict(zip(names, (before, now), strict=True))
     outlines = {name: state.models[state.variants[0]] for name, state in states.items()}
     runs = [replace(run, variant=name) for name, state in states.items() for run in state.runs]
-    return Results(outlines, runs, 0.0, origin=now.origin, warmup=now.warmup)
+    both = Results(outlines, runs, 0.0, origin=now.origin, warmup=now.warmup)
+    if not (is_pending(before) or is_pending(now)):
+        both._long_runs.known = {name: state._long_run(state.variants[0]) for name, state in states.items()}
+    return both

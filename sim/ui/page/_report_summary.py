@@ -9,6 +9,7 @@ from urllib.parse import urlencode
 
 from sim.answer import Answer, runs_sentence
 from sim.answer._breakdowns import outcome_breakdowns, verdict_breakdowns
+from sim.answer._budget.wording import labelled_as_simulated
 from sim.answer._outcome import outcome_sentence, shown_alerts
 from sim.answer._overview.headline import ranked_verdicts
 from sim.answer.claims import claim_lines
@@ -16,7 +17,9 @@ from sim.answer.unknowns import comparison_lines
 from sim.core.grid import TextTable
 from sim.experiment import Results
 from sim.experiment._verdicts.comparison import Comparison
+from sim.ui.page._long_run import budget_grids
 from sim.ui.page._report_html import labelled_html, paragraphs_html, table_html
+from sim.ui.report._details import titled_as_simulated
 from sim.ui.report._labelled_lines import first_lines_html, worst_period_lines
 from sim.ui.report._scorecard import further_notes, scorecard_grid
 from sim.ui.report._variants_table import variants_grid
@@ -49,9 +52,12 @@ def summary_html(results: Results, found: Sequence[Answer], texts: Mapping[str, 
 
 def _outcome_parts(results: Results, answer: Answer) -> Iterator[str]:
     lines = {"Outcome": outcome_sentence(results, answer.variant), **answer.uncertainty_lines}
-    lines |= {label: text for label, text in answer.lines.items() if label in FIGURES}
+    budget = budget_grids(results, [answer.variant])
+    figures = {label: text for label, text in answer.lines.items() if label in FIGURES}
+    lines |= labelled_as_simulated(figures) if budget else figures
     yield f"<h2>{escape(runs_sentence(results))} {_link(answer.variant)}</h2>"
     yield labelled_html(lines)
+    yield from map(table_html, budget)
     yield _side_by_side(outcome_breakdowns(results, answer.variant))
 
 
@@ -67,12 +73,13 @@ def _comparison_parts(results: Results, found: Sequence[Answer]) -> Iterator[str
     outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
     yield first_lines_html([*worst_period_lines(found), *comparison_lines(comparison, outlooks)])
     yield paragraphs_html(further_notes(comparison), "soft")
+    yield from map(table_html, budget_grids(results, [comparison.baseline, *comparison.overall], comparison))
     breakdowns = verdict_breakdowns(results, comparison) if verdicts else {}
     for position, (variant, verdict) in enumerate(verdicts):
         if body := _variant_html(comparison, variant, breakdowns[variant]):
             heading = f"<summary>{_chip(verdict.word)}<b>{escape(variant)}</b></summary>"
             yield f'<details class="variant"{" open" if position < MOST_OPEN else ""}>{heading}{body}</details>'
-    yield "<h2>All variants</h2>" + table_html(variants_grid(found))
+    yield "<h2>All variants</h2>" + table_html(titled_as_simulated(variants_grid(found), results))
 
 
 def _variant_html(comparison: Comparison, variant: str, breakdowns: Sequence[TextTable]) -> str:

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Any, Literal
 
 from sim.core.statistics.means import CONFIDENCE
 from sim.core.words import truncate_names
+from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._verdicts.scorecard.readings import read_variant
 from sim.experiment._verdicts.scorecard.verdict import judge
+from sim.ui.page._long_run import NOT_ESTIMATED, is_pending
 from sim.ui.page.headline import StateResults
 from sim.ui.page.labels import AS_IT_IS, key_display_label, value_label
 
@@ -28,7 +31,10 @@ def change_verdict(
     Both states must have the same replications. `then` names the earlier one, such as `in the file`.
     """
     is_first = len(now.results.runs) == 1
-    old, new = (read_variant(state.results, state.variant) for state in (before, now))
+    sides = [before.results, now.results]
+    if is_waiting := any(map(is_pending, sides)):  # a long run cannot be compared with runs that miss their faults
+        sides = [replace(results, _long_runs=LongRuns()) for results in sides]
+    old, new = (read_variant(results, results.variants[0]) for results in sides)
     verdict = judge(old, new, confidence=None if is_first else confidence)
     texts = [verdict.text if verdict.leading_cells else _obstacle(before, now) or verdict.text]
     counts = list(_bad_run_counts(before, now, then))
@@ -36,14 +42,16 @@ def change_verdict(
     text, *further = [*texts, *(one.text for one in (*verdict.losses[1:], *verdict.gains[1:]))]
     return {
         "what": description,
-        "verdict": "first look" if is_first else verdict.word,
+        "verdict": "first look" if is_first else "undecided" if is_waiting else verdict.word,
         "text": text,
-        "interval": "; ".join(further[:MAX_FURTHER_CHANGES]),
+        "interval": NOT_ESTIMATED if is_waiting else "; ".join(further[:MAX_FURTHER_CHANGES]),
     }
 
 
 def is_undecided(change: Mapping[str, Any]) -> bool:
     """Return whether more runs could bring a verdict."""
+    if change["interval"] == NOT_ESTIMATED:
+        return False
     return change["verdict"] in ("undecided", "first look") and change["text"] not in (BOTH_STOP, NOTHING_COMMON)
 
 

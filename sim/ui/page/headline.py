@@ -8,6 +8,8 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any, Literal
 
+from sim.answer._budget.rows import ALL_TRAFFIC
+from sim.answer._budget.wording import IN_RUNS, period_text, total_downtime_text
 from sim.answer._outcome import missed_objectives
 from sim.answer.answer import NOT_RECOVERED, Answer, brief_answer, primary_measure_text
 from sim.answer.outlier_groups import group_outcome_text
@@ -30,8 +32,11 @@ from sim.engine.observed._processes import RAISED
 from sim.engine.observed.outline import SourceOutline
 from sim.engine.observed.run import Run
 from sim.experiment import Results
+from sim.experiment._long_run.budget import ErrorBudget, LongRun, Subject
 from sim.experiment._metrics.estimates import Estimates
+from sim.experiment._selection.budgets import objective_status
 from sim.experiment._verdicts.scorecard.harm import harm_clauses
+from sim.ui.page._long_run import NOT_ESTIMATED, is_pending
 
 Tone = Literal["good", "late", "bad"]
 GOOD, LATE = 0.99, 0.9
@@ -82,7 +87,8 @@ class StateResults:
         harms = harm_clauses(self.results, self.variant)
         if harms:
             return "" if next(iter(harms)) == "availability" else next(iter(harms.values()))
-        return next((f"it misses {claim}" for claim in missed_objectives(self.results, self.variant)), "")
+        missed = missed_objectives(self.results, self.variant, of_runs_only=is_pending(self.results))
+        return next((f"it misses {claim}" for claim in missed), "")
 
     def estimates(self, sources: Sequence[str]) -> Estimates:
         """Return the estimates of the given traffic classes together."""
@@ -120,6 +126,13 @@ def headline(look: StateResults) -> dict[str, Any]:
     share = traffic.estimates["availability"]
     text, spread = share_and_spread(share, answer.failures.offered)
     in_time = f"{text} {traffic.success_criterion_text}"
+    long_run = look.results._long_run(look.variant, may_simulate=False)
+    budget = long_run.budget_of(ALL_TRAFFIC) if long_run else None
+    if budget:
+        in_time = f"{format_estimate(budget.availability, 'share', spread=False)} {traffic.success_criterion_text}"
+        in_time += " in the long run"
+    elif is_pending(look.results):
+        in_time += f" {IN_RUNS}"
     tone: Tone = "bad" if look.problem else "good"
     if judged := primary_measure_text(look.results, look.variant, spread=False):
         return _headline_json(
@@ -129,11 +142,30 @@ def headline(look: StateResults) -> dict[str, Any]:
         return _headline_json(f"{answer.growth.service} cannot keep up", aside=in_time, tone="bad")
     if look.problem:
         return _headline_json(look.problem[0].upper() + look.problem[1:], aside=in_time, tone=tone)
+    if long_run and budget:
+        return _budget_headline(look, long_run, budget, in_time)
+    if is_pending(look.results):
+        is_bad = availability_tone(share.value, look) == "bad"
+        return _headline_json(in_time, aside=NOT_ESTIMATED, tone="bad" if is_bad else "late")
     if answer.minorities:
         worst = answer.minorities[0]
         figure = group_outcome_text(worst) if worst.slow_p50_s else format_quantity(1.0 - worst.bad_share, "share")
         return _headline_json(in_time, spread, f"{worst.name}: {figure}", availability_tone(share.value, look))
     return _headline_json(in_time, spread, _p99_text(answer), availability_tone(share.value, look))
+
+
+def _budget_headline(look: StateResults, long_run: LongRun, budget: ErrorBudget, text: str) -> dict[str, Any]:
+    """Return the headline with the downtime of all traffic. It is good only if each class meets its objective."""
+    share = budget.availability
+    spread = "" if share.value in (0.0, 1.0) else share_and_spread(share, 0)[1]
+    aside = f"{total_downtime_text(budget)} of downtime per {period_text(budget.downtime_period_s)}"
+    if budget.causes:
+        aside += f"; largest cause: {next(iter(budget.causes))}"
+    classes = filter(None, (long_run.budget_of(Subject("source", source.name)) for source in look.sources))
+    statuses = set(filter(None, map(objective_status, classes)))
+    if not statuses:
+        return _headline_json(text, spread, aside, availability_tone(share.value, look))
+    return _headline_json(text, spread, aside, "good" if statuses == {"holds"} else "late")
 
 
 def _p99_text(answer: Answer) -> str:

@@ -19,6 +19,7 @@ from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.engine.observed.traces import Tracing
 from sim.experiment import Results
+from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._metrics.outlooks import outlook_if_shown
 from sim.experiment._running.execution import Experiment
 from sim.experiment._selection.breakdown.traced_request import (
@@ -123,18 +124,26 @@ class PrecomputedReport:
         """Return the number of slider positions to simulate, excluding the file's own values."""
         return len(self._moved)
 
-    def simulate_variants(self, run_all: RunAll) -> Experiment:
+    def simulate_variants(
+        self, run_all: RunAll, *, _long_runs_of: Callable[[Experiment], LongRuns | None] = lambda experiment: None
+    ) -> Experiment:
         """Simulate the variants as written."""
         experiments: dict[int, Experiment] = {}
         run_all(
             [[adapt_model_for_page(self.scenario.resolve(variant)) for variant in self.variants]],
             experiments.__setitem__,
         )
-        self.add_variant_runs(experiments[0])
+        self.add_variant_runs(experiments[0], _long_runs=_long_runs_of(experiments[0]))
         return experiments[0]
 
-    def add_variant_runs(self, experiment: Experiment, causes: Mapping[str, Figures] | None = None) -> None:
-        """Add the runs of the variants as written, with the `causes` that reruns have tested already."""
+    def add_variant_runs(
+        self, experiment: Experiment, causes: Mapping[str, Figures] | None = None, *, _long_runs: LongRuns | None = None
+    ) -> None:
+        """Add the runs of the variants as written, with the `causes` that reruns have tested already.
+
+        These variants get their long runs, by default by estimating them. Slider positions get none.
+        """
+        long_runs = _long_runs or LongRuns({model.variant: model for model in experiment.models})
         for model in experiment.models:
             runs = [run for run in experiment.runs if run.variant == model.variant]
             state = _State(model.variant, {}).to_dict()
@@ -142,6 +151,7 @@ class PrecomputedReport:
             self.own[model.variant] = SimulatedState(
                 state, model, runs, knobs, experiment.warmup, outlook=limit, scenario=self.scenario
             )
+            self.own[model.variant].keep_long_run(long_runs.of(model.variant, runs))
             if causes and model.variant in causes:
                 self.own[model.variant].keep_causes({model.variant: causes[model.variant]})
             if self._why:

@@ -14,12 +14,14 @@ from html import escape
 from typing import Any
 
 from sim.answer import Answer, answers, runs_sentence
+from sim.answer._budget.wording import labelled_as_simulated
 from sim.answer._outcome import outcome_sentence
 from sim.answer._tables import Tables
 from sim.core.errors import DsimError
 from sim.core.grid import TextTable, html_paragraph
 from sim.core.numbers import format_quantity
 from sim.experiment import Results
+from sim.experiment._selection.budgets import has_long_run
 from sim.scenario import Scenario
 from sim.scenario.resolved import model_to_yaml
 from sim.ui.page import bundle
@@ -147,7 +149,7 @@ def _detail_sections(
 def _variant_parts(results: Results, answer: Answer) -> Iterator[str]:
     """Yield the figures of a variant, its events, or its cause if reruns have tested one, and its services."""
     lines = {"Outcome": outcome_sentence(results, answer.variant), **measured_lines(answer)}
-    yield labelled_html(lines)
+    yield labelled_html(labelled_as_simulated(lines) if has_long_run(results, answer.variant) else lines)
     if answer.cause and answer.variant in results.causes:
         yield cause_html(answer.cause)
     else:

@@ -1,7 +1,7 @@
 """Run simulations for the page: one replication at once, then 2, 4, 8, … to narrow the intervals.
 
 Runs are cached in memory, so returning to an earlier state is instant. The previous state and the file's own are
-simulated with the same random numbers, for comparison.
+simulated with the same random numbers, for comparison. If the runs see too few faults, the long run follows them.
 """
 
 from __future__ import annotations
@@ -33,6 +33,7 @@ from sim.scenario.notes import MAX_PRINTED, Caveat, Note
 from sim.ui.page._evidence import evidence_json, period_json
 from sim.ui.page._in_memory import MemorySource
 from sim.ui.page._inside import window_around
+from sim.ui.page._long_run import is_pending
 from sim.ui.page._part_users import PartUsers
 from sim.ui.page._request_json import request_json
 from sim.ui.page._view import initial_view
@@ -331,6 +332,9 @@ class PageSession:
             if wanted > min(levels):  # verdicts come at the looks only, never between them
                 await asyncio.gather(*(self._add(cached, wanted) for cached in (now, before, file) if cached))
             found = await self._stream_estimates(now, before, file, wish.view, (wanted, levels[wanted]), send)
+            for cached in filter(None, (now, before, file)):
+                if await self._add_long_run(cached, wanted):
+                    found = await self._stream_estimates(now, before, file, wish.view, (wanted, levels[wanted]), send)
             if not (wish.until_sure and found["unsure"]):
                 if wish.why and await prove_state_cause(now, self._workers):
                     await self._stream_estimates(now, before, file, wish.view, (wanted, levels[wanted]), send)
@@ -359,6 +363,19 @@ class PageSession:
             if done >= wanted and sum(other is not None for other in ready) == len(others):
                 return found
             await asyncio.gather(*(self._add(cached, min(2 * done, wanted)) for cached in (now, *others)))
+
+    async def _add_long_run(self, cached: CachedState, replications: int) -> bool:
+        """Estimate a state's long run if its first `replications` runs need one, and return whether they did."""
+
+        def lacks_it() -> bool:
+            return is_pending(cached.first_runs(replications).results)
+
+        if not await asyncio.to_thread(lacks_it):
+            return False
+        async with cached.estimating:
+            if lacks_it():  # another tab may have been faster
+                cached.keep_long_run(await self._workers._long_run(cached.model))
+        return True
 
     async def _add(self, cached: CachedState, replications: int) -> None:
         """Simulate a state until it has `replications` runs. Finished runs are kept even if the query is cancelled."""

@@ -40,6 +40,8 @@ class CachedState(SimulatedState):
     the others wait."""
 
     growing: asyncio.Lock = field(default_factory=asyncio.Lock)
+    estimating: asyncio.Lock = field(default_factory=asyncio.Lock)
+    """Held while a tab waits for the long run."""
     watching: list[Watch] = field(default_factory=list)
     """Callbacks of the browser tabs that are waiting for the first run with these settings."""
 

@@ -6,6 +6,7 @@ from dataclasses import asdict, dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
+from sim.answer._budget.wording import labelled_as_simulated
 from sim.answer._outcome import plain_lines
 from sim.answer.cause import RootCause
 from sim.answer.diagnosis import needs_reruns
@@ -18,7 +19,10 @@ from sim.engine.observed.outline import build_outline as outline_of
 from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.experiment import Results
+from sim.experiment._long_run.budget import LongRun
+from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._running.warmup import Warmup
+from sim.experiment._selection.budgets import has_long_run
 from sim.experiment._storage.origin import ResultProvenance
 from sim.model import Model
 from sim.scenario import Scenario
@@ -27,6 +31,7 @@ from sim.scenario.resolved import model_to_plain_data
 from sim.search.causes._rerun_text import rerun_sentences
 from sim.ui.page._design_charts import design_charts, flows_with_hits, peak_backlogs
 from sim.ui.page._evidence import measured_lines
+from sim.ui.page._long_run import DeferredLongRuns
 from sim.ui.page._moments import moments, network_faults
 from sim.ui.page._scheduled_jobs import job_bands
 from sim.ui.page.difference import MAX_LISTED_CHANGES, change_verdict, describe_state_change, is_undecided
@@ -59,6 +64,8 @@ class SimulatedState:
     """The scenario with these page settings, from which the accounting reads its keys."""
     causes: dict[str, Figures] = field(default_factory=dict)
     """The outcome of the reruns that tested the cause, as in `Results.causes`."""
+    _long_runs: LongRuns | None = field(default=None, init=False, repr=False)
+    """None until it is known whether the state has a long run."""
     _results: dict[int, StateResults] = field(default_factory=dict, init=False, repr=False)
 
     def first_runs(self, replications: int) -> StateResults:
@@ -79,6 +86,7 @@ class SimulatedState:
                     outlooks=outlooks,
                     scenario=self.scenario,
                     causes=self.causes,
+                    _long_runs=self._long_runs or DeferredLongRuns({self.model.variant: self.model}),
                 )
             )
         return self._results[replications]
@@ -86,6 +94,11 @@ class SimulatedState:
     def keep_causes(self, causes: dict[str, Figures]) -> None:
         """Show the outcome of reruns from now on."""
         self.causes = causes
+        self._results = {}
+
+    def keep_long_run(self, long_run: LongRun | None) -> None:
+        """Show this long run from now on, or with None only the runs."""
+        self._long_runs = LongRuns(known={self.model.variant: long_run})
         self._results = {}
 
     @property
@@ -200,6 +213,7 @@ def _summary_lines(found: StateResults) -> list[tuple[str, str]]:
     result."""
     answer = found.answer
     lines = plain_lines(answer) if found.variant in found.results.causes else measured_lines(answer)
+    lines = labelled_as_simulated(lines) if has_long_run(found.results, found.variant) else lines
     simplified = [(SIMPLIFIED, " ".join(answer.simplifications))] if answer.simplifications else []
     return [*lines.items(), *simplified]
 

@@ -32,12 +32,14 @@ from sim.experiment._selection.breakdown.traced_request import keep_only_message
 from sim.experiment.live import follow
 from sim.model import Model
 from sim.ui.page._inside import LogWindow, event_log_json
+from sim.ui.page._long_run import LongRunTask, estimate_for_page
 
 
 class WorkerJob(NamedTuple):
     """A job for the worker, cancelled by any newer one.
 
-    `payload` is the pickled (model, replication, tracing or log window); an empty one only cancels the current run.
+    `payload` is the pickled (model, replication, tracing or log window or long-run task); an empty one only cancels
+    the current run.
     """
 
     number: int
@@ -47,7 +49,7 @@ class WorkerJob(NamedTuple):
 
 
 class WorkerReply(NamedTuple):
-    """A reply to job `number`. Its payload is the windows so far (`part`), a `Run` or an event log (`run`), an
+    """A reply to job `number`. Its payload is the windows so far (`part`), the result (`run`), an
     exception (`error`), or a line about the progress, if there is one (`compiling`)."""
 
     number: int
@@ -109,6 +111,8 @@ class Worker:
             model, replication, tracing = pickle.loads(job.payload)
             if isinstance(tracing, LogWindow):
                 self._reply("run", event_log_json(model, replication, tracing, self._is_job_current))
+            elif isinstance(tracing, LongRunTask):
+                self._reply("run", estimate_for_page(model, self._is_job_current))
             else:
                 watch = partial(self._reply, "part")
                 self._reply("run", simulate_for_page(model, replication, tracing, watch, self._is_job_current))

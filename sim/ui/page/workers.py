@@ -17,11 +17,13 @@ from sim.engine.observed.blame import default_tracing
 from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.engine.observed.traces import Tracing
+from sim.experiment._long_run.budget import LongRun
 from sim.experiment._running.pool import JobCancelled
 from sim.experiment._running.user_code import PackedCode
 from sim.model import Model
 from sim.scenario import load_text
 from sim.ui.page._inside import LogWindow
+from sim.ui.page._long_run import LongRunTask
 from sim.ui.page.spawn import PROCESSES, get_worker_process
 from sim.ui.page.worker import WorkerJob, WorkerReply
 
@@ -104,6 +106,15 @@ class WorkerPool:
 
     async def more(self, model: Model, replication: int, tracing: Tracing | None = None) -> Run:
         """Run one more replication as soon as a process is free. Concurrent calls use both processes."""
+        run: Run = await self._run_in_background(model, replication, tracing)
+        return run
+
+    async def _long_run(self, model: Model) -> LongRun:
+        """Estimate a model's long run, with the priority of `more`. If it is displaced, the run store resumes it."""
+        long_run: LongRun = await self._run_in_background(model, 0, LongRunTask())
+        return long_run
+
+    async def _run_in_background(self, model: Model, replication: int, tracing: Tracing | LongRunTask | None) -> Any:
         while True:
             process = await self._borrow(urgent=False)
             self._narrowing.append(process)
@@ -195,7 +206,7 @@ class _WorkerProcess:
         self,
         model: Model,
         replication: int,
-        tracing: Tracing | LogWindow | None = None,
+        tracing: Tracing | LogWindow | LongRunTask | None = None,
         watch: Watch = lambda windows: None,
     ) -> Run:
         for _ in range(2):

@@ -11,9 +11,11 @@ import pytest
 
 from sim.core.errors import DsimError
 from sim.engine import Run, simulate
+from sim.experiment._long_run.budget import LongRun
 from sim.model import Model
 from sim.scenario import load_text
 from sim.ui.cli import app
+from sim.ui.page._long_run import estimate_for_page
 from sim.ui.page.server import WEB
 from sim.ui.page.session import TabQuery
 from sim.ui.page.source_file import WatchedFile
@@ -54,6 +56,9 @@ class Here:
         finally:
             self.ended += 1
         return simulate_for_page(model, replication, tracing, lambda _: None, lambda: True)
+
+    async def _long_run(self, model: Model) -> LongRun:
+        return estimate_for_page(model, lambda: True)
 
     def close(self) -> None:
         self.closed = True

@@ -1,0 +1,70 @@
+"""The long run of a page state. A worker estimates it after the first answer, which therefore never waits for it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+
+from sim.answer._budget.rows import BudgetRows
+from sim.answer._overview.blocks import Paragraph
+from sim.answer._overview.budget_table import budget_blocks
+from sim.core.grid import TextTable
+from sim.engine.observed.run import Run
+from sim.experiment import Results
+from sim.experiment._long_run.budget import LongRun
+from sim.experiment._long_run.estimates import LongRuns, long_run_of_model
+from sim.experiment._running.jobs import Workers
+from sim.experiment._running.pool import JobCancelled
+from sim.experiment._selection.budgets import has_long_run
+from sim.experiment._verdicts.comparison import Comparison
+from sim.model import Model
+
+NOT_ESTIMATED = "long-run availability not estimated yet"
+
+
+class LongRunTask:
+    """Asks a worker for the long run of a model, instead of one of its runs."""
+
+
+@dataclass
+class DeferredLongRuns(LongRuns):
+    """Knows whether the single variant of a state needs a long run, but never simulates it."""
+
+    _needs: dict[int, bool] = field(default_factory=dict)
+    """By the number of runs, since the page asks several times for each answer."""
+
+    def of(
+        self,
+        variant: str,
+        runs: Sequence[Run],
+        progress: Callable[[str], None] = lambda text: None,
+        workers: Workers = None,
+    ) -> LongRun | None:
+        return self.known.get(variant)
+
+    def is_needed(self, variant: str, runs: Sequence[Run]) -> bool:
+        if len(runs) not in self._needs:
+            self._needs[len(runs)] = LongRuns(self.models).is_needed(variant, runs)
+        return self._needs[len(runs)]
+
+
+def is_pending(results: Results) -> bool:
+    """Return whether the results of a state need a long run that they do not have yet."""
+    variant = results.variants[0]
+    return has_long_run(results, variant) and results._long_run(variant, may_simulate=False) is None
+
+
+def estimate_for_page(model: Model, is_wanted: Callable[[], bool]) -> LongRun:
+    """Estimate the long run in this thread. Raises: JobCancelled once it is no longer wanted."""
+
+    def check(text: str) -> None:
+        if not is_wanted():
+            raise JobCancelled
+
+    return long_run_of_model(model, 1, check)
+
+
+def budget_grids(results: Results, variants: Sequence[str], comparison: Comparison | None = None) -> list[TextTable]:
+    """Return the error budget of the terminal as tables; none if no variant has a long run."""
+    blocks = budget_blocks(BudgetRows(results, variants, comparison), comparison.baseline if comparison else None)
+    return [block.grid if isinstance(block, Paragraph) else block for block in blocks]
