@@ -49,6 +49,16 @@ def test_only_a_flow_that_is_worse_than_its_class_gets_a_row() -> None:
     assert "users → web.pay" in text and "web.browse" not in text
 
 
+def test_jobs_that_fail_more_than_the_requests_have_their_own_causes() -> None:
+    changes = (
+        "stores={q: {rabbitmq: {queues: {mail: {}}}}}",
+        "services={api: {steps: [{publish: q.mail}]}, mailer: {steps: [{call: smtp}], consume: {q.mail: {}}}}",
+        "services.smtp={io: 5ms}",
+        "failures.smtp out={errors: smtp, mtbf: exponential(30d), mttr: exponential(20h)}",
+    )
+    assert re.search(r"q\.mail → mailer\.main [^a-z]+ min smtp out", words(run(SINGLE, *changes)))
+
+
 def test_the_outcome_is_that_of_the_long_run() -> None:
     sentence = outcome_sentence(shop(), "one")
     assert re.fullmatch(r"the long-run unavailability is 0\.5\d %; it misses users\.availability >= 99\.9%", sentence)

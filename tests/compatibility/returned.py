@@ -10,6 +10,7 @@ from __future__ import annotations
 import inspect
 import lzma
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -18,6 +19,7 @@ from typing import Any
 import pandas as pd
 
 import sim
+from sim.core.errors import DsimError
 
 RECORD = Path(__file__).with_name("returned.txt.xz")
 SYSTEM = """
@@ -105,8 +107,9 @@ def entries_of(call: str) -> Iterator[str]:
         yield f"{call}:{member}"
         if _returns_table(getattr(type(result), member, None)):
             table = getattr(result, member)
-            for column, values in (table() if callable(table) else table).items():
-                yield f"{call}:{member}() {column} {_dtype(values)}"
+            with suppress(DsimError):  # a period has no error budget; a released table would lack its columns
+                for column, values in (table() if callable(table) else table).items():
+                    yield f"{call}:{member}() {column} {_dtype(values)}"
 
 
 def _returns_table(method: Any) -> bool:

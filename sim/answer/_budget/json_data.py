@@ -37,11 +37,11 @@ def _budget_data(budget: ErrorBudget) -> dict[str, object]:
 
 
 def differing_causes_data(found: BudgetRows, baseline: str) -> list[dict[str, object]]:
-    """Return the change in downtime of each cause that differs from the baseline, by variant and traffic class."""
+    """Return the change in downtime of each cause that differs from the baseline, by variant and subject."""
     return [
-        {"variant": variant, "source": row.label, "cause": str(cause), "downtime_s": budget.as_downtime_s(change)}
+        {"variant": variant, "subject": row.label, "cause": str(cause), "downtime_s": budget.as_downtime_s(change)}
         for row in found.rows
-        if row.role == "class" and baseline in row.budgets
+        if row.has_causes and baseline in row.budgets
         for variant, budget in row.budgets.items()
         for cause, change in differing_causes(row.budgets[baseline], budget).items()
     ]

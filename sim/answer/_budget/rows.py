@@ -26,10 +26,15 @@ class BudgetRow(NamedTuple):
     """The budgets of one subject, in the variants that have it."""
 
     label: str
-    role: Literal["class", "part", "independent"]
+    role: Literal["class", "jobs", "part", "independent"]
     budgets: Mapping[str, ErrorBudget]
     cells: Mapping[str, Cell]
     """The test of each variant's difference from the baseline."""
+
+    @property
+    def has_causes(self) -> bool:
+        """Whether its causes are shown. Those of a part are among the causes of its class."""
+        return self.role in ("class", "jobs")
 
 
 def is_of_long_run(cell: Cell) -> bool:
@@ -65,8 +70,9 @@ class BudgetRows:
         for variant, verdict in self._verdicts.items():
             own = [cell for cell in (*verdict.leading_cells, *verdict.cells) if self._subject_of(cell) == subject]
             cells |= {variant: own[0]} if own else {}
-        is_class = subject.kind == "source" and not subject.region
-        return BudgetRow(_label(subject), "class" if is_class else "part", budgets, cells)
+        if subject.kind == "source" and not subject.region:
+            return BudgetRow(_label(subject), "class", budgets, cells)
+        return BudgetRow(_label(subject), "jobs" if self._whole_of(subject) == ALL_TRAFFIC else "part", budgets, cells)
 
     def _budget(self, variant: str, subject: Subject) -> ErrorBudget | None:
         if variant in self.long_runs:
@@ -93,7 +99,8 @@ class BudgetRows:
         for long_run in self.long_runs.values():
             reference = long_run.budget_of(whole)
             for subject, budget in long_run.budgets.items():
-                if reference and self._whole_of(subject) == whole and _is_worse(budget, reference):
+                is_part = subject.kind != "done" and self._whole_of(subject) == whole  # its jobs have their own rows
+                if reference and is_part and _is_worse(budget, reference):
                     downtimes[subject] = max(downtimes.get(subject, 0.0), 1.0 - budget.availability.value)
         worst = sorted(downtimes, key=lambda subject: -downtimes[subject])[:MOST_PARTS]
         named = (self._subject_of(cell) for verdict in self._verdicts.values() for cell in verdict.leading_cells)

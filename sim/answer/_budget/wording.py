@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from sim.core.numbers import DisplayUnit, format_configured_duration, format_number
 from sim.experiment._long_run.budget import ErrorBudget
 
-DAY_S = 86400.0
+HOUR_S, DAY_S = 3600.0, 86400.0
 YEAR_S = 365.25 * DAY_S
 LEAST_DOWNTIME = 0.01
 """The smallest downtime that is written as a figure, in its display unit."""
@@ -40,7 +40,9 @@ def period_text(period_s: float) -> str:
     """Return the length of a period or a timeline: `59 min`, `30 d`, `425 years`."""
     if period_s >= 2.0 * YEAR_S:
         return f"{float(f'{period_s / YEAR_S:.3g}'):,g} years" if period_s < 1e6 * YEAR_S else "millions of years"
-    return f"{format_number(period_s / DAY_S)} d" if period_s >= DAY_S else format_configured_duration(period_s)
+    if round(period_s / HOUR_S) >= DAY_S / HOUR_S:
+        return f"{format_number(period_s / DAY_S)} d"
+    return f"{format_number(period_s / HOUR_S)} h" if period_s >= 2.0 * HOUR_S else format_configured_duration(period_s)
 
 
 def objective_text(objective: float) -> str:

@@ -21,6 +21,8 @@ from sim.experiment._selection.budgets import objective_status
 TITLE = "Error budget"
 AVAILABILITY, OBJECTIVE = "long-run availability", "objective"
 ALL_CAUSES = "in total"
+NEGLIGIBLE = 0.01
+"""A smaller share of the downtime is lost in the rounding of the total, and gets no line."""
 
 
 def budget_blocks(found: BudgetRows, baseline: str | None = None) -> list[Block]:
@@ -62,14 +64,17 @@ class _Headers:
 
 
 def _cause_texts(row: BudgetRow, variants: Sequence[str]) -> dict[str, dict[str, str]]:
-    """Return the downtime of a traffic class in some variants, by cause and variant."""
-    budgets = {variant: row.budgets[variant] for variant in variants if variant in row.budgets and row.role == "class"}
+    """Return the downtime of a subject in some variants, by cause and variant."""
+    budgets = {variant: row.budgets[variant] for variant in variants if variant in row.budgets and row.has_causes}
     named = main_causes(budgets.values(), MOST_CAUSES + len(budgets) - 1)
     texts: dict[str, dict[str, str]] = {name: {} for name in (*map(str, named), OTHER_CAUSES)}
+    visible = set()
     for variant, budget in budgets.items():
         for name, downtime_s in downtimes_s(budget, named).items():
             texts[name][variant] = downtime_text(downtime_s, budget.downtime_period_s)
-    return {name: dict.fromkeys(budgets, "0") | own for name, own in texts.items() if own}
+            if downtime_s >= NEGLIGIBLE * budget.downtime_s.value:
+                visible.add(name)
+    return {name: dict.fromkeys(budgets, "0") | own for name, own in texts.items() if name in visible}
 
 
 def _state_text(row: BudgetRow, variant: str) -> str:
@@ -121,9 +126,9 @@ def _without_empty_columns(grid: TextTable) -> TextTable:
 
 
 def _difference_sentences(found: BudgetRows, baseline: str) -> Iterator[str]:
-    """Yield `two has 237 min less downtime from “hosts”` for each traffic class and variant in which causes differ."""
-    classes = [row for row in found.rows if row.role == "class"]
-    for row in (row for row in classes if baseline in row.budgets):
+    """Yield `two has 237 min less downtime from “hosts”` for each subject and variant in which causes differ."""
+    subjects = [row for row in found.rows if row.has_causes]
+    for row in (row for row in subjects if baseline in row.budgets):
         owners: dict[str, list[str]] = {}
         for variant, budget in row.budgets.items():
             period_s = budget.downtime_period_s
@@ -134,7 +139,7 @@ def _difference_sentences(found: BudgetRows, baseline: str) -> Iterator[str]:
             ]
             if clauses:
                 owners.setdefault(listed(truncate_names(clauses, MOST_CAUSES)), []).append(variant)
-        subject = f"for {row.label}, " if classes[1:] else ""
+        subject = f"for {row.label}, " if subjects[1:] else ""
         yield from (f"{subject}{listed(own)} {'have' if own[1:] else 'has'} {text}" for text, own in owners.items())
 
 
