@@ -121,7 +121,7 @@ class Totals:
         """`Tally.spread`, `unseen_more` and `unseen_fewer` of each stratum."""
         for number, stratum in enumerate(strata.all):
             if stratum.samples:
-                version = len(stratum.samples), pooled_shares[number].tobytes()
+                version = stratum.kind, len(stratum.samples), pooled_shares[number].tobytes()
                 if stratum not in known or known[stratum][0] != version:
                     known[stratum] = version, tally(stratum, pooled_shares[number], plan)
                 rates[number], self.errors[:, number] = known[stratum][1].rates, known[stratum][1][1:]

@@ -80,7 +80,7 @@ class Excerpts:
         start_s, end_s, last_s = (
             float(times_s[0]) for times_s in (segment.start_s, segment.end_s, segment.recovered_s)
         )
-        skipped_s, last_s = max(end_s - start_s - lengths.hold_s, 0.0), last_s + lengths.patience_s
+        skipped_s, last_s = float(segment.skipped_s(lengths)[0]), last_s + lengths.patience_s
         spans_s = []
         for own in timeline.part(start_s - lengths.recovery_s, last_s).spans_s:
             own = np.minimum(own, last_s) - start_s

@@ -46,7 +46,12 @@ class LoadCurve:
 
     @property
     def has_rare_rounds(self) -> bool:
-        return self.rounds_s is not None and self.cycle_s / len(self.rounds_s) > RARE_ROUNDS_S
+        return self.interval_s > RARE_ROUNDS_S
+
+    @property
+    def interval_s(self) -> float:
+        """The mean time between two rounds of a job; 0 for any other load."""
+        return 0.0 if self.rounds_s is None else self.cycle_s / len(self.rounds_s)
 
     def between(self, starts_s: np.ndarray, ends_s: np.ndarray) -> np.ndarray:
         """Return the load in some time ranges, as seconds at the mean rate."""

@@ -15,6 +15,8 @@ SLOW_REACTION_S = 400.0
 """The time that a control plane gets. Kubernetes replaces the pods of a dead node after about 340 s."""
 TIMER_MARGIN = 3.0
 """Timers may run one after the other."""
+NO_TIMERS = ("_per_s", "resend_max_s")
+"""Rates, and the cap on the backoff of retransmissions, which every call has."""
 SHORTEST_WARMUP_S, LONGEST_WARMUP_S = 5.0, 1800.0
 
 
@@ -39,7 +41,7 @@ def _durations_s(plain: object) -> Iterator[float]:
     """Yield the finite durations in a part of a plain-data model, whose names end in their unit."""
     if isinstance(plain, Mapping):
         for name, value in plain.items():
-            if isinstance(value, float) and name.endswith("_s") and not name.endswith("_per_s"):
+            if isinstance(value, float) and name.endswith("_s") and not name.endswith(NO_TIMERS):
                 yield value if math.isfinite(value) else 0.0
             else:
                 yield from _durations_s(value)

@@ -18,6 +18,8 @@ from sim.experiment._long_run.subjects import BAD, FAILED, LATENCY, OFFERED
 from sim.experiment._long_run.timeline import Timeline
 
 WINDOW_STARTS = 256
+FEW_WINDOWS = 10
+"""A routine stratum that so many windows have missed gets excerpts of its own."""
 LONGEST_RECOVERY_S, LONGEST_DRIFT_S, EXTENSION = 5000.0, 4000.0, 4.0
 """A phase that proves too short is lengthened by the factor `EXTENSION`, up to these limits."""
 DEVIATIONS, CLEAR_RATIO = 5.0, 1.5
@@ -85,9 +87,15 @@ class Sampler:
             read(PeriodCounts.of(self.plan, excerpt, run))
 
     def _job(self, stratum: Stratum) -> tuple[Excerpt, Reader]:
+        is_harmful = any(sample.counts[..., BAD].any() for sample in stratum.samples)
+        if stratum.kind == "routine" and not stratum.is_frequent and (is_harmful or self._is_missed(stratum)):
+            stratum.kind, stratum.samples = "short", []
         if stratum.kind == "rollouts":
             return self._rollouts(stratum)
         return self._window() if stratum.kind in ("calm", "routine") else self._segment(stratum)
+
+    def _is_missed(self, stratum: Stratum) -> bool:
+        return not stratum.samples and self._windows > FEW_WINDOWS
 
     def _run(self, excerpt: Excerpt) -> PeriodCounts:
         return PeriodCounts.of(self.plan, excerpt, *self._simulate([excerpt.model]))
@@ -167,7 +175,7 @@ class Sampler:
         parts, *ranges_s = map(
             np.ravel, zip(*choice.segment.since(choice.segment.start_s[0]).pieces(lengths), strict=True)
         )
-        is_after_skip = (times_s > lengths.settle_s for times_s in ranges_s)
+        is_after_skip = (times_s > lengths.settle_after_s(choice.segment.is_repair) for times_s in ranges_s)
         starts_s, ends_s = (
             excerpt.onset_s + times_s - excerpt.skipped_s * is_later
             for times_s, is_later in zip(ranges_s, is_after_skip, strict=True)
@@ -228,7 +236,8 @@ class Sampler:
     def _growth(self, stratum: Stratum, choice: Choice, planned: SegmentExcerpt, periods: PeriodCounts) -> float | None:
         """Return `Stratum.growth`. If a backlog grows during the outage, a second excerpt of half the length shows
         whether the harm after the repair grows too. It is then extrapolated in a straight line."""
-        if not periods.has_growing_backlog(planned.excerpt.onset_s, planned.steady_s[-1]):
+        is_growing = periods.has_growing_backlog(planned.excerpt.onset_s, planned.steady_s[-1])
+        if choice.segment.is_repair[0] or not is_growing:
             return None
         lengths = planned.lengths
         half = replace(lengths, settle_s=lengths.settle_s / 2.0, steady_s=lengths.steady_s / 2.0)

@@ -38,8 +38,12 @@ class Lengths:
 
     @property
     def hold_s(self) -> float:
-        """A segment is *long* if it lasts longer. It is then simulated for this time."""
+        """The longest time for which a segment is simulated."""
         return self.settle_s + self.steady_s + self.patience_s
+
+    def settle_after_s(self, is_repair: np.ndarray) -> np.ndarray:
+        """Return the time to settle in each segment. After a repair, the faults that remain have had theirs."""
+        return np.where(is_repair, min(self.recovery_s, self.settle_s), self.settle_s)
 
 
 @dataclass(frozen=True, eq=False)
@@ -60,6 +64,8 @@ class Segments:
     """The number of active tracks."""
     identity: np.ndarray
     """The sum of their positions, counted from 1. It tells segments of the same state apart."""
+    is_repair: np.ndarray
+    """Whether the segment begins with the end of a fault, and has no job."""
 
     def __len__(self) -> int:
         return len(self.start_s)
@@ -80,10 +86,15 @@ class Segments:
         times = ("lead_s", "start_s", "end_s", "recovered_s")
         return replace(self, **{name: getattr(self, name) - origin_s for name in times})
 
+    def skipped_s(self, lengths: Lengths) -> np.ndarray:
+        """Return the part of each segment that an excerpt leaves out. A segment that has any is *long*."""
+        simulated_s = lengths.settle_after_s(self.is_repair) + lengths.steady_s + lengths.patience_s
+        return np.asarray(np.maximum(self.length_s - simulated_s, 0.0))
+
     def pieces(self, lengths: Lengths) -> Iterator[Piece]:
         """Yield the time ranges of the parts. Those that a segment lacks are empty."""
-        is_long = self.length_s > lengths.hold_s
-        settled_s = np.where(is_long, self.start_s + lengths.settle_s, self.end_s)
+        is_long = self.skipped_s(lengths) > 0.0
+        settled_s = np.where(is_long, self.start_s + lengths.settle_after_s(self.is_repair), self.end_s)
         ending_s = np.where(is_long, self.end_s - lengths.patience_s, self.end_s)
         yield AROUND, self.lead_s, self.start_s
         yield CHANGE, self.start_s, settled_s
@@ -127,13 +138,14 @@ class Segmenter:
         length_s, is_calm = np.diff(edges_s), active == 0
         # A fault that begins while a job runs harms a request that was sent earlier, so such segments are kept apart.
         key = state * _hash("state") + before * _hash("before") + np.where(jobs > 0, after, 0) * _hash("after")
-        key += length_s > lengths.hold_s
+        is_repair = (active < np.append(active[0], active[:-1])) & (jobs == 0)
 
         lead_s = np.where(is_calm, np.minimum(length_s / 2.0, lengths.patience_s), 0.0)
         lead_s[-1] = 0.0
         recovery_s = np.where(is_calm, np.minimum(length_s - lead_s, lengths.recovery_s), 0.0)
         leads_s, recovered_s = edges_s[:-1] - np.append(0.0, lead_s[:-1]), edges_s[1:] + np.append(recovery_s[1:], 0.0)
-        return Segments(leads_s, edges_s[:-1], edges_s[1:], recovered_s, state, key, active, identity)[~is_calm]
+        found = Segments(leads_s, edges_s[:-1], edges_s[1:], recovered_s, state, key, active, identity, is_repair)
+        return replace(found, key=key + (found.skipped_s(lengths) > 0.0))[~is_calm]
 
 
 def _clipped(spans_s: Spans, start_s: float, end_s: float) -> Spans:

@@ -17,8 +17,9 @@ BATCHES = 64
 """Each stretch of the timeline has this many batches, whose spread is the error of the timeline."""
 MOST_MEMBERS, ENOUGH_MEMBERS = 1024, 256
 """The segments that a stratum keeps as candidates for simulation."""
-ROUTINE_WORK, ROUTINE_COUNT = 30e6, 100
-"""A stratum is routine if a plain simulation of this much work meets this many of its segments."""
+ROUTINE_WORK, ROUTINE_COUNT, FREQUENT_COUNT = 30e6, 5, 100
+"""A stratum is routine, and sampled in windows, if a plain simulation of this much work meets the first number of its
+segments. One that does harm stays so only with the second number; excerpts of its own measure the harm sooner."""
 FIRST_POSITION = 0.995
 """The first segment to be simulated is among the most severe, so that a harmless one says much about the others."""
 Kind = Literal["calm", "routine", "short", "long", "rollouts"]
@@ -63,6 +64,7 @@ class Stratum:
     members: Segments | None = None
     is_pool: bool = False
     """Whether it has all the kinds of segment that are too many to get strata of their own."""
+    is_frequent: bool = False
     count: int = 0
     total_s: float = 0.0
     samples: list[Sample] = field(default_factory=list)
@@ -86,13 +88,16 @@ class Stratum:
         """Return the next segment to simulate. Long ones are more likely, because more requests depend on them."""
         members, lengths = self.members, plan.lengths
         assert members is not None
-        spare_s = np.maximum(members.length_s - lengths.hold_s, 0.0)
+        spare_s = members.skipped_s(lengths)
         load_at_s = members.start_s + spare_s * (np.arange(1, len(members) + 1) * GOLDEN_RATIO % 1.0)
-        level = plan.loads.level(load_at_s + lengths.settle_s * (spare_s > 0.0), lengths.steady_s)
+        level = plan.loads.level(
+            load_at_s + lengths.settle_after_s(members.is_repair) * (spare_s > 0.0), lengths.steady_s
+        )
         # The first target counts as the most severe, since it is most often a primary.
         order = np.lexsort([members.length_s, -members.identity.astype(np.int64), level, members.active])
         sizes = (members.length_s + members.length_s.mean())[order]
-        position = position_of(len(self.samples))
+        # The most severe segment of a pool says little about the others, and would bias the estimate.
+        position = position_of(len(self.samples) + self.is_pool)
         rank = int(sizes.cumsum().searchsorted(position * sizes.sum()))
         return Choice(position, members[order[rank : rank + 1]], float(sizes[rank]), float(load_at_s[order[rank]]))
 
@@ -154,15 +159,15 @@ class Strata:
         covered_s = np.bincount(which, segments.recovered_s - segments.lead_s, len(keys))
         episodes_per_s = sum(track.rate_per_s for track in self._plan.tracks)
         affordable_s = ROUTINE_WORK / (self._plan.work_per_s + EPISODE_WORK * episodes_per_s)
-        is_long = segments.length_s[first] > self._plan.lengths.hold_s
+        is_long = segments[first].skipped_s(self._plan.lengths) > 0.0
         for index in np.argsort(-covered_s, kind="stable"):
             if (key := int(keys[index])) in self._numbers:
                 continue
             kind: Kind = "long" if is_long[index] else "short"
             if len(self.all) <= self._most:
-                is_frequent = counts[index] * affordable_s / length_s >= ROUTINE_COUNT and not self.length_s
+                met = counts[index] * affordable_s / length_s if kind == "short" and not self.length_s else 0.0
                 self._numbers[key] = len(self.all)
-                self.all.append(Stratum("routine" if is_frequent and kind == "short" else kind))
+                self.all.append(Stratum("routine" if met >= ROUTINE_COUNT else kind, is_frequent=met >= FREQUENT_COUNT))
                 continue
             if kind not in self._pools:
                 self._pools[kind] = len(self.all)

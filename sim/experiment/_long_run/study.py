@@ -18,20 +18,22 @@ from sim.experiment._running.jobs import Workers, run_groups
 from sim.experiment._running.work import run_work
 from sim.model import Model
 
-EASY_WORK, FULL_WORK = 40e6, 400e6
-FULL_EXCERPTS = 20
-"""A study may take `FULL_WORK`, or the work of this many long excerpts if that is more."""
+EASY_WORK, FULL_WORK = 40e6, 1.2e9
+"""Within the first, a study tries to be precise. The second is its limit; most studies end far below it."""
+COSTLY_WORK, COSTLY_EXCERPTS, COSTLY_LIMIT = 5e6, 15, 250e6
+"""A study is costly if a long excerpt takes more than `COSTLY_WORK`. Its limit is then `COSTLY_LIMIT`, or that many
+excerpts, and no class needs a much narrower interval than the one with the most downtime."""
 EASY_PRECISION, PRECISION, DECIDING_PRECISION = 0.08, 0.2, 0.04
 """The half-width to reach, relative to the downtime: within `EASY_WORK`, after it, and while the interval includes an
 objective."""
-COSTLY_WORK = 5e6
-"""If an excerpt takes more work, no class needs a much narrower interval than the one with the most downtime."""
 NEGLIGIBLE = 0.5e-6
 """Below this share of bad items, a bound is enough."""
+CALM_SHARE = 0.75
+"""The most of a study's work that the time without faults may need."""
 FEW_SAMPLES = 3
 """Within `EASY_WORK`, each stratum that matters gets this many samples, even if the first shows no harm."""
-SMALL = 0.05
-"""Within `EASY_WORK`, a stratum is simulated at least once if its time exceeds this share of the target."""
+NOTABLE = 0.01
+"""Unless that is costly, a stratum is simulated at least once if its time exceeds this share of the downtime."""
 UNSIMULATED_WEIGHT = 2.0
 """Time that was not simulated counts more than an error of its size, because it also biases the estimate."""
 BATCH = 2
@@ -63,7 +65,6 @@ class Study:
         self.work, self.simulations = 0.0, 0
         self._setup_work = RUN_WORK + INSTANCE_WORK * sum(len(service.instances) for service in model.services)
         plan = make_plan(model, self._simulate)
-        self._full_work = max(FULL_WORK, FULL_EXCERPTS * plan.excerpt_work)
         while True:
             try:
                 self._start(plan)
@@ -85,7 +86,8 @@ class Study:
     # The timeline
 
     def _start(self, plan: Plan) -> None:
-        self.plan = plan
+        self.plan, self._is_costly = plan, plan.excerpt_work > COSTLY_WORK
+        self._full_work = max(COSTLY_LIMIT, COSTLY_EXCERPTS * plan.excerpt_work) if self._is_costly else FULL_WORK
         self.is_exact = self._span_s is not None or not any(track.is_random for track in plan.tracks)
         """Whether the timeline is the whole subject of the study, and not a sample."""
         self.start_s, end_s = self._span_s or _first_stretch_s(plan)
@@ -126,7 +128,7 @@ class Study:
             if is_wide.any():
                 if not self._narrow(totals, harm, np.where(is_wide, targets, np.inf)):
                     break
-            elif neglected := self._neglected(totals, targets):
+            elif neglected := self._neglected(totals, harm, targets):
                 self.sampler.sample(neglected[:BATCH])
             else:
                 break
@@ -135,7 +137,7 @@ class Study:
         """Return the half-width to reach for each subject. Only whole traffic classes have one."""
         subjects, bad = self.plan.subjects, harm.value[:, 0]
         targets = bad * (EASY_PRECISION if self.work < EASY_WORK else PRECISION)
-        if self.plan.excerpt_work > COSTLY_WORK:
+        if self._is_costly:
             targets = np.maximum(targets, targets[subjects.is_class].max() / 4.0)
         for number, subject in enumerate(subjects.all):
             for source in subjects.sources_of(subject) if subject.name and subject.kind == "source" else ():
@@ -143,12 +145,21 @@ class Study:
                     distance = abs(bad[number] - (1.0 - source.slo_availability))
                     targets[number] = min(targets[number], max(distance, DECIDING_PRECISION * bad[number]))
         # The time without faults has only a bound while no item fails in it, and that falls slowly with the work.
-        bound_by_work = UNSEEN * self.plan.work_per_s / subjects.rates_per_s.sum(axis=0)
-        is_reachable = (PRECISION * bad >= bound_by_work / (self._full_work / 2.0)) & (bad >= NEGLIGIBLE)
+        bound_by_work = UNSEEN / self._items_per_work()
+        is_reachable = (PRECISION * bad >= bound_by_work / (CALM_SHARE * self._full_work)) & (bad >= NEGLIGIBLE)
         easy_bound = np.maximum(bound_by_work / (EASY_WORK / 2.0), 2.0 * NEGLIGIBLE)
         targets = np.where(is_reachable, targets, np.maximum(targets, easy_bound))
-        irreducible = np.hypot(harm.doubt_above, harm.of_record)[:, 0]
+        # Precision is wasted beside a large term that no simulation narrows, as long as the harm that is known shows.
+        irreducible = np.minimum(np.hypot(harm.doubt_above, harm.of_record)[:, 0], 2.0 * bad)
         return np.where(subjects.is_class, np.maximum(targets, irreducible / 4.0), np.inf)
+
+    def _items_per_work(self) -> np.ndarray:
+        """Return how many items of each subject a unit of work simulates. A rare job has one round in each excerpt."""
+        plan = self.plan
+        round_work = self._setup_work + plan.work_per_s * (plan.excerpts.warmup_s + plan.lengths.recovery_s)
+        curves = plan.loads.curves.values()
+        covered_s = [one.interval_s / round_work if one.has_rare_rounds else 1.0 / plan.work_per_s for one in curves]
+        return np.asarray(np.array([1.0 / plan.work_per_s, *covered_s]) @ plan.subjects.rates_per_s)
 
     def _narrow(self, totals: Totals, harm: Harm, targets: np.ndarray) -> bool:
         """Take the step that narrows the wide intervals most for its work. Return False if none would."""
@@ -178,13 +189,14 @@ class Study:
             length_s = history_s + min(stratum.total_s / stratum.count, lengths.hold_s) + lengths.recovery_s
         return self._setup_work + self.plan.work_per_s * (self.plan.excerpts.warmup_s + length_s)
 
-    def _neglected(self, totals: Totals, targets: np.ndarray) -> list[Stratum]:
+    def _neglected(self, totals: Totals, harm: Harm, targets: np.ndarray) -> list[Stratum]:
         """Return the strata whose few samples may have missed a harm that would matter, the largest first."""
-        is_easy = self.work < EASY_WORK
-        sizes = (totals.shares.sum(axis=1) / targets).max(axis=1)
-        wanted = np.where(
-            sizes > 1.0, max(self._least_samples, FEW_SAMPLES if is_easy else 1), is_easy & (sizes > SMALL)
-        )
+        shares = totals.shares.sum(axis=1)
+        sizes = (shares / targets).max(axis=1)
+        least = max(self._least_samples, FEW_SAMPLES if self.work < EASY_WORK else 1)
+        is_notable = shares > NOTABLE * np.maximum(harm.value[:, 0], 2.0 * NEGLIGIBLE)
+        is_affordable = self.work < EASY_WORK or not self._is_costly
+        wanted = np.where(sizes > 1.0, least, is_affordable & is_notable[:, self.plan.subjects.is_class].any(axis=1))
         ranked = np.argsort(-sizes, kind="stable")
         return [one for number in ranked if len((one := self.strata.all[number]).samples) < wanted[number]]
 

@@ -19,22 +19,15 @@ def states_grid(states: States, weighted: WeightedStates | None = None) -> TextT
     found = states.states[:STATES_SHOWN]
     services = list(states.instances)
     sources = [] if weighted is None else list(weighted.availability)
-    independent = {state.key: state.probability for state in states.independent.states} if states.independent else {}
-    independent_header = ["if independent"] if independent else []
-    headers = [
-        *([f"{name} up" for name in services] or ["up"]),
-        "of the time",
-        *independent_header,
-        "lasts",
-        "times a year",
-    ]
+    headers = [f"{name} up" for name in services] or ["up"]
+    headers += ["of the time", *(["if independent"] if states.independent else []), "lasts", "times a year"]
     headers += [f"{name} available" for name in sources]
     runs = {} if weighted is None else {run.state.label: run for run in weighted.runs}
     rows = [
         [
             *([f"{state.up[name]} of {states.instances[name]}" for name in services] or ["all"]),
             _probability_text(state.probability),
-            *(_probability_text(independent[state.key]) if state.key in independent else MISSING for _ in independent_header),
+            *_if_independent(states, state),
             format_estimate(state.mean_duration_s, "time"), _visits_per_year(states, state),
             *(
                 format_estimate(runs[state.label].availability[name], "share") if state.label in runs else MISSING
@@ -49,7 +42,7 @@ def states_grid(states: States, weighted: WeightedStates | None = None) -> TextT
                 "all",
                 *[""] * (len(services) - 1),
                 "100 %",
-                *["100 %"] * len(independent_header),
+                *(["100 %"] if states.independent else []),
                 "",
                 "",
                 *(format_estimate(availability, "share") for availability in weighted.availability.values()),
@@ -101,6 +94,15 @@ def _lower_bound_sentences(states: States) -> list[str]:
                 f"{format_quantity(1.0 - bound.low, 'share', 2).removeprefix('< ')} of the time, with 95 % confidence."
             )
     return found
+
+
+def _if_independent(states: States, state: FailureState) -> list[str]:
+    """Return the cell with a state's probability under independent faults, if outages come from a file."""
+    if states.independent is None:
+        return []
+    return [
+        next((_probability_text(one.probability) for one in states.independent.states if one.key == state.key), MISSING)
+    ]
 
 
 def _recorded_sentences(states: States) -> list[str]:

@@ -58,7 +58,7 @@ def test_states_json_output() -> None:
         (("--years", "1e9"), "years: got 1000000000.0; must be at most "),
         (("--replications", "100000"), "replications: got 100000; must be an integer of at most 10,000"),
         (("--replications", "1"), "replications: got 1; must be at least 2"),
-        (("--set", "failures=null"), "no fault of baseline takes instances down at random"),
+        (("--set", "failures=null"), "baseline has no fault"),
         (("--variant", "other"), "other"),
     ],
 )

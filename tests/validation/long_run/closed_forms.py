@@ -46,7 +46,11 @@ def case(number: int) -> Case:
     services = f"web: {{steps: {steps}}}, " + ", ".join(f"{part}: {{io: 0.1ms}}" for part in parts)
     retry, targets = "none", ", ".join(parts)
     if structure == "parallel" and count == 2:  # the usual way to write it
-        services, retry, targets = "web: {instances: 2, io: 0.1ms}", "{attempts: 2, server: another, backoff: none}", "web-*"
+        services, retry, targets = (
+            "web: {instances: 2, io: 0.1ms}",
+            "{attempts: 2, server: another, backoff: none}",
+            "web-*",
+        )
     text = f"""
 scenario: closed-form
 run: {{duration: {rng.choice(["1min", "10min", "1h"])}, seed: {number + 1}}}

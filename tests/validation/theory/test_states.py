@@ -115,7 +115,6 @@ failures:
   host dies: {crash: app-1, mtbf: exponential(90s), mttr: exponential(10s)}
   stalls: {pause: api-1, mtbf: exponential(90s), mttr: exponential(10s)}
   limps: {slow: app-2, factor: 0.5, mtbf: exponential(90s), mttr: exponential(10s)}
-  once: {crash: app-2, at: 1s, for: 1s}
 """
     found = failure_states(load_text(text, "n.yaml"), replications=10)
     probability = {(s.up["web"], s.up["api"]): s.probability for s in found.states}
@@ -123,9 +122,7 @@ failures:
     assert set(probability) == set(expected)
     for state, true in expected.items():
         assert abs(probability[state].value - true) <= 1.8 * probability[state].half_width
-    assert len(found.notes) == 2
-    assert "“once” is not in the states: it occurs on a schedule" in found.notes[0]
-    assert "“limps” is not in the states: it does not take down a fixed set of instances" in found.notes[1]
+    assert found.notes == ("Fault “limps” is not in the states: it does not take down a fixed set of instances.",)
 
 
 def test_a_change_hands_over_within_a_state() -> None:
@@ -187,15 +184,42 @@ def test_bad_numbers_are_refused(call: object, sentence: str) -> None:
         call(group(2, 0.9))  # type: ignore[operator]
 
 
-def test_without_random_faults_there_are_no_states() -> None:
+def test_scheduled_faults_have_the_states_of_the_measured_time() -> None:
+    """Each of three servers is down for 10 of 100 days. Two are down at once on the days 15 to 25."""
     text = """
 scenario: s
-services: {api: {cpu: 1ms}}
-traffic: {users: {to: api, arrivals: poisson(5/s)}}
-failures: {dies: {crash: api, at: 1s, for: 1s}}
+run: {duration: 100d, warmup: 0s}
+services: {api: {instances: 3, cpu: 5ms}}
+traffic: {users: {to: api, arrivals: poisson(1/min)}}
+failures:
+  one: {at: 10d, for: 10d, crash: api-1}
+  two: {at: 15d, for: 10d, crash: api-2}
+  three: {at: 20d, for: 10d, crash: api-3}
 """
-    with pytest.raises(DsimError, match="no fault of baseline takes instances down at random; must have one with mtbf"):
-        failure_states(load_text(text, "f.yaml"))
+    found = failure_states(load_text(text, "f.yaml"))
+    two_up = found.at_least("api", 2)
+    assert (two_up.low, two_up.value, two_up.high) == pytest.approx([0.9] * 3)
+    assert weigh(found).availability["users"].value == pytest.approx(0.9, abs=0.01), "a third of 30 %, without retries"
+
+
+def test_the_total_has_the_outages_of_providers() -> None:
+    text = """
+scenario: s
+run: {duration: 2min}
+services:
+  web: {steps: [{call: db}, {call: payment}, {call: login}]}
+  db: {io: 5ms}
+  payment: {io: 5ms}
+  login: {io: 5ms}
+traffic: {users: {to: web, arrivals: poisson(50/s), timeout: 1s}}
+failures:
+  database: {crash: db, mtbf: 9999h, mttr: exponential(1h)}
+  providers: {errors: [payment, login], mtbf: 999h, mttr: exponential(1h)}
+"""
+    scenario = load_text(text, "f.yaml")
+    total = weigh(failure_states(scenario, years=200)).availability["users"]
+    assert total.value == pytest.approx(0.9999 * 0.999**2, abs=5e-5)
+    assert total == run_scenario(scenario)._long_run("baseline").estimate_of("availability", "users")
 
 
 def requests(mtbf: str, mttr: str, duration: str, retry: str, instances: int = 3) -> Scenario:
@@ -225,13 +249,11 @@ def test_requests_in_each_state_agree_with_a_direct_simulation() -> None:
     assert found.half_width < 0.2 * direct.half_width, "what the method is for"
 
 
-def test_states_that_pass_within_a_request_do_not_agree_and_say_so() -> None:
-    """One instance, down for 0.1 s in 1: who comes again after a second meets another state. Weighted states take the
-    second try to meet the first one's."""
+def test_states_that_pass_within_a_request_agree_too() -> None:
+    """One instance is down for 0.1 s in 1, so a retry after a second meets another state."""
     again = "{attempts: 2, backoff: {initial: 1s, jitter: none}}"
     fast = requests("exponential(0.9s)", "exponential(0.1s)", "400s", again, 1)
     direct = run_scenario(fast).estimates("baseline", "users")["availability"]
-    found = weigh(failure_states(fast))
-    assert found.availability["users"].value == pytest.approx(0.9, abs=0.01)
+    found = weigh(failure_states(fast)).availability["users"]
     assert direct.low > 0.95
-    assert any("simulate directly" in note for note in found.notes)
+    assert abs(found.value - direct.value) <= 1.5 * math.hypot(found.half_width, direct.half_width)

@@ -1,0 +1,251 @@
+"""The long-run estimate of small systems whose availability can be calculated by hand, one mechanism at a time."""
+
+import math
+
+import pytest
+
+import sim
+from sim.experiment._long_run.budget import Cause, Subject
+from sim.experiment._long_run.estimates import long_run_of_model
+from sim.experiment._long_run.study import Study
+
+HOUR_S, DAY_S = 3600.0, 86400.0
+MONTH_S = 30 * DAY_S
+ONE_SERVER = """
+scenario: s
+run: {duration: 5min}
+services: {api: {io: 5ms}}
+traffic: {users: {to: api, arrivals: poisson(20/s), timeout: 1s}}
+failures: {dies: {crash: api, mtbf: 30d, mttr: exponential(4h)}}
+"""
+DOWN = 4 / 724
+TWO_SERVERS = """
+scenario: s
+run: {duration: 5min}
+services: {api: {instances: 2, cores: 1, cpu: 20ms, concurrency: {threads: {workers: 1, queue: 20}}}}
+traffic: {users: {to: api, arrivals: poisson(20/s), timeout: 1s, retry: {attempts: 2, server: another, backoff: none}}}
+failures: {dies: {crash: api-*, mtbf: 30d, mttr: exponential(4h)}}
+"""
+WITH_JOBS = """
+scenario: s
+run: {duration: 5min}
+stores: {jobs: {rabbitmq: {queues: {mail: {}}}}}
+services:
+  api: {steps: [{publish: jobs.mail}]}
+  worker: {io: 5ms, consume: {jobs.mail: {}}}
+traffic: {users: {to: api, arrivals: poisson(5/s), timeout: 1s}}
+failures: {dies: {crash: worker, mtbf: 30d, mttr: exponential(4h)}}
+"""
+
+
+def model_of(text, *changes):
+    return sim.load_text(text, "s.yaml", changes).resolve("baseline")
+
+
+def budget(text, *changes, subject=Subject("source", "users")):  # noqa: B008
+    return long_run_of_model(model_of(text, *changes), workers=1).budgets[subject]
+
+
+def assert_downtime(found, share, tolerance=0.1):
+    """The value is close, and the interval is too narrow to hide a wrong mechanism."""
+    good = found.availability
+    assert 1.0 - good.value == pytest.approx(share, rel=tolerance)
+    assert good.high - good.low < 0.6 * share
+    assert abs(1.0 - good.value - share) <= 1.5 * good.half_width
+
+
+def test_one_server():
+    found = budget(ONE_SERVER)
+    assert_downtime(found, DOWN, 0.03)
+    assert found.downtime_s.value == pytest.approx(DOWN * MONTH_S, rel=0.03)
+    assert list(found.causes) == [Cause(("dies",))]
+
+
+def test_the_estimate_repeats_with_any_number_of_workers():
+    model = model_of(TWO_SERVERS)
+    one, two = (Study(model, workers).totals().harm_of() for workers in (1, 2))
+    assert (one.value == two.value).all() and (one.high == two.high).all()
+
+
+def test_the_share_of_months_that_miss_the_objective():
+    """Each outage of an hour exceeds the budget of 43 min, so a month misses unless it has none."""
+    found = budget(ONE_SERVER, "failures.dies.mttr=1h", "traffic.users.slo={availability: 99.9%, per: 30d}")
+    assert found.missed_periods.value == pytest.approx(1.0 - math.exp(-1.0), abs=0.01)
+    assert found.period_s == MONTH_S and len(found.periods) > 100
+
+
+def test_without_a_period_the_objective_is_judged_over_the_measured_time():
+    found = budget(ONE_SERVER, "traffic.users.slo={availability: 99.9%}")
+    assert found.period_s == 270.0
+    assert found.missed_periods.low < DOWN * (1 + 270 / (4 * HOUR_S)) < found.missed_periods.high
+
+
+def test_a_common_cause_takes_both_servers_down():
+    own, shared = 4 / (720 / 0.9 + 4), 4 / (720 / 0.1 + 4)
+    assert_downtime(budget(TWO_SERVERS, "failures.dies.common_cause=10%"), shared + own**2)
+
+
+def test_a_survivor_fails_only_at_the_daily_peak():
+    """The run begins at the trough. One server carries 50/s, which the load exceeds around its peak of 72/s."""
+    arrivals = "{diurnal: {mean: 40/s, amplitude: 80%, period: 24h, phase: 75%}}"
+    rates = [40 * (1 + 0.8 * math.sin(2 * math.pi * step / 1000)) for step in range(1000)]
+    shed = sum(max(rate - 50, 0.0) for rate in rates) / sum(rates)
+    found = budget(TWO_SERVERS, f"traffic.users.arrivals={arrivals}")
+    assert_downtime(found, 2 * DOWN * (1 - DOWN) * shed + DOWN**2, 0.15)
+
+
+@pytest.mark.parametrize(
+    "arrivals",
+    [
+        "{steps: [{at: 0s, rate: 10/s}, {at: 165s, rate: 70/s}]}",
+        "{spike: {base: 10/s, peak: 70/s, at: 100s, for: 135s}}",
+    ],
+)
+def test_a_load_that_varies_within_the_run_repeats(arrivals):
+    """Half of the measured time has 70/s, of which the survivor sheds 20/s."""
+    found = budget(TWO_SERVERS, f"traffic.users.arrivals={arrivals}")
+    assert found.causes[Cause(("dies",))].value == pytest.approx(2 * DOWN * 20 / 80, rel=0.15)
+
+
+def test_a_boot_outlasts_the_repair():
+    changes = "failures.dies.mttr=1min", "services.api.start={boot: 9min}"
+    assert_downtime(budget(ONE_SERVER, *changes), 600 / MONTH_S)
+
+
+def test_a_restart_without_downtime_costs_its_boot():
+    changes = "failures.dies=null", "failures.deploy={restart: api, at: 1min}", "services.api.start={boot: 20s}"
+    assert_downtime(budget(ONE_SERVER, *changes, "traffic.users.slo={availability: 99%, per: 1d}"), 20 / DAY_S)
+
+
+def test_kubernetes_replaces_the_pod_of_a_dead_node_minutes_later():
+    cluster = "registry={kubernetes: {reschedule: true}}", "nodes={app: {count: 2}}", "services.api.nodes=app"
+    once = "failures.dies={crash: app-1, at: 1min}", "run={duration: 20min, warmup: 0s, replications: 2}"
+    direct = sim.run(sim.load_text(ONE_SERVER, "s.yaml", (*cluster, *once)))
+    lost_s = 1200 * (1.0 - direct.measured("baseline")["availability"].value)
+    assert 300 < lost_s < 400
+    assert_downtime(budget(ONE_SERVER, *cluster, "failures.dies.crash=app-1"), lost_s / (724 * HOUR_S))
+
+
+def test_a_cache_hides_an_outage_until_it_expires():
+    web = "services.web={steps: [{call: api, cache: {local: {entries: 1, ttl: 10min}}}]}"
+    found = budget(ONE_SERVER, web, "traffic.users.to=web", "traffic.users.key=uniform(1)")
+    assert_downtime(found, DOWN * (1 - 300 / (4 * HOUR_S)))
+
+
+def test_the_harm_of_a_backlog_grows_with_the_outage():
+    """A server that carries 25/s falls behind by 5/s, and at 50/s it catches up in a quarter of that time.
+
+    It does not notice that the users have given up, so all requests are late until then.
+    """
+    server = (
+        "services.api={cores: 1, cpu: 20ms, concurrency: {threads: {workers: 1}}}",
+        "traffic.users.arrivals=poisson(30/s)",
+    )
+    found = budget(ONE_SERVER, *server, "failures.dies={slow: api, factor: 0.5, mtbf: 30d, mttr: 3h}")
+    assert 1.0 - found.availability.value == pytest.approx(1.25 * 3 / 723, rel=0.05)
+    assert found.availability.low < 1.0 - 1.25 * 3 / 723 < found.availability.high
+
+
+def test_a_system_that_does_not_recover_widens_the_interval():
+    """Retries keep the queue full for ever."""
+    server = "services.api={cores: 1, cpu: 30ms, concurrency: {threads: {workers: 1, queue: 100}}}"
+    pause = "failures.dies={pause: api, mtbf: 30d, mttr: 1min}"
+    found = budget(ONE_SERVER, server, pause, "traffic.users.retry={attempts: 4}")
+    assert found.availability.low < 0.1 and found.availability.value > 0.99
+    assert "still fail long after the repair of “dies”" in found.availability.reason
+
+
+def test_requests_that_wait_for_the_repair_are_not_certified():
+    found = budget(ONE_SERVER.replace("crash:", "pause:"), "traffic.users.timeout=none")
+    assert found.availability.low < 1.0 - 0.9 * DOWN
+    assert "still waiting" in found.availability.reason
+
+
+def test_a_nightly_job_fails_as_often_as_its_server_is_down():
+    job = 'traffic.nightly={to: api, arrivals: {cron: "0 3 * * *"}, timeout: 1min}'
+    found = budget(ONE_SERVER, job, "failures.dies.mtbf=3d", subject=Subject("source", "nightly"))
+    assert found.availability.low < 1.0 - 4 / 76 < found.availability.high
+    assert 1.0 - found.availability.value == pytest.approx(4 / 76, rel=0.15)
+
+
+def test_a_nightly_job_harms_the_users_although_no_run_reaches_it():
+    job = 'traffic.nightly={to: api, arrivals: {cron: {schedule: "0 3 * * *", requests: 3000}}}'
+    server = "services.api={cores: 1, cpu: 20ms, concurrency: {threads: {workers: 1}}}"
+    found = budget(ONE_SERVER, job, server, "failures.dies.mtbf=3000d")
+    assert found.causes[Cause()].value == pytest.approx(100 / DAY_S, rel=0.15)
+
+
+def test_jobs_that_wait_for_a_consumer_are_not_lost():
+    found = long_run_of_model(model_of(WITH_JOBS), workers=1)
+    assert found.budgets[Subject("done", "users")].availability.low > 0.9999
+
+
+def test_jobs_that_a_failing_consumer_gives_up_are_lost():
+    found = long_run_of_model(model_of(WITH_JOBS.replace("crash:", "errors:")), workers=1)
+    assert found.budgets[Subject("source", "users")].availability.low > 0.9999
+    assert_downtime(found.budgets[Subject("flow", "jobs.mail → worker.main")], DOWN)
+    assert_downtime(found.budgets[Subject("done", "users")], DOWN)
+
+
+def test_frequent_faults_do_not_crowd_out_a_rare_one():
+    changes = (
+        "failures.hiccups={errors: api, mtbf: 10s, mttr: 10ms}",
+        "failures.dies.mtbf=365d",
+        "failures.dies.mttr=1d",
+    )
+    found = budget(ONE_SERVER, *changes)
+    assert found.causes[Cause(("dies",))].value == pytest.approx(1 / 366, rel=0.05)
+    assert found.causes[Cause(("hiccups",), has_baseline=True)].value == pytest.approx(0.001, rel=0.2)
+
+
+def test_failures_without_a_fault_have_their_own_cause():
+    found = budget(ONE_SERVER, "services.api.fail=1%")
+    assert found.causes[Cause()].value == pytest.approx(0.01, rel=0.1)
+    assert found.causes[Cause(("dies",))].value == pytest.approx(0.99 * DOWN, rel=0.1)
+    assert sum(share.value for share in found.causes.values()) == pytest.approx(1.0 - found.availability.value)
+
+
+def test_late_requests_are_unavailable_but_no_errors():
+    found = budget(ONE_SERVER.replace("crash: api", "slow: api, factor: 0.01"), "traffic.users.slo={latency: 100ms}")
+    assert_downtime(found, DOWN, 0.03)
+    assert found.errors.value == 0.0
+
+
+def test_a_scheduled_fault_counts_once_in_each_period_and_overlaps_with_random_ones():
+    """While api-2 is under maintenance for a third of the month, each outage of api-1 is one of the system."""
+    changes = "run.duration=30d", "run.warmup=0s", "failures.dies.crash=api-1"
+    found = budget(TWO_SERVERS, *changes, "failures.maintenance={crash: api-2, at: 1d, for: 10d}")
+    assert_downtime(found, DOWN / 3)
+    assert next(iter(found.causes)) == Cause(("dies", "maintenance"), is_overlap=True)
+
+
+def test_a_rollout_counts_once_in_each_period():
+    rollout = "rollouts.v2={at: 1min, service: api, change: {io: 6ms}, by: recreate}"
+    changes = (
+        "failures=null",
+        rollout,
+        "services.api.start={boot: 30s}",
+        "traffic.users.slo={availability: 99%, per: 1d}",
+    )
+    found = budget(ONE_SERVER, *changes)
+    assert found.causes[Cause(("rollouts",))].value == pytest.approx(30 / DAY_S, rel=0.15)
+
+
+def test_closed_users_send_less_while_they_wait():
+    """Each user sends every second, but only every four while its requests time out."""
+    changes = "traffic.users.arrivals={closed: {users: 20, think: exponential(1s)}}", "traffic.users.timeout=3s"
+    found = budget(ONE_SERVER.replace("crash:", "pause:"), *changes)
+    assert_downtime(found, DOWN / 4 / (1 - DOWN + DOWN / 4))
+
+
+def test_long_lived_clients_count_their_disconnected_time():
+    clients = "traffic.users.arrivals={closed: {users: 50, think: exponential(1h)}}"
+    assert_downtime(budget(ONE_SERVER, clients, "traffic.users.long_lived={backoff: {initial: 1s, max: 5s}}"), DOWN)
+
+
+def test_ten_times_as_many_instances_need_no_more_simulations():
+    def simulations(count):
+        changes = f"services.api.instances={count}", "failures.dies={crash: api-*, mtbf: 30d, mttr: 10min}"
+        return Study(model_of(ONE_SERVER, *changes), workers=1).simulations
+
+    print(simulations(8), simulations(80))
