@@ -95,7 +95,7 @@ kernel: compile-core compile-hooks
 compile-core compile-hooks: compile-%: $(VENV)/.installed-run
 	$(BIN)/python -m tests.compile_all $*
 
-VERIFY_theory := $(addprefix tests/validation/,theory links papers worked_examples real effects protocols)
+VERIFY_theory := $(addprefix tests/validation/,theory links papers worked_examples real effects protocols) tests/validation/long_run
 VERIFY_reference := tests/validation/reference
 VERIFY_swarm := tests/validation/swarm tests/validation/pairs tests/validation/neutral tests/validation/views
 VERIFY_examples := tests/validation/gallery

@@ -11,7 +11,7 @@ from sim.experiment._long_run.budget import LongRun
 from sim.experiment._running.fingerprint import code_digest, model_digest
 from sim.experiment._running.jobs import Workers
 from sim.experiment._running.user_code import code_used_by, code_version
-from sim.model import Model
+from sim.model import Model, Once
 
 MOST_REMEMBERED = 64
 _remembered: dict[str, LongRun] = {}
@@ -50,7 +50,8 @@ class LongRuns:
         """Return whether a variant has an estimate, or would get one. This simulates no requests."""
         if variant in self.known or (model := self.models.get(variant)) is None:
             return self.known.get(variant) is not None
-        if model.faults or model.long_run == "always" or any(part.is_disturbance for part in model.components):
+        is_random = not all(isinstance(fault.when, Once) for fault in model.faults)
+        if is_random or model.long_run == "always" or any(source.slo_period_s for source in model.sources):
             from sim.experiment._long_run.need import needs_long_run  # most scenarios need none of these modules
 
             if needs_long_run(model, runs):

@@ -25,6 +25,8 @@ from sim.model import Once, Recorded
 
 UNSEEN = -math.log(1.0 - CONFIDENCE)
 """The expected number of events that may hide behind none: the rule of three."""
+BORROWED = slice(STEADY, AROUND + 1)
+"""The parts that depend on the active faults, and not on the change that has led to them."""
 NORMAL_FACTOR = 1.96
 EXTRAPOLATION_ERROR = 0.5
 """Harm that is extrapolated to longer outages may be larger by this share, and may also not occur at all."""
@@ -112,9 +114,9 @@ class Totals:
         """With `is_exact`, the timeline is the whole subject, and adds no error."""
         self.strata, self.plan, self._is_exact = strata, plan, is_exact
         self.shares = strata.shares()
-        self.donors = donors = _steady_donors(strata.all)
+        self.donors = donors = _donors(strata.all)
         pooled_shares = self.shares.copy()
-        np.add.at(pooled_shares[:, STEADY], list(donors.values()), self.shares[list(donors), STEADY])
+        np.add.at(pooled_shares[:, BORROWED], list(donors.values()), self.shares[list(donors), BORROWED])
 
         rates = np.full((*self.shares.shape, LATENCY), np.nan)
         self.errors = np.zeros((3, len(strata.all), len(plan.subjects), 2))
@@ -125,7 +127,7 @@ class Totals:
                 if stratum not in known or known[stratum][0] != version:
                     known[stratum] = version, tally(stratum, pooled_shares[number], plan)
                 rates[number], self.errors[:, number] = known[stratum][1].rates, known[stratum][1][1:]
-        rates[list(donors), STEADY] = rates[list(donors.values()), STEADY]
+        rates[list(donors), BORROWED] = rates[list(donors.values()), BORROWED]
 
         self.unsimulated = np.where(np.isnan(rates[..., OFFERED]), np.abs(self.shares), 0.0).sum(axis=1)
         self.calm = np.where(np.isnan(rates[0, CHANGE]), [1.0, 0.0, 0.0], rates[0, CHANGE])
@@ -239,12 +241,12 @@ class Harm:
         return np.asarray(np.maximum(self.value - np.hypot(self.below, self.of_record) - self.doubt_below, 0.0))
 
 
-def _steady_donors(strata: Sequence[Stratum]) -> dict[int, int]:
-    """Return for long strata without a sample the position of a simulated one that has the same active faults."""
+def _donors(strata: Sequence[Stratum]) -> dict[int, int]:
+    """Return for strata without a sample the position of a simulated one with the same active faults and length."""
     states = {
-        number: int(one.members.state[0])
+        number: (one.kind == "long", int(one.members.state[0]))
         for number, one in enumerate(strata)
-        if one.kind == "long" and one.members and not one.is_pool
+        if one.members and not one.is_pool
     }
     donors = {state: number for number, state in reversed(states.items()) if strata[number].samples}
     return {number: donors[state] for number, state in states.items() if state in donors and not strata[number].samples}

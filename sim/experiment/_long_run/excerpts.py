@@ -10,13 +10,11 @@ import numpy as np
 
 from sim.engine.fault_free import without_disturbances
 from sim.experiment._long_run.load import Loads
+from sim.experiment._long_run.reaction import SHORTEST_PHASE_S, SLOW_REACTION_S
 from sim.experiment._long_run.segments import Lengths, Segments
 from sim.experiment._long_run.timeline import Spans, Timeline, Track
 from sim.model import Fault, Model, Once
 
-PHASE_S = 30.0
-"""Successive excerpts begin at different times within this period, so that their faults meet the periodic probes and
-heartbeats in different phases."""
 GOLDEN_RATIO = (math.sqrt(5.0) - 1.0) / 2.0
 """Its multiples, modulo 1, cover the unit interval evenly however many of them are taken."""
 SEED_STEP, SEEDS = 7919, 2**31
@@ -87,7 +85,9 @@ class Excerpts:
             own[:, 0] = np.maximum(own[:, 0], np.minimum(own[:, 1], 0.0) - lengths.settle_s)
             spans_s.append(own - skipped_s * (own >= end_s - start_s))
         first_s = min(-lengths.patience_s, *(own[0, 0] for own in spans_s if len(own)))
-        phase_s = PHASE_S * (number * GOLDEN_RATIO % 1.0) if self.model.components else 0.0
+        # Successive excerpts meet the periodic probes and the expiries of caches in different phases.
+        phases_s = lengths.settle_s / 2.0 if lengths.settle_s > SLOW_REACTION_S else SHORTEST_PHASE_S
+        phase_s = phases_s * (number * GOLDEN_RATIO % 1.0)
         onset_s = self.warmup_s + phase_s - first_s
         shifted = Timeline(timeline.tracks, [own + onset_s for own in spans_s])
         origin_s, clock_s, duration_s = start_s - onset_s, load_at_s - onset_s, onset_s + (last_s - start_s) - skipped_s

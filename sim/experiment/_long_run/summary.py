@@ -67,7 +67,7 @@ def _estimate(harm: Harm, subject: int, column: int) -> Estimate:
 def _cause_weights(totals: Totals) -> dict[Cause, np.ndarray]:
     """Return the share of each stratum's harm that belongs to each cause; shape (strata, subjects).
 
-    A stratum has one cause, unless it is a pool or has only borrowed a steady rate.
+    A stratum has one cause, unless it is a pool or has only borrowed the rates of another.
     """
     found: dict[Cause, np.ndarray] = {}
     for number, stratum in enumerate(totals.strata.all):

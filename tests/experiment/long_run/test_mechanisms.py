@@ -244,8 +244,12 @@ def test_long_lived_clients_count_their_disconnected_time():
 
 
 def test_ten_times_as_many_instances_need_no_more_simulations():
-    def simulations(count):
-        changes = f"services.api.instances={count}", "failures.dies={crash: api-*, mtbf: 30d, mttr: 10min}"
-        return Study(model_of(ONE_SERVER, *changes), workers=1).simulations
+    """The service has as many outages as before. With ten times as many, their overlaps would have to be simulated."""
 
-    print(simulations(8), simulations(80))
+    def simulations(count):
+        pods = f"services.api.instances={count}", f"failures.dies={{crash: api-*, mtbf: {count}d, mttr: 30s}}"
+        provider = "services.bank={io: 1ms}", "services.api.cpu=null", "services.api.steps=[{call: bank}]"
+        outage = "failures.bank={errors: bank, mtbf: 30d, mttr: 43min}"
+        return Study(model_of(TWO_SERVERS, *pods, *provider, outage), workers=1).simulations
+
+    assert simulations(80) <= simulations(8)

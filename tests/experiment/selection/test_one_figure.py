@@ -76,7 +76,7 @@ def value(results: sim.Results, measure: str, **keywords: object) -> float:
 
 
 def test_a_closed_loop_with_random_crashes_has_one_error_rate() -> None:
-    results = run(CRASHES, "run.long_run=none")  # so that the scorecard has the figure of the runs
+    results = run(CRASHES)
     today, scopes = results.select(variant="today"), [one.scope("source", "users") for one in results.of("today")]
     share = sum(one.unsuccessful_count for one in scopes) / sum(one.cohort.offered for one in scopes)
     assert abs(today.table("errors", each=True).value.mean() - share) > 0.1  # the runs differ in size

@@ -1,8 +1,9 @@
 """Series, parallel and k-of-n systems of independent components, whose availability has a closed form.
 
 A component is up for the share mtbf / (mtbf + mttr) of the time, whatever the distributions (Barlow & Proschan,
-Statistical Theory of Reliability and Life Testing, 1975, section 7.1). `python -m tests.validation.long_run.closed_forms
-FIRST STOP` prints the cases with these numbers.
+Statistical Theory of Reliability and Life Testing, 1975, section 7.1).
+
+`python -m tests.validation.long_run.closed_forms FIRST STOP` prints the cases with these numbers.
 """
 
 import math

@@ -13,9 +13,9 @@ import sim
 from sim.experiment._long_run.budget import Subject
 from sim.experiment._long_run.study import Study
 from sim.experiment._long_run.summary import summarize
-from sim.systems.registries import REGISTRIES
 
 HOURS = 8
+REGISTRY_KINDS = ("consul", "dns", "etcd", "eureka", "go_micro", "kubernetes", "redis", "static")
 FAULTS = {
     "crash": {"crash": ["app-1", "app-2", "app-3"]},
     "outage": {"outage": [{"zone": "b"}, {"zone": "c"}]},
@@ -85,7 +85,7 @@ def system(number: int) -> dict:
         "run": {"duration": f"{HOURS}h", "warmup": "20s", "replications": 1, "sampling": "none", "seed": number + 1},
         "nodes": {"edge": {"zones": ["a"]}, "app": {"count": 3, "zones": ["a", "b", "c"], "cores": 1}},
         "network": {"across_zones": {"latency": "1ms"}},
-        "registry": list(REGISTRIES)[number % len(REGISTRIES)],
+        "registry": REGISTRY_KINDS[number % len(REGISTRY_KINDS)],
         "services": {"web": web, "api": api},
         "traffic": {"users": users},
         "failures": failures,

@@ -31,6 +31,7 @@ State = Literal["better", "worse", "same", "open", "not counted"]
 
 SURVIVORS, FAULT = "more items fail in the faster variant", "a side effect of the fault"
 OTHER_WORK = "the variants do different work"
+FEW_FAULTS = "the runs see too few faults"
 NEUTRAL = "neither direction is better"
 FAILURE_NOUNS = {"availability": "failures", "answered_share": "failures"}
 """What the bound of a success share is said to be about."""
@@ -144,6 +145,8 @@ def judge_rows(
 
 
 def _state(row: Row, evidence: Evidence, is_large: bool, remark: str) -> State:
+    if remark == FEW_FAULTS:
+        return "not counted"
     if evidence.verdict == "equal":
         return "same"
     if evidence.verdict == "differs":
@@ -194,6 +197,8 @@ def _rank(row: Row) -> tuple[float, int, bool, bool, float]:
 
 def _reason_not_to_count(row: Row, fault_gain: Direction | None) -> str:
     """Return why a difference says nothing about the designs, or ""."""
+    if row.has_long_run:
+        return FEW_FAULTS
     if row.is_other_work:
         return OTHER_WORK
     if row.before.is_neutral:

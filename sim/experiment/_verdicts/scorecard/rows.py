@@ -36,6 +36,8 @@ class Row(NamedTuple):
     """The position of the scenario's first question about this row, or None."""
     is_other_work: bool = False
     """Whether the two figures describe different work, so that their difference says nothing about the designs."""
+    has_long_run: bool = False
+    """Whether another row compares the same share over months of faults."""
 
     @property
     def identity(self) -> Hashable:
@@ -51,7 +53,7 @@ def scorecard_rows(work: SharedWork) -> list[Row]:
         if _is_comparable(row):
             rows.setdefault(row.identity, row)
     found = [_with_question(row, before.questions or after.questions) for row in rows.values()]
-    found = [_in_long_run(_with_other_work(row, work)) for row in found]
+    found = [one for row in found for one in _with_long_run(_with_other_work(row, work))]
     if before.has_stopped or after.has_stopped:  # the runs cover different times, but harm that occurred is a fact
         return [
             row for row in found if row.before.topic == "runs" or (row.before.topic == "data" and _is_one_sided(row))
@@ -60,18 +62,21 @@ def scorecard_rows(work: SharedWork) -> list[Row]:
     return [row for row in found if not (has_prices and _is_priced_resource(row))]
 
 
-def _in_long_run(row: Row) -> Row:
-    """Return the row of a share of successes over months of faults, if either variant has that estimate. The other
-    variant's runs then see enough of its faults. The share in the runs becomes a detail."""
+def _with_long_run(row: Row) -> list[Row]:
+    """Return a row and, if either variant has its share over months of faults, the row that is counted in its place.
+
+    The runs of a variant without such an estimate see enough of its faults.
+    """
     if row.before.long_run is None and row.after.long_run is None:
-        return row
+        return [row]
 
     def over_months(reading: Reading) -> Reading:
         estimate = reading.long_run or reading.estimate
         metric, label = LONG_RUN + reading.metric, f"long-run {reading.label}"
         return replace(reading, metric=metric, label=label, value=estimate.value, estimate=estimate, is_long_run=True)
 
-    return row._replace(before=over_months(row.before), after=over_months(row.after))
+    long_run = row._replace(before=over_months(row.before), after=over_months(row.after))
+    return [long_run, row._replace(question=None, has_long_run=True)]
 
 
 def detail_rows(work: SharedWork, scored: Sequence[Row]) -> list[Row]:

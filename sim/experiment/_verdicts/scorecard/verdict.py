@@ -14,7 +14,7 @@ from sim.engine.measures._names import SUCCESSES
 from sim.engine.measures.measure import MARGIN
 from sim.engine.observed._subjects import Flow
 from sim.experiment._metrics.replications import Replications
-from sim.experiment._verdicts.scorecard.cells import NEUTRAL, Cell, gain_from_faults, judge_rows
+from sim.experiment._verdicts.scorecard.cells import FEW_FAULTS, NEUTRAL, Cell, gain_from_faults, judge_rows
 from sim.experiment._verdicts.scorecard.evidence import FLOORS, Direction
 from sim.experiment._verdicts.scorecard.readings import VariantReadings, read_variant
 from sim.experiment._verdicts.scorecard.rows import LONG_RUN, detail_rows, scorecard_rows
@@ -179,7 +179,7 @@ def _is_about_failures(cell: Cell) -> bool:
 
 def _failure_cells(cells: Sequence[Cell]) -> list[Cell]:
     """Return each flow's success rate. A flow without late requests has only its availability, which is the same."""
-    whole = [cell for cell in cells if cell.span is None]
+    whole = [cell for cell in cells if cell.span is None and cell.remark != FEW_FAULTS]
     by_flow = {cell.flow: cell for metric in ("availability", SUCCESSES) for cell in whole if cell.metric == metric}
     return list(by_flow.values())
 

@@ -1,0 +1,46 @@
+"""The long-run method against closed forms, and against full simulations of the same timelines."""
+
+import pytest
+
+from sim.systems.failures import FAULT_FORMS
+from sim.systems.registries import REGISTRIES
+from tests.validation.long_run import closed_forms, systems
+
+CASES, SYSTEMS = range(2000, 2200), range(30)
+LEAST_DOWNTIME = 1e-6
+
+
+def test_of_200_closed_forms_the_interval_covers_180_and_is_narrow():
+    cases = list(map(closed_forms.case, CASES))
+    found = [(case, closed_forms.claimed_errors(case)) for case in cases]
+    assert sum(errors.low <= case.unavailability <= errors.high for case, errors in found) >= 180
+    notable = [(case, errors) for case, errors in found if case.unavailability > LEAST_DOWNTIME]
+    assert len(notable) > 150
+    assert [case.name for case, errors in notable if errors.half_width > case.unavailability / 4] == []
+
+
+def test_of_30_systems_27_are_within_15_percent_of_a_full_simulation():
+    outcomes = list(map(systems.both_methods, SYSTEMS))
+    assert all(outcome.full > 0.0 for outcome in outcomes)
+    assert sum(outcome.estimate == pytest.approx(outcome.full, rel=0.15) for outcome in outcomes) >= 27
+
+
+def test_the_systems_have_every_kind_of_fault_and_registry():
+    trees = list(map(systems.system, SYSTEMS))
+    built_in = {kind for kind, form in FAULT_FORMS.items() if form.__module__.startswith("sim.")}
+    assert {kind for tree in trees for kind in tree["failures"]} == built_in
+    assert {tree["registry"] for tree in trees} == set(systems.REGISTRY_KINDS)
+    assert set(systems.REGISTRY_KINDS) == {name for name, kind in REGISTRIES.items() if kind.__module__[:4] == "sim."}
+
+
+@pytest.mark.parametrize("number", [0, 1, 3, 5, 6])
+def test_a_closed_form(number):
+    case = closed_forms.case(number)
+    errors = closed_forms.claimed_errors(case)
+    assert abs(errors.value - case.unavailability) <= 1.5 * errors.half_width < 0.4 * case.unavailability
+
+
+@pytest.mark.parametrize("number", [1, 7])
+def test_a_system(number):
+    outcome = systems.both_methods(number)
+    assert outcome.estimate == pytest.approx(outcome.full, rel=0.15)
