@@ -4,7 +4,7 @@
 
 OLD is the folder of a checkout, or a commit of this repository. Each version runs in its own process with its own run
 store. The versions take turns, and the times are medians of CPU time. `day` takes the older version about 10 minutes
-per replication, so it runs only if it is named. So do `demo` and `deploy`, which time whole commands with their reruns.
+per replication, so it runs only if it is named. So do `demo`, `deploy` and `month`, which time whole commands.
 """
 
 from __future__ import annotations
@@ -68,10 +68,14 @@ CASES = {
     "small": Case(f"10,000 requests, {STORED_RUNS:,} stored runs", SMALL, rounds=9, repeats=20),
     "day": Case("24 hours", TICKETS, {"run.duration": "24h", "traffic.fans.arrivals": BLACK_FRIDAY}, rounds=1),
 }
+MONTH = str(HERE / "scenarios" / "parcel-month.yaml")
 COMMANDS = {
-    "demo": ["compare", "quickstart", "--out", "demo"],
-    "deploy": ["compare", str(HERE / "scenarios" / "saas-deploy.yaml")],
+    "demo": ["compare", "quickstart", "--out", "demo", "--workers", "1"],
+    "deploy": ["compare", str(HERE / "scenarios" / "saas-deploy.yaml"), "--workers", "1"],
+    "month": ["run", MONTH, "--workers", "1"],
 }
+OLD_COMMANDS = {"month": ["states", MONTH, "--requests"]}
+"""The commands with which 0.7.0 and earlier answer the same question."""
 COMMAND_ROUNDS = 3
 
 
@@ -148,15 +152,14 @@ def command_cpu_s(checkout: Path, arguments: list[str]) -> float:
     variables = os.environ | {"PYTHONPATH": str(checkout), "DSIM_STORE": "off"}
     before = os.times()
     with TemporaryDirectory() as folder:
-        subprocess.run(
-            [*start, *arguments, "--workers", "1"], cwd=folder, env=variables, capture_output=True, check=True
-        )
+        subprocess.run([*start, *arguments], cwd=folder, env=variables, capture_output=True, check=True)
     after = os.times()
     return after.children_user + after.children_system - before.children_user - before.children_system
 
 
 def compare_commands(name: str, checkouts: tuple[Path, Path]) -> None:
-    rounds = [[command_cpu_s(checkout, COMMANDS[name]) for checkout in checkouts] for _ in range(COMMAND_ROUNDS)]
+    commands = OLD_COMMANDS.get(name, COMMANDS[name]), COMMANDS[name]
+    rounds = [list(map(command_cpu_s, checkouts, commands)) for _ in range(COMMAND_ROUNDS)]
     old_s, new_s = (median(times_s) for times_s in zip(*rounds, strict=True))
     print(f"| {name} | {old_s:.3g} s | {new_s:.3g} s | {old_s / new_s:.2f} | |", flush=True)
 

@@ -55,8 +55,9 @@ class _Headers:
         budget = row.budgets[variant]
         texts = {AVAILABILITY: format_estimate(budget.availability, "share"), OBJECTIVE: "", self.missed: ""}
         if budget.objective is not None and row.role != "part":
-            texts[OBJECTIVE] = f"{objective_text(budget.objective)} {objective_status(budget)}"
-            missed = budget.missed_periods.value
+            status, missed = objective_status(budget), budget.missed_periods.value
+            on_average = " on average" if status == "holds" and missed > 0.0 else ""
+            texts[OBJECTIVE] = f"{objective_text(budget.objective)} {status}{on_average}"
             period = f" of {period_text(budget.period_s)}" if len(self._periods) > 1 else ""
             texts[self.missed] = MISSING if math.isnan(missed) else format_quantity(missed, "share", 2) + period
         per = "" if self._has_one_downtime_period else f" per {period_text(budget.downtime_period_s)}"

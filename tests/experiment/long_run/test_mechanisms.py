@@ -1,6 +1,7 @@
 """The long-run estimate of small systems whose availability can be calculated by hand, one mechanism at a time."""
 
 import math
+from pathlib import Path
 
 import pytest
 
@@ -253,3 +254,12 @@ def test_ten_times_as_many_instances_need_no_more_simulations():
         return Study(model_of(TWO_SERVERS, *pods, *provider, outage), workers=1).simulations
 
     assert simulations(80) <= simulations(8)
+
+
+def test_a_whole_system_agrees_with_the_calculation_by_hand():
+    """A booking from the west needs the carrier, the link between the regions and the database."""
+    scenario = sim.load(Path(__file__).parents[3] / "benchmarks" / "scenarios" / "parcel-month.yaml")
+    found = long_run_of_model(scenario.resolve("baseline"), workers=1).budgets[Subject("source", "book_west")]
+    minutes = {str(cause): found.as_downtime_s(share).value / 60 for cause, share in found.causes.items()}
+    assert found.availability.value == pytest.approx(0.9988, abs=1e-4)
+    assert (minutes["the carrier is out"], minutes["the link fails"]) == pytest.approx((43, 10), rel=0.1)
