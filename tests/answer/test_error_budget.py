@@ -39,7 +39,9 @@ def words(shown: object) -> str:
 
 def test_one_variant_has_its_budget_before_the_figures_of_its_runs() -> None:
     text = words(shop().only("two"))
-    assert re.search(r"users 99\.9\d+ ±[\d.]+ % 99\.9 % holds on average [\d.]+ % 1\d min in total 1\d min psp is out", text)
+    assert re.search(
+        r"users 99\.9\d+ ±[\d.]+ % 99\.9 % holds on average [\d.]+ % 1\d min in total 1\d min psp is out", text
+    )
     assert text.index("Error budget") < text.index("years of faults") < text.index("In the simulated runs")
     assert "never occurred" not in text and "Outcome" not in text
 

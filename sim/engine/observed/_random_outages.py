@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-UNSEEN_OUTAGES = 3.0
-"""The expected number of outages that can hide behind none, with 95 % confidence: the rule of three."""
+UNSEEN_EVENTS = 3.0
+"""The expected number of events that can hide behind none, with 95 % confidence: the rule of three."""
 
 
 class RandomOutages(NamedTuple):
@@ -21,7 +21,7 @@ def unseen_share(outages: Iterable[RandomOutages], measured_s: float) -> float:
 
     Requests fail together, so the trials of an availability are its outages. More requests add no evidence.
     """
-    share, left = 0.0, UNSEEN_OUTAGES
+    share, left = 0.0, UNSEEN_EVENTS
     for per_s, mean_s in sorted(outages, key=lambda one: -one.mean_s) if measured_s > 0.0 else ():
         count = min(per_s * measured_s, left)
         share, left = share + count * mean_s / measured_s, left - count

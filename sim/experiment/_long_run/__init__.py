@@ -9,6 +9,7 @@ knows a kind of fault. docs/reference/availability.md describes the method and i
 - `estimates`: The results of an experiment's variants, each computed when it is first needed.
 - `need`: Decide whether the runs of an experiment see enough of the faults.
 - `study`: Simulate the stratum that narrows the interval most, until it is narrow enough.
+- `effort`: How much work a study may take, and how narrow its intervals should become.
 - `timeline`: The occurrences of faults and rare jobs over a long time.
 - `instance_counts`: The number of running instances of each service along a timeline.
 - `load`: The load curve of each traffic class, continued beyond the run.
@@ -20,7 +21,8 @@ knows a kind of fault. docs/reference/availability.md describes the method and i
 - `subjects`: The traffic classes and flows whose availability is estimated, and their counts in a run.
 - `counts`: The items of each subject in the periods of a simulated excerpt.
 - `sampler`: Simulate excerpts, and follow up those that do not settle.
-- `estimator`: The estimate of each stratum, and their sum with its interval.
+- `tallies`: Estimate the failure rates of one stratum from its samples.
+- `estimator`: Add up the strata, with the interval of the sum.
 - `periods`: The availability of single periods, such as months.
 - `summary`: Turn a finished study into error budgets.
 """

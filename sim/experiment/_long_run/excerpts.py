@@ -10,7 +10,7 @@ import numpy as np
 
 from sim.engine.fault_free import without_disturbances
 from sim.experiment._long_run.load import Loads
-from sim.experiment._long_run.reaction import SHORTEST_PHASE_S, SLOW_REACTION_S
+from sim.experiment._long_run.reaction import SHORTEST_PHASE_S, SLOW_REACTION_S, Reaction
 from sim.experiment._long_run.segments import Lengths, Segments
 from sim.experiment._long_run.timeline import Spans, Timeline, Track
 from sim.model import Fault, Model, Once
@@ -45,8 +45,9 @@ class Excerpt:
 class Excerpts:
     """Builds the excerpts of one model. The faults of `background` are not on the timeline, and occur in every one."""
 
-    def __init__(self, model: Model, loads: Loads, background: Sequence[Track], warmup_s: float) -> None:
-        self.model, self.loads, self.background, self.warmup_s = model, loads, background, warmup_s
+    def __init__(self, model: Model, loads: Loads, background: Sequence[Track], reaction: Reaction) -> None:
+        self.model, self.loads, self.background = model, loads, background
+        self.warmup_s, self._run_up_s = reaction.warmup_s, reaction.run_up_s
         normal = without_disturbances(model)
         self._healthy = replace(normal, faults=tuple(self._kept(normal.faults)), chaos=None)
 
@@ -122,7 +123,7 @@ class Excerpts:
         sources = []
         for source in self.model.sources:
             if curve := self.loads.curves.get(source.name):
-                arrivals = curve.starting_at(origin_s if curve.has_rare_rounds else clock_s, duration_s)
+                arrivals = curve.starting_at(origin_s if curve.has_rare_rounds else clock_s, duration_s, self._run_up_s)
                 source = replace(source, arrivals=arrivals)
             sources.append(source)
         run = replace(

@@ -20,6 +20,7 @@ from sim.model import RunPlan
 
 GRID_POINTS = 288
 """A smooth curve is approximated by this many steps in each cycle."""
+RUN_UP_STEPS, LEAST_FIRST_SHARE = 60, 0.02
 RARE_ROUNDS_S = 600.0
 """A job that starts less often than this would miss most excerpts, so its rounds are put on the timeline."""
 ROUND_S = 1e-3
@@ -66,11 +67,14 @@ class LoadCurve:
     def _within_cycle(self, times_s: np.ndarray | float) -> np.ndarray:
         return np.asarray(self.times_s[0] + np.mod(times_s - self.times_s[0], self.cycle_s))
 
-    def starting_at(self, clock_s: float, duration_s: float) -> Arrivals:
-        """Return the arrivals of a run of this duration whose time 0 is `clock_s`."""
+    def starting_at(self, clock_s: float, duration_s: float, run_up_s: float = 0.0) -> Arrivals:
+        """Return the arrivals of a run of this duration whose time 0 is `clock_s`.
+
+        In the first `run_up_s`, a rate rises gradually from that with which the scenario begins.
+        """
         arrivals, clock_s = self.arrivals, float(self._within_cycle(clock_s))
         match arrivals:
-            case Diurnal():
+            case Diurnal() if not run_up_s:
                 return replace(arrivals, phase=(arrivals.phase + clock_s / self.cycle_s) % 1.0)
             case Cron():
                 return replace(arrivals, clock_s=(arrivals.clock_s + clock_s) % self.cycle_s)
@@ -81,7 +85,15 @@ class LoadCurve:
         starts_s, steps = self._repeated(self.times_s[:-1], clock_s, duration_s)
         rates_per_s = np.diff(self.totals) / np.diff(self.times_s)
         first = int(starts_s.searchsorted(0.0, side="right")) - 1
-        return RateTable(np.maximum(starts_s[first:], 0.0), rates_per_s[steps[first:]])
+        starts_s, rates_per_s = np.maximum(starts_s[first:], 0.0), rates_per_s[steps[first:]]
+        if not run_up_s or not rates_per_s.any():
+            return RateTable(starts_s, rates_per_s)
+        # An autoscaler can follow a constant growth factor, but not the start of a straight line.
+        peak_per_s = rates_per_s[starts_s <= run_up_s].max()
+        first_share = np.clip(arrivals.mean_rate(1.0) / (peak_per_s or 1.0), LEAST_FIRST_SHARE, 1.0)
+        times_s = np.unique(np.append(starts_s, np.linspace(0.0, run_up_s, RUN_UP_STEPS + 1)))
+        limits_per_s = np.where(times_s < run_up_s, peak_per_s * first_share ** (1.0 - times_s / run_up_s), np.inf)
+        return RateTable(times_s, np.minimum(rates_per_s[starts_s.searchsorted(times_s, "right") - 1], limits_per_s))
 
     def _repeated(self, times_s: np.ndarray, clock_s: float, duration_s: float) -> tuple[np.ndarray, np.ndarray]:
         """Return the times of one cycle as they recur in a run, some before its start, and the index of each."""

@@ -6,19 +6,20 @@ Costs are in units of work (`run_work`), so that the result is the same on every
 from __future__ import annotations
 
 import math
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 import numpy as np
 
+from sim.core._spans import merged_spans
 from sim.engine.observed.run import Run
-from sim.experiment._long_run.excerpts import Excerpt, Excerpts
+from sim.experiment._long_run.excerpts import Excerpts
 from sim.experiment._long_run.load import GRID_POINTS, Loads, load_curve
 from sim.experiment._long_run.reaction import SHORTEST_PHASE_S, Reaction
 from sim.experiment._long_run.segments import Lengths
 from sim.experiment._long_run.subjects import Subjects
-from sim.experiment._long_run.timeline import Roles, Timeline, Track, fault_tracks, schedule_cycle_s, union_of_spans
+from sim.experiment._long_run.timeline import Roles, Timeline, Track, fault_tracks, schedule_cycle_s
 from sim.experiment._running.work import run_work
 from sim.model import Model
 
@@ -79,8 +80,8 @@ def make_plan(model: Model, simulate: Simulate) -> Plan:
     curves = {one.name: load_curve(one.arrivals, model.run, schedule_cycle_s(model)) for one in model.sources}
     loads = Loads({name: curve for name, curve in curves.items() if curve})
     background = _background(tracks)
-    reaction = Reaction(model)
-    excerpts = Excerpts(model, loads, background, reaction.warmup_s)
+    reaction = Reaction(model, load_varies=loads.varies)
+    excerpts = Excerpts(model, loads, background, reaction)
 
     pilot = excerpts.window(_NO_TIMELINE, _peak_s(loads), PILOT_S, 0.0, 0)
     (run,) = simulate([pilot.model])
@@ -95,10 +96,10 @@ def make_plan(model: Model, simulate: Simulate) -> Plan:
 
 
 def _background(tracks: Sequence[Track]) -> list[Track]:
-    rates_per_s = Counter[str]()
+    rates_per_s: dict[str, float] = defaultdict(float)
     for track in tracks:
         assert track.fault is not None
-        rates_per_s[track.fault.cause] += track.rate_per_s  # type: ignore[assignment]  # it also adds floats
+        rates_per_s[track.fault.cause] += track.rate_per_s
     rarest_per_s = min(filter(None, rates_per_s.values()), default=0.0)
     least_per_s = max(BACKGROUND_RATIO * rarest_per_s, BACKGROUND_RATE_PER_S)
     return [track for track in tracks if track.fault and rates_per_s[track.fault.cause] > least_per_s]
@@ -122,11 +123,10 @@ def _job_track(name: str, excerpts: Excerpts, simulate: Simulate) -> Track:
     assert curve.rounds_s is not None
     sending_s = float(curve.times_s[1] - curve.times_s[0])
     starts_s = curve.rounds_s - 1.0
-    trial: Excerpt = excerpts.window(_NO_TIMELINE, float(starts_s[0]), sending_s + PILOT_S, LONGEST_SETTLE_S, 0)
+    trial = excerpts.window(_NO_TIMELINE, float(starts_s[0]), sending_s + PILOT_S, LONGEST_SETTLE_S, 0)
     (run,) = simulate([trial.model])
     length_s = min(2.0 + sending_s + JOB_MARGIN * _slowest_s(run, run.all_work, name), curve.cycle_s / 2.0)
-    pattern_s = np.column_stack([starts_s, starts_s + length_s])
-    return Track(f"job {name}", None, union_of_spans([pattern_s, pattern_s[:0]]), curve.cycle_s)
+    return Track(f"job {name}", None, merged_spans(starts_s, starts_s + length_s), curve.cycle_s)
 
 
 def _lengths(work_per_s: float, reaction_s: float, patience_s: float, jobs: Sequence[Track]) -> Lengths:

@@ -17,13 +17,16 @@ TIMER_MARGIN = 3.0
 """Timers may run one after the other."""
 NO_TIMERS = ("_per_s", "resend_max_s")
 """Rates, and the cap on the backoff of retransmissions, which every call has."""
+RUN_UP_S, RUN_UP_MARGIN = 750.0, 0.2
+"""A system with an autoscaler or a cache is not ready for its peak when it starts. It gets this time to grow into the
+load, and a share of that to settle."""
 SHORTEST_WARMUP_S, LONGEST_WARMUP_S = 5.0, 1800.0
 
 
 class Reaction:
     """The times, in seconds, that follow from a model's settings."""
 
-    def __init__(self, model: Model) -> None:
+    def __init__(self, model: Model, *, load_varies: bool) -> None:
         plain, run = model_to_plain_data(model), model.run
         outline = build_outline(plain)
         self.patience_s = outline.patience_s
@@ -35,6 +38,10 @@ class Reaction:
         """The least time for which an outage should be simulated."""
         is_default = math.isclose(run.warmup_s, WARMUP_SHARE * run.duration_s) and not has_slow_state
         self.warmup_s = max(min(run.warmup_s, self.settle_s if is_default else LONGEST_WARMUP_S), SHORTEST_WARMUP_S)
+        adapts = bool(outline.caches) or any(service.spare for service in model.services)
+        self.run_up_s = RUN_UP_S if load_varies and adapts else 0.0
+        """The first part of the warm-up, in which the load rises to that of the excerpt's time."""
+        self.warmup_s = max(self.warmup_s, self.run_up_s * (1.0 + RUN_UP_MARGIN))
 
 
 def _durations_s(plain: object) -> Iterator[float]:

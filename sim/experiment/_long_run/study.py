@@ -8,7 +8,8 @@ from collections.abc import Callable, Sequence
 import numpy as np
 
 from sim.engine.observed.run import Run
-from sim.experiment._long_run.estimator import UNSEEN, Harm, KnownTallies, Totals
+from sim.experiment._long_run.effort import EASY_WORK, NEGLIGIBLE, Effort, setup_work
+from sim.experiment._long_run.estimator import Harm, KnownTallies, Totals
 from sim.experiment._long_run.plan import EPISODE_WORK, Plan, make_plan
 from sim.experiment._long_run.sampler import PhaseTooShortError, Sampler
 from sim.experiment._long_run.segments import Segmenter
@@ -18,28 +19,15 @@ from sim.experiment._running.jobs import Workers, run_groups
 from sim.experiment._running.work import run_work
 from sim.model import Model
 
-EASY_WORK, FULL_WORK = 40e6, 1.2e9
-"""Within the first, a study tries to be precise. The second is its limit; most studies end far below it."""
-COSTLY_WORK, COSTLY_EXCERPTS, COSTLY_LIMIT = 5e6, 15, 250e6
-"""A study is costly if a long excerpt takes more than `COSTLY_WORK`. Its limit is then `COSTLY_LIMIT`, or that many
-excerpts, and no class needs a much narrower interval than the one with the most downtime."""
-EASY_PRECISION, PRECISION, DECIDING_PRECISION = 0.08, 0.2, 0.04
-"""The half-width to reach, relative to the downtime: within `EASY_WORK`, after it, and while the interval includes an
-objective."""
-NEGLIGIBLE = 0.5e-6
-"""Below this share of bad items, a bound is enough."""
-CALM_SHARE = 0.75
-"""The most of a study's work that the time without faults may need."""
 FEW_SAMPLES = 3
-"""Within `EASY_WORK`, each stratum that matters gets this many samples, even if the first shows no harm."""
+"""Each stratum that matters gets this many samples if that is cheap or the load varies, even if the first shows no
+harm."""
 NOTABLE = 0.01
 """Unless that is costly, a stratum is simulated at least once if its time exceeds this share of the downtime."""
 UNSIMULATED_WEIGHT = 2.0
 """Time that was not simulated counts more than an error of its size, because it also biases the estimate."""
 BATCH = 2
 """The number of excerpts that are simulated together. It is fixed, so that the workers do not affect the result."""
-RUN_WORK, INSTANCE_WORK = 200e3, 2e3
-"""The work of setting up and reading a run, and what each instance adds to that."""
 FEWEST_STRATA, MOST_STRATA = 30, 400
 STRETCH_EPISODES, MOST_STRETCHES, STRETCH_WORK = 200_000, 32, 3e6
 LONGEST_STRETCH_S = 1e13
@@ -63,7 +51,7 @@ class Study:
         self.model, self._workers, self._progress = model, workers, progress
         self._span_s, self._least_samples = span_s, least_samples
         self.work, self.simulations = 0.0, 0
-        self._setup_work = RUN_WORK + INSTANCE_WORK * sum(len(service.instances) for service in model.services)
+        self._setup_work = setup_work(model)
         plan = make_plan(model, self._simulate)
         while True:
             try:
@@ -86,14 +74,13 @@ class Study:
     # The timeline
 
     def _start(self, plan: Plan) -> None:
-        self.plan, self._is_costly = plan, plan.excerpt_work > COSTLY_WORK
-        self._full_work = max(COSTLY_LIMIT, COSTLY_EXCERPTS * plan.excerpt_work) if self._is_costly else FULL_WORK
+        self.plan, self._effort = plan, Effort(plan)
         self.is_exact = self._span_s is not None or not any(track.is_random for track in plan.tracks)
         """Whether the timeline is the whole subject of the study, and not a sample."""
         self.start_s, end_s = self._span_s or _first_stretch_s(plan)
         self.stretch_s, self._stretches = end_s - self.start_s, 0
         self._segmenter = Segmenter(plan.tracks, plan.roles)
-        affordable = int(self._full_work / (plan.excerpt_work + self._setup_work))
+        affordable = int(self._effort.limit / (plan.excerpt_work + self._setup_work))
         self.strata = Strata(plan, min(max(affordable, FEWEST_STRATA), MOST_STRATA))
         self._tallies: KnownTallies = {}
         self.timeline = self._extend(1)
@@ -118,12 +105,12 @@ class Study:
         return Totals(self.strata, self.plan, self._tallies, is_exact=self.is_exact)
 
     def _refine(self) -> None:
-        limit = self.work + self._full_work
+        limit = self.work + self._effort.limit
         self.sampler.sample(self.strata.all[:1])
         while self.work < limit:
             totals = self.totals()
             harm = totals.harm_of()
-            targets = self._targets(harm)
+            targets = self._effort.targets(harm, self.work)
             is_wide = harm.above[:, 0] + UNSIMULATED_WEIGHT * harm.unsimulated[:, 0] > targets
             if is_wide.any():
                 if not self._narrow(totals, harm, np.where(is_wide, targets, np.inf)):
@@ -132,34 +119,6 @@ class Study:
                 self.sampler.sample(neglected[:BATCH])
             else:
                 break
-
-    def _targets(self, harm: Harm) -> np.ndarray:
-        """Return the half-width to reach for each subject. Only whole traffic classes have one."""
-        subjects, bad = self.plan.subjects, harm.value[:, 0]
-        targets = bad * (EASY_PRECISION if self.work < EASY_WORK else PRECISION)
-        if self._is_costly:
-            targets = np.maximum(targets, targets[subjects.is_class].max() / 4.0)
-        for number, subject in enumerate(subjects.all):
-            for source in subjects.sources_of(subject) if subject.name and subject.kind == "source" else ():
-                if source.slo_availability is not None:
-                    distance = abs(bad[number] - (1.0 - source.slo_availability))
-                    targets[number] = min(targets[number], max(distance, DECIDING_PRECISION * bad[number]))
-        # The time without faults has only a bound while no item fails in it, and that falls slowly with the work.
-        bound_by_work = UNSEEN / self._items_per_work()
-        is_reachable = (PRECISION * bad >= bound_by_work / (CALM_SHARE * self._full_work)) & (bad >= NEGLIGIBLE)
-        easy_bound = np.maximum(bound_by_work / (EASY_WORK / 2.0), 2.0 * NEGLIGIBLE)
-        targets = np.where(is_reachable, targets, np.maximum(targets, easy_bound))
-        # Precision is wasted beside a large term that no simulation narrows, as long as the harm that is known shows.
-        irreducible = np.minimum(np.hypot(harm.doubt_above, harm.of_record)[:, 0], 2.0 * bad)
-        return np.where(subjects.is_class, np.maximum(targets, irreducible / 4.0), np.inf)
-
-    def _items_per_work(self) -> np.ndarray:
-        """Return how many items of each subject a unit of work simulates. A rare job has one round in each excerpt."""
-        plan = self.plan
-        round_work = self._setup_work + plan.work_per_s * (plan.excerpts.warmup_s + plan.lengths.recovery_s)
-        curves = plan.loads.curves.values()
-        covered_s = [one.interval_s / round_work if one.has_rare_rounds else 1.0 / plan.work_per_s for one in curves]
-        return np.asarray(np.array([1.0 / plan.work_per_s, *covered_s]) @ plan.subjects.rates_per_s)
 
     def _narrow(self, totals: Totals, harm: Harm, targets: np.ndarray) -> bool:
         """Take the step that narrows the wide intervals most for its work. Return False if none would."""
@@ -193,9 +152,9 @@ class Study:
         """Return the strata whose few samples may have missed a harm that would matter, the largest first."""
         shares = totals.shares.sum(axis=1)
         sizes = (shares / targets).max(axis=1)
-        least = max(self._least_samples, FEW_SAMPLES if self.work < EASY_WORK else 1)
+        least = max(self._least_samples, FEW_SAMPLES if self.work < EASY_WORK or self.plan.loads.varies else 1)
         is_notable = shares > NOTABLE * np.maximum(harm.value[:, 0], 2.0 * NEGLIGIBLE)
-        is_affordable = self.work < EASY_WORK or not self._is_costly
+        is_affordable = self.work < EASY_WORK or not self._effort.is_costly
         wanted = np.where(sizes > 1.0, least, is_affordable & is_notable[:, self.plan.subjects.is_class].any(axis=1))
         ranked = np.argsort(-sizes, kind="stable")
         return [one for number in ranked if len((one := self.strata.all[number]).samples) < wanted[number]]

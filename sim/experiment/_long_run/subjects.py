@@ -25,7 +25,7 @@ from sim.model import Model, Source
 
 OFFERED, BAD, FAILED, LATENCY = COLUMNS = range(4)
 """All items, those that failed or were late, those that failed, and the total latency of the others in seconds."""
-HARMS = slice(BAD, FAILED + 1)
+ITEMS, HARMS = slice(OFFERED, FAILED + 1), slice(BAD, FAILED + 1)
 LEAST_RATE_PER_S = 1e-12
 _OFFERED_COLUMNS = [COUNTS.index(name) for name in (*CLIENT_OUTCOMES, "unfinished")]
 

@@ -11,10 +11,11 @@ from sim.core.numbers import format_configured_duration, format_quantity
 from sim.core.statistics import Estimate
 from sim.core.words import listed, quoted
 from sim.experiment._long_run.budget import MONTH_S, Cause, ErrorBudget, LongRun
-from sim.experiment._long_run.estimator import Harm, Totals, sample_weights
+from sim.experiment._long_run.estimator import Harm, Totals
 from sim.experiment._long_run.periods import Periods, missed_share
 from sim.experiment._long_run.study import Progress, Study
 from sim.experiment._long_run.subjects import BAD
+from sim.experiment._long_run.tallies import sample_weights
 from sim.experiment._long_run.timeline import with_independent_faults
 from sim.experiment._running.jobs import Workers
 from sim.model import Model

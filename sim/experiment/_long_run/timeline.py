@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
+from sim.core._spans import merged_spans
 from sim.engine._lifecycle.episodes import episodes_until
 from sim.engine.fault_free import without_disturbances
 from sim.model import Fault, Model, Once, Recorded, Renewal
@@ -63,14 +64,9 @@ def overlapping(spans_s: Spans, start_s: float, end_s: float) -> Spans:
 
 
 def union_of_spans(spans: Sequence[Spans]) -> Spans:
-    if len(spans) < 2 or not any(map(len, spans)):
+    if len(spans) < 2:
         return spans[0] if spans else np.empty((0, 2))
-    every = np.concatenate(spans)
-    every = every[np.argsort(every[:, 0], kind="stable")]
-    reach = np.maximum.accumulate(every[:, 1])
-    first = np.concatenate([[True], every[1:, 0] > reach[:-1]])
-    last = np.concatenate([first[1:], [True]])
-    return np.column_stack([every[first, 0], reach[last]])
+    return merged_spans(*np.concatenate(spans).T)
 
 
 class Roles:

@@ -263,3 +263,12 @@ def test_a_whole_system_agrees_with_the_calculation_by_hand():
     minutes = {str(cause): found.as_downtime_s(share).value / 60 for cause, share in found.causes.items()}
     assert found.availability.value == pytest.approx(0.9988, abs=1e-4)
     assert (minutes["the carrier is out"], minutes["the link fails"]) == pytest.approx((43, 10), rel=0.1)
+
+
+def test_an_autoscaler_has_grown_into_the_load_of_each_excerpt():
+    """Two instances are enough at the trough, where the run begins. A whole day has no failure without the fault."""
+    api = "services.api={instances: 2, cores: 1, cpu: 100ms, start: {boot: 40s}}"
+    scaler = "services.api.autoscale={kubernetes: {max: 30, cpu: 50%}}"
+    day = "traffic.users.arrivals={diurnal: {mean: 40/s, amplitude: 85%, period: 24h, phase: 75%}}"
+    found = budget(ONE_SERVER, api, scaler, day, "failures.dies={slow: api-1, factor: 0.9, mtbf: 30d, mttr: 1min}")
+    assert found.availability.value > 0.9999
