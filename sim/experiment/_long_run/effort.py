@@ -18,7 +18,7 @@ EASY_PRECISION, PRECISION, DECIDING_PRECISION = 0.08, 0.2, 0.04
 """The half-width to reach, relative to the downtime: within `EASY_WORK`, after it, and while the interval includes an
 objective."""
 NEGLIGIBLE = 0.5e-6
-"""Below this share of bad items, a bound of twice as much is enough."""
+"""If faults make a smaller share of the items bad, a half-width of twice as much is enough."""
 CALM_SHARE = 0.75
 """The most of a study's work that the time without faults may need."""
 RUN_WORK, INSTANCE_WORK = 200e3, 2e3
@@ -44,13 +44,16 @@ class Effort:
             for source in plan.subjects.sources_of(subject) if subject.name and subject.kind == "source" else ():
                 self._error_budgets[number] = 1.0 - source.slo_availability if source.slo_availability else np.inf
 
-    def targets(self, harm: Harm, work: float) -> np.ndarray:
-        """Return the half-width to reach for each subject after this much work. Only whole traffic classes have one."""
+    def targets(self, harm: Harm, without_faults: np.ndarray, work: float) -> np.ndarray:
+        """Return the half-width to reach for each subject after this much work. Only whole traffic classes have one.
+
+        `without_faults` is the part of the bad items that no fault causes.
+        """
         is_class, bad = self._plan.subjects.is_class, harm.value[:, 0]
         targets = bad * (EASY_PRECISION if work < EASY_WORK else PRECISION)
         if self.is_costly:
             targets = np.maximum(targets, targets[is_class].max() / 4.0)
-        is_reachable = (PRECISION * bad >= self._least_bound) & (bad >= NEGLIGIBLE)
+        is_reachable = (PRECISION * bad >= self._least_bound) & (bad - without_faults >= NEGLIGIBLE)
         targets = np.where(is_reachable, targets, np.maximum(targets, self._easy_bound))
         deciding = np.maximum(np.abs(bad - self._error_budgets), DECIDING_PRECISION * bad)
         targets = np.where(deciding >= self._least_bound, np.minimum(targets, deciding), targets)

@@ -110,8 +110,8 @@ class Study:
         while self.work < limit:
             totals = self.totals()
             harm = totals.harm_of()
-            targets = self._effort.targets(harm, self.work)
-            is_wide = harm.above[:, 0] + UNSIMULATED_WEIGHT * harm.unsimulated[:, 0] > targets
+            targets = self._effort.targets(harm, totals.harm[0, :, 0], self.work)
+            is_wide = np.maximum(harm.above + UNSIMULATED_WEIGHT * harm.unsimulated, harm.below)[:, 0] > targets
             if is_wide.any():
                 if not self._narrow(totals, harm, np.where(is_wide, targets, np.inf)):
                     break
@@ -122,17 +122,17 @@ class Study:
 
     def _narrow(self, totals: Totals, harm: Harm, targets: np.ndarray) -> bool:
         """Take the step that narrows the wide intervals most for its work. Return False if none would."""
-        above = np.maximum(harm.above[:, 0], np.finfo(float).tiny)
+        reach = np.maximum(harm.above, harm.below)[:, 0].clip(min=np.finfo(float).tiny)
         samples = np.array([len(stratum.samples) for stratum in self.strata.all])[:, None]
-        spread, more, _ = totals.errors[..., 0]
+        spread, more, fewer = totals.errors[..., 0]
         # An error that is added in quadrature falls by about 1 / (2 n) with the next of n samples.
-        gains = (spread**2 + more**2) / above / (2.0 * samples + 1.0)
+        gains = (spread**2 + np.maximum(more, fewer) ** 2) / reach / (2.0 * samples + 1.0)
         gains += UNSIMULATED_WEIGHT * totals.unsimulated / (samples + 1)
         scores = (gains / targets).max(axis=1) / list(map(self._work_of_sample, self.strata.all))
         if not self.is_exact and self._stretches < MOST_STRETCHES:
             error = np.hypot(totals.timeline_error(np.ones(gains.shape))[:, 0], totals.never_drawn)
             work = self._stretches * STRETCH_WORK
-            if (error**2 / above / 4.0 / targets).max() / work > scores.max():
+            if (error**2 / reach / 4.0 / targets).max() / work > scores.max():
                 self.timeline = self.sampler.timeline = self._extend(self._stretches)
                 self.work += work
                 return True
