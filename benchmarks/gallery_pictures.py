@@ -48,8 +48,8 @@ class PictureContent:
     """An entry of `results/pictures.toml`. A panel is written as `[subject.]measure[: label]`."""
 
     bars: Sequence[str]
-    """Measures as claims name them; `unavailability`; the `utilization` or the `calls` of a service; or one of
-    `stale_writes`, `misses`, `release`, `converge` and `leader_changes`."""
+    """Measures as claims name them; `unavailability`, or `long_run` for its estimate over months; the `utilization` or
+    the `calls` of a service; or one of `stale_writes`, `misses`, `release`, `converge` and `leader_changes`."""
     timeline: str = ""
     """`failures`, `open`, `p50`, `p99`, `lag`, `instances`, or the `holders` of a lock."""
     chart: Chart = ""
@@ -104,6 +104,9 @@ def indicator(results: Results, panel: str) -> Indicator:
     elif name == "unavailability":
         usual_label, unit, better = "failed or late requests", "share", "less"
         estimator = partial(unavailability, subject)
+    elif name == "long_run":
+        usual_label, unit, better = "failed requests in the long run", "share", "less"
+        estimator = partial(long_run_unavailability, subject)
     elif measure := MEASURES.get(column_name(name)):
         usual_label, unit, better = LABELS.get(name, measure.label), measure.unit, measure.better
         estimator = partial(measured, name, subject)
@@ -129,6 +132,12 @@ def measured(measure: str, subject: str, results: Results, variant: str) -> Esti
 
 def unavailability(subject: str, results: Results, variant: str) -> Estimate:
     return subtracted_from(1.0, measured("availability", subject, results, variant))
+
+
+def long_run_unavailability(source: str, results: Results, variant: str) -> Estimate:
+    table = results.select(source=source or results.sources[0]).table("long_run_availability")
+    availability = table.set_index("variant").loc[variant]
+    return subtracted_from(1.0, Estimate(availability["value"], availability["low"], availability["high"]))
 
 
 def highest_utilization(group: str, results: Results, variant: str) -> Estimate:
@@ -172,6 +181,8 @@ def rewrite_footnote(figure: style.Picture, results: Results, plan: PicturePlan,
         notes.append("The bars cover the whole run.")
     if any(one.unit == "count" and one.metric not in ("messages_per_operation", "monthly_cost") for one in plan.bars):
         notes.append("Counts are means per run.")
+    if any(one.metric == "long_run" for one in plan.bars):
+        notes.append("The long run is estimated over many more faults than these runs meet.")
     if len(results.variants) < variant_count:
         notes.append(f"{len(results.variants)} of the scenario's {variant_count} variants are shown.")
     text = "\n".join(wrap(" ".join(notes), FOOTNOTE_CHARS))

@@ -17,7 +17,7 @@ look_at: >-
   clocks no worker pauses, but now and then three of Redlock's five clocks jump forward by 10 s. Their keys expire at
   once, and two workers hold the lock. M. Kleppmann, How to do distributed locking, 2016.
 
-run: {duration: 3min, warmup: 10s, drain: 30s, window: 5s, replications: 5, seed: 5}
+run: {duration: 3min, warmup: 10s, drain: 30s, window: 5s, replications: 5, seed: 5, long_run: none}  # a stress test
 
 nodes:
   work: {count: 3}

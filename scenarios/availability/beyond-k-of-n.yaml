@@ -3,22 +3,20 @@ include: zones.yaml
 scenario: beyond-k-of-n
 title: When the k-of-n formula is wrong
 question: >-
-  Three of six hosts in three zones can carry the load. The k-of-n formula promises 99.84 % of the time. When do callers
-  see less?
+  Three of six hosts in three zones can carry the load. The k-of-n formula promises 99.999 % of the time. When do
+  callers see less?
 predict: >-
   The formula assumes that callers know which hosts are up, that the remaining hosts can carry the load, that nothing
   outlasts an outage, and that hosts fail independently. Here nothing checks health: callers notice a dead host by
   waiting for it. Guess the availability with one attempt at a random host; with three attempts; with 42 requests a
   second instead of 24; with long queues as well; and if a fifth of the hosts' failures hits all six at once.
 look_at: >-
-  Look at availability and at the uptime (dsim run --full). One attempt: 94.2 %, no better than a single host in a
-  single zone, which is up for 94.8 %. The number of hosts does not help. One dead host makes one request in six fail,
-  so the system counts as down for a quarter of the time. Three attempts: 99.4 %, on average 1 - (dead / 6)^3. Busy:
-  97.2 %, because five hosts are needed and an outage leaves four. With long queues, the same load never recovers from
-  the first crash: 3.7 %. (dsim states warns of this, and gives only an upper bound.) Common-cause failures: 99.2 %
-  uptime instead of 99.84 %, and zones do not help.
-
-run: {duration: 2h}
+  Look at the error budget. One attempt: below 99 %, no better than a single host in a single zone, which is up for
+  99.04 %. One dead host makes one request in six fail, and random choices overfill some queues even without a fault.
+  Three attempts: 99.95 %, close to the mean of 1 - (dead / 6)^3. Busy: 99.8 %, because five hosts are needed and a
+  zone's outage leaves four. With long queues, the same load does not recover after a repair. dsim says so, and gives
+  only an upper bound of about 95 %. Common-cause failures: 99.8 %, since all six hosts are down for a fifth of the
+  time that one is, and zones do not help.
 
 variants:
   one_zone: null             # variants of zones.yaml
@@ -34,6 +32,7 @@ variants:
   shared_cause: {failures: {hosts die: {common_cause: 20%}}}
 
 expect:
-  - {variant: one_try, that: availability < 97%}
-  - {variant: three_tries, that: availability > 98.5%}
-  - {variant: busy_long_queue, that: availability < 50%}
+  - {variant: one_try, that: availability < 99.1%}
+  - {variant: three_tries, that: availability > 99.9%}
+  - {variant: busy_long_queue, that: availability < 99%}
+  - {variant: shared_cause, that: availability < 99.9%}

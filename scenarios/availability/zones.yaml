@@ -5,18 +5,17 @@ question: >-
   Three of six hosts can carry the load. Hosts die at random, and sometimes a whole zone does. How available is the
   service with all hosts in one zone, in two, or in three?
 predict: >-
-  A host is up for 1200 of 1240 s, a zone for 4800 of 4900. If only hosts died, at least three of six would be up for
-  99.998 % of the time. Now put all six in one zone, three in each of two zones, or two in each of three. For what share
-  of the time are at least three up?
+  A host runs for 60 days and is then down for 12 hours; a zone runs for 180 days and is down for 6 hours. If only hosts
+  died, fewer than three of six would be up for 0.2 s a month. Now put all six in one zone, three in each of two zones,
+  or two in each of three. For how many minutes a month are fewer than three up?
 look_at: >-
-  At least three hosts are up for 97.96, 99.58 and 99.84 % of the time, as the k-of-n formula says. The second zone
-  makes downtime five times shorter, the third 2.6 times. With two zones, an outage leaves just the three hosts that are
-  needed, and none of them may die; with three zones it leaves four. These come from years of simulated faults without
-  requests: dsim states FILE --variant NAME --requests --set run.duration=20min. The direct run agrees, but its thirty
-  hours cannot tell two zones from three, because such failures are rare. Error rates are below downtime, 0.2 and
-  0.08 % with two and three zones, because two hosts still serve about 70 %.
+  The k-of-n formula says 60, 3 and 0.3 min a month, and dsim states zones --variant NAME agrees. With two zones, an
+  outage leaves just the three hosts that are needed, and none of them may be down; with three zones it leaves four.
+  The error budget counts failed requests instead, and has about 60, 3 and 1 min. Two effects change the figures. Two
+  hosts still serve about 70 % of the load, so a shortage costs less than the formula says. But callers keep trying dead
+  hosts, so a few requests fail even while enough hosts are up. With three zones, that is most of the downtime.
 
-run: {duration: 3h, warmup: 10min, window: 10s, replications: 10, seed: 5}
+run: {duration: 2min, warmup: 20s, replications: 5, seed: 5}
 
 nodes:
   app: {count: 6, zones: [a, b, c], cores: 1}
@@ -35,11 +34,11 @@ traffic:
     balance: least_outstanding                         # avoids dead hosts: they have many requests in flight
     timeout: 800ms
     retry: {attempts: 4}
-    slo: {availability: 99.5%}
+    slo: {availability: 99.99%, per: 30d}
 
-failures:                                              # accelerated: real hosts fail every few months
-  hosts die: {crash: [app-1, app-2, app-3, app-4, app-5, app-6], mtbf: exponential(20min), mttr: exponential(40s)}
-  zones go dark: {outage: [{zone: a}, {zone: b}, {zone: c}], mtbf: exponential(80min), mttr: exponential(100s)}
+failures:                                              # the rates are assumptions
+  hosts die: {crash: [app-1, app-2, app-3, app-4, app-5, app-6], mtbf: exponential(60d), mttr: exponential(12h)}
+  zones go dark: {outage: [{zone: a}, {zone: b}, {zone: c}], mtbf: exponential(180d), mttr: exponential(6h)}
 
 variants:
   one_zone: {nodes: {app: {zones: [a]}}, failures: {zones go dark: {outage: {zone: a}}}}
@@ -47,5 +46,5 @@ variants:
   three_zones: {}
 
 expect:
-  - {variant: one_zone, that: availability < 99.5%}
-  - {variant: three_zones, that: availability > 99.5%}
+  - {variant: one_zone, that: availability < 99.9%}
+  - {variant: three_zones, that: availability > 99.99%}

@@ -13,7 +13,7 @@ look_at: >-
   half a second; following the database's log does not.
 judge_by: violations
 
-run: {duration: 2min, warmup: 5s, replications: 6}
+run: {duration: 2min, warmup: 5s, replications: 6, long_run: none}   # the crashes are a stress test
 network: {same_zone: {latency: 0.5ms}}
 stores:
   db: {postgres@17: {replicas: 0}}

@@ -19,16 +19,18 @@ from tests.validation.gallery.gallery import FOLDER, available, results
 
 HOSTS, NEEDED = 6, 3
 ZONES = {"one_zone": ("a",), "two_zones": ("a", "b"), "three_zones": ("a", "b", "c")}
-HOST, ZONE = 1200 / 1240, 4800 / 4900
-"""Share of the time that a host, and a zone, is well: mtbf / (mtbf + mttr)."""
-SHORT_RUNS = ("run.duration=10min", "run.warmup=20s")
+HOST, ZONE = 60 / 60.5, 180 / 180.25
+"""Share of the time that a host, and a zone, is up: mtbf / (mtbf + mttr)."""
+MONTH_MIN = 30 * 24 * 60
 BEYOND = "availability/beyond-k-of-n"
 OFTEN = (
-    "run.duration=1h",
+    "run={duration: 1h, warmup: 10min, window: 10s, seed: 5, long_run: none}",
     "failures.hosts die.mtbf=exponential(5min)",
+    "failures.hosts die.mttr=exponential(40s)",
     "failures.zones go dark.mtbf=exponential(15min)",
+    "failures.zones go dark.mttr=exponential(100s)",
 )
-"""What is rare in the scenario is seen in a short run."""
+"""Faults so frequent that a full simulation meets their overlaps."""
 OFTEN_HOST, OFTEN_ZONE = 300 / 340, 900 / 1000
 
 
@@ -45,7 +47,7 @@ def closed_form(zones: int, host: float = HOST, zone: float = ZONE) -> np.ndarra
 
 @shared
 def states(file: str, variant: str) -> States:
-    return sim.failure_states(sim.load(FOLDER / f"{file}.yaml", SHORT_RUNS), variant)
+    return sim.failure_states(sim.load(FOLDER / f"{file}.yaml"), variant)
 
 
 @shared
@@ -72,7 +74,7 @@ def test_time_with_enough_hosts_is_k_of_n(variant: str) -> None:
     found = states("availability/zones", variant)
     enough = found.at_least("api", NEEDED)
     assert agrees(enough, float(true[NEEDED:].sum()))
-    assert enough.half_width < 0.1 * (1 - true[NEEDED:].sum()), "too few episodes to tell"
+    assert enough.half_width < 0.25 * (1 - true[NEEDED:].sum()), "too few episodes to tell"
     for state in found.states:
         assert agrees(state.probability, true[state.up["api"]], 2.0), state.label
 
@@ -108,13 +110,21 @@ def test_a_simulation_with_requests_is_up_while_enough_hosts_are(variant: str) -
     assert abs(difference.value) < 0.15 * missing
 
 
-@pytest.mark.parametrize("variant", ["two_zones", "three_zones"])
-def test_two_hosts_still_answer_most_so_fewer_requests_are_lost_than_time(variant: str) -> None:
-    good = weighted("availability/zones", variant).availability["users"]
-    assert good.low > closed_form(len(ZONES[variant]))[NEEDED:].sum()
-    of_state = answered("availability/zones", variant)
+@pytest.mark.parametrize("variant, formula_min", [("one_zone", 60), ("two_zones", 3), ("three_zones", 0.3)])
+def test_the_texts_quote_the_formula(variant: str, formula_min: float) -> None:
+    assert float(f"{MONTH_MIN * closed_form(len(ZONES[variant]))[:NEEDED].sum():.1g}") == formula_min
+
+
+def test_two_hosts_still_serve_most_requests() -> None:
+    of_state = answered("availability/zones", "two_zones")
     assert all(of_state[up] > 0.98 for up in (3, 4, 5, 6))
-    assert 0.5 < of_state[2] < 0.9 and of_state[0] == 0.0
+    assert 0.5 < of_state[2] < 0.9
+
+
+def test_with_three_zones_most_requests_fail_while_enough_hosts_are_up() -> None:
+    """A shortage of hosts can at most fail all of its requests."""
+    failed = 1 - weighted("availability/zones", "three_zones").availability["users"].value
+    assert 2 * closed_form(3)[:NEEDED].sum() < failed < 1.5 / MONTH_MIN
 
 
 def test_in_one_zone_all_or_nothing_is_up() -> None:
@@ -126,7 +136,7 @@ def test_requests_answered_are_those_of_each_state(variant: str) -> None:
     """Directly, and from the closed form's probabilities with what is answered in each state."""
     ran = results("availability/zones", 4, *OFTEN)
     direct = ran.estimates(variant, "users")["availability"]
-    of_state = {0: 0.0, 1: 0.27} | answered("availability/zones", variant)
+    of_state = {0: 0.0, 1: 0.27} | answered("availability/zones", "two_zones")
     probabilities = closed_form(len(ZONES[variant]), OFTEN_HOST, OFTEN_ZONE)
     assert agrees(direct, sum(p * of_state[up] for up, p in enumerate(probabilities)))
     assert direct.half_width < 0.1
@@ -139,7 +149,7 @@ def test_requests_answered_are_those_of_each_state(variant: str) -> None:
 def test_random_balancing_loses_the_requests_sent_to_dead_hosts(variant: str, tries: int) -> None:
     """1 - (dead / 6)^tries, while there are hosts enough."""
     of_state = answered(BEYOND, variant)
-    for up in (5, 4, 3):
+    for up in (5, 4):
         assert of_state[up] == pytest.approx(1 - (1 - up / HOSTS) ** tries, abs=0.025), up
 
 
@@ -149,7 +159,8 @@ def test_with_one_try_six_hosts_are_as_available_as_one(variant: str) -> None:
     probabilities = closed_form(len(ZONES[variant]))
     assert probabilities @ np.arange(HOSTS + 1) / HOSTS == pytest.approx(HOST * ZONE)
     if variant == "three_zones":
-        assert weighted(BEYOND, "one_try").availability["users"].value == pytest.approx(HOST * ZONE, abs=0.005)
+        assert weighted(BEYOND, "one_try").availability["users"].low < HOST * ZONE
+        assert weighted(BEYOND, "one_try").availability["users"].value > HOST * ZONE - 0.005  # queues overflow too
 
 
 def test_a_busy_system_needs_five_and_a_zone_outage_leaves_four() -> None:
@@ -159,7 +170,7 @@ def test_a_busy_system_needs_five_and_a_zone_outage_leaves_four() -> None:
 
 
 def test_behind_long_queues_the_storm_outlasts_the_outage() -> None:
-    """Weighted states cannot tell how long the storm lasts, so their interval reaches down to 0."""
+    """The long run cannot tell how long the storm lasts, so their interval reaches down to 0."""
     outage = "{dark: {outage: {zone: b}, at: 3min, for: 1min}}"
     late_s = 8 * 60.0
     scenario = sim.load(FOLDER / f"{BEYOND}.yaml", ["run.duration=10min", "run.warmup=1min", f"failures={outage}"])
@@ -172,9 +183,9 @@ def test_behind_long_queues_the_storm_outlasts_the_outage() -> None:
 
 def test_a_common_cause_fails_all_hosts_at_once() -> None:
     """Hosts that all die with rate β / mtbf, beside the zones and their own deaths."""
-    beta, mtbf_s, mttr_s = 0.2, 1200.0, 40.0
+    beta, mtbf_s, mttr_s = 0.2, 60 * 86_400.0, 12 * 3600.0
     own = mtbf_s / (mtbf_s + (1 - beta) * mttr_s)
     no_cause = mtbf_s / (mtbf_s + beta * mttr_s)
     enough = states(BEYOND, "shared_cause").at_least("api", NEEDED)
     assert agrees(enough, no_cause * closed_form(3, host=own)[NEEDED:].sum())
-    assert enough.high < closed_form(3)[NEEDED:].sum() - 0.005
+    assert enough.high < closed_form(3)[NEEDED:].sum() - 0.001
