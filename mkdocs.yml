@@ -60,6 +60,7 @@ nav:
       - guide/lint.md
       - guide/capacity.md
       - guide/decisions.md
+      - guide/downtime.md
       - guide/ci.md
       - guide/sweeps.md
       - guide/notebooks.md
