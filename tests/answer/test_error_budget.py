@@ -39,9 +39,8 @@ def words(shown: object) -> str:
 
 def test_one_variant_has_its_budget_before_the_figures_of_its_runs() -> None:
     text = words(shop().only("two"))
-    assert re.search(
-        r"users 99\.9\d+ ±[\d.]+ % 99\.9 % holds on average [\d.]+ % 1\d min in total 1\d min psp is out", text
-    )
+    assert re.search(r"users 99\.9\d+ ±[\d.]+ % holds on average [\d.]+ % 1\d min in total 1\d min psp is out", text)
+    assert "availability 99.9 %" in text, "the header names the objective"
     assert text.index("Error budget") < text.index("years of faults") < text.index("In the simulated runs")
     assert "never occurred" not in text and "Outcome" not in text
 
@@ -71,7 +70,7 @@ def test_a_comparison_names_the_causes_that_differ() -> None:
     comparison = shop().only(["one", "two"]).compare()
     text = words(comparison)
     assert re.search(r"Causes two has 2\d\d min less downtime from “hosts” In the simulated runs", text)
-    assert "objective 99.9 % misses 99.9 % holds" in text
+    assert "objective 99.9 % misses holds" in text
     assert "long-run" not in text.partition("In the simulated runs")[2] and "spends its time" not in text
     assert "Error budget" in comparison._repr_html_()
     assert "| · psp is out |" in comparison_comment(shop().only(["one", "two"]), comparison)
@@ -121,7 +120,7 @@ def test_recorded_outages_are_shown_beside_independent_ones(tmp_path: Path) -> N
 def test_a_scheduled_fault_counts_once_in_the_period() -> None:
     text = words(run(SINGLE, "failures.dies={at: 10s, crash: api-1, for: 30s}"))
     assert "of the requests fail in the simulated runs" in text and "misses" not in text
-    assert "99.9 % holds" in text and "scheduled faults count once in 30 d" in text
+    assert "% holds" in text and "scheduled faults count once in 30 d" in text
 
 
 def test_without_the_long_run_the_alert_stays() -> None:

@@ -43,6 +43,8 @@ class _Headers:
         budgets = [budget for row in rows for budget in row.budgets.values()]
         self._downtime_periods = {period_text(one.downtime_period_s) for one in budgets}
         self._periods = {period_text(one.period_s) for one in budgets if one.objective is not None}
+        objectives = {objective_text(one.objective) for one in budgets if one.objective is not None}
+        self.objective = f"{OBJECTIVE} {min(objectives)}" if len(objectives) == 1 else OBJECTIVE
         self.downtime = f"downtime per {min(self._downtime_periods)}" if self._has_one_downtime_period else "downtime"
         self.missed = f"periods of {min(self._periods)} missed" if len(self._periods) == 1 else "periods missed"
 
@@ -53,11 +55,12 @@ class _Headers:
     def figures(self, row: BudgetRow, variant: str) -> dict[str, str]:
         """Return the figures of a budget by their names, without its causes. Only whole classes have objectives."""
         budget = row.budgets[variant]
-        texts = {AVAILABILITY: format_estimate(budget.availability, "share"), OBJECTIVE: "", self.missed: ""}
+        texts = {AVAILABILITY: format_estimate(budget.availability, "share"), self.objective: "", self.missed: ""}
         if budget.objective is not None and row.role != "part":
             status, missed = objective_status(budget), budget.missed_periods.value
             on_average = " on average" if status == "holds" and missed > 0.0 else ""
-            texts[OBJECTIVE] = f"{objective_text(budget.objective)} {status}{on_average}"
+            own = f"{objective_text(budget.objective)} " if self.objective == OBJECTIVE else ""
+            texts[self.objective] = f"{own}{status}{on_average}"
             period = f" of {period_text(budget.period_s)}" if len(self._periods) > 1 else ""
             texts[self.missed] = MISSING if math.isnan(missed) else format_quantity(missed, "share", 2) + period
         per = "" if self._has_one_downtime_period else f" per {period_text(budget.downtime_period_s)}"
@@ -118,7 +121,14 @@ def _line_by_line(rows: Sequence[BudgetRow], variants: Sequence[str], headers: _
                 lines += [[*labels, "", "", "", "", texts[variant], name] for name, texts in causes.items()]
     names = 2 if variants[1:] else 1
     two_lines = (headers.missed.replace(" missed", "\nmissed"), headers.downtime.replace(" per ", "\nper "))
-    titles = [*[""] * names, AVAILABILITY.replace(" ", "\n"), "", OBJECTIVE, *two_lines, ""]
+    titles = [
+        *[""] * names,
+        AVAILABILITY.replace(" ", "\n"),
+        "",
+        headers.objective.replace(" ", "\n", 1),
+        *two_lines,
+        "",
+    ]
     return _without_empty_columns(TextTable(TITLE, titles, without_repeated_labels(lines, names), names))
 
 
