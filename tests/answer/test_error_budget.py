@@ -78,6 +78,7 @@ def test_a_comparison_names_the_causes_that_differ() -> None:
 
 def test_a_variant_without_faults_has_the_figures_of_its_runs() -> None:
     assert "calm: from the simulated runs" in words(shop())
+    assert re.search(r"rises from 99\.\d+ % to over 99\.\d+ %", words(shop().only(["one", "calm"]).compare()))
 
 
 @pytest.mark.parametrize(

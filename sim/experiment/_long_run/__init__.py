@@ -23,6 +23,7 @@ knows a kind of fault. docs/reference/availability.md describes the method and i
 - `sampler`: Simulate excerpts, and follow up those that do not settle.
 - `tallies`: Estimate the failure rates of one stratum from its samples.
 - `estimator`: Add up the strata, with the interval of the sum.
+- `attribution`: Divide the harm of the strata among its causes.
 - `periods`: The availability of single periods, such as months.
 - `summary`: Turn a finished study into error budgets.
 """

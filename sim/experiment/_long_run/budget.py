@@ -41,7 +41,7 @@ class Cause(NamedTuple):
     names: tuple[str, ...] = ()
     """In alphabetical order; empty for the requests that fail without any fault."""
     is_overlap: bool = False
-    """Whether several faults were active at once."""
+    """Whether the requests failed only because several faults were active at once."""
     has_baseline: bool = False
     """Whether these faults are so frequent that they are not told apart from the failures without a fault."""
 
@@ -71,7 +71,7 @@ class ErrorBudget:
     missed_periods: Estimate
     """The share of periods that miss the objective."""
     periods: tuple[float, ...] = field(repr=False)
-    """The availability in some periods of the timeline, in order of time."""
+    """The availability in the first periods of the timeline, in order of time."""
 
     @property
     def downtime_s(self) -> Estimate:

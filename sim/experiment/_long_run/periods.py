@@ -15,6 +15,7 @@ from sim.experiment._long_run.subjects import BAD, OFFERED
 
 MOST_PERIODS = 50_000
 """Of more periods, this many are judged, evenly spaced."""
+KEPT_PERIODS = 600
 
 
 class Periods:
@@ -29,16 +30,26 @@ class Periods:
 
     def bad_shares(self, subject: int, period_s: float) -> np.ndarray:
         """Return the share of a subject's items that are bad in each period that has any, in order of time."""
+        count = self._count(period_s)
+        return self._bad_shares(subject, period_s, np.linspace(0, count - 1, min(count, MOST_PERIODS)).round())
+
+    def first_bad_shares(self, subject: int, period_s: float) -> np.ndarray:
+        """Return `bad_shares` of the first periods, without gaps. A fault has the same ones in every variant."""
+        return self._bad_shares(subject, period_s, np.arange(min(self._count(period_s), KEPT_PERIODS)))
+
+    def _count(self, period_s: float) -> int:
+        return math.floor(self._study.stretch_s / period_s + 1e-9)
+
+    def _bad_shares(self, subject: int, period_s: float, numbers: np.ndarray) -> np.ndarray:
         study, totals = self._study, self._totals
-        count = math.floor(study.stretch_s / period_s + 1e-9)
-        starts_s = study.start_s + period_s * np.linspace(0, count - 1, min(count, MOST_PERIODS)).round()
+        starts_s = study.start_s + period_s * numbers
         rates_per_s = study.plan.subjects.rates_per_s[:, subject]
         expected = study.plan.loads.between(starts_s, starts_s + period_s) @ rates_per_s
         offered, bad = (
             expected * totals.calm[subject, column] + self._excess(subject, column, starts_s, period_s)
             for column in (OFFERED, BAD)
         )
-        has_items = offered > 1e-6 * offered.mean() if count else np.zeros(0, bool)
+        has_items = offered > 1e-6 * offered.mean() if len(numbers) else np.zeros(0, bool)
         return np.asarray((bad[has_items] / offered[has_items]).clip(0.0, 1.0))
 
     def _excess(self, subject: int, column: int, starts_s: np.ndarray, period_s: float) -> np.ndarray:

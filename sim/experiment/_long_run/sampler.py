@@ -128,8 +128,8 @@ class Sampler:
             for index, stratum in enumerate(self.strata.all):
                 parts = slice(index * len(PARTS), (index + 1) * len(PARTS))
                 if stratum.kind in ("calm", "routine") and (load[parts].any() or index == 0):
-                    cause = self._cause(stratum.members)
-                    stratum.samples.append(Sample(position, np.ones(len(PARTS)), counts[parts], load[parts], cause))
+                    origin = self._cause(stratum.members)
+                    stratum.samples.append(Sample(position, np.ones(len(PARTS)), counts[parts], load[parts], *origin))
 
         return excerpt.with_edges(np.concatenate([times_s for _, *ends_s in pieces for times_s in ends_s])), read
 
@@ -141,15 +141,17 @@ class Sampler:
 
         return self.plan.excerpts.of_rollouts(len(stratum.samples)), read
 
-    def _cause(self, segments: Segments | None) -> Cause:
-        """Return the cause of the harm in the first segment, or in the time without any."""
+    def _cause(self, segments: Segments | None) -> tuple[Cause, tuple[str, ...]]:
+        """Return `Sample.cause` and `kinds` for the first segment, or for the time without any."""
         if segments is None:
             names = {track.fault.cause for track in self.plan.excerpts.background if track.fault}
-            return Cause(tuple(sorted(names)), has_baseline=bool(names))
+            return Cause(tuple(sorted(names)), has_baseline=bool(names)), ()
         # A job that runs without any fault may be harmed by the next one.
         faults = self.timeline.faults_at(segments.start_s[0]) or self.timeline.faults_at(segments.end_s[0])
-        causes = [fault.cause for fault in faults]
-        return Cause(tuple(sorted(set(causes))), len(causes) > 1) if causes else self._cause(None)
+        if not faults:
+            return self._cause(None)
+        cause = Cause(tuple(sorted({fault.cause for fault in faults})), len(faults) > 1)
+        return cause, tuple(map(self.plan.roles.kind_of, faults))
 
     # Segments
 
@@ -165,8 +167,8 @@ class Sampler:
             lasting = self._lasting(choice, number, planned, periods)
             if stratum.kind == "long" and stratum.growth is None and counts[AROUND, :, BAD].any():
                 stratum.growth = self._growth(stratum, choice, planned, periods)
-            cause = self._cause(choice.segment)
-            stratum.samples.append(Sample(choice.position, weights, counts, load, cause, unsettled, lasting))
+            cause, kinds = self._cause(choice.segment)
+            stratum.samples.append(Sample(choice.position, weights, counts, load, cause, kinds, unsettled, lasting))
 
         return planned.excerpt, read
 

@@ -37,6 +37,8 @@ class Sample(NamedTuple):
     load: np.ndarray
     """The items that would be expected without faults; shape (parts, subjects)."""
     cause: Cause
+    kinds: tuple[str, ...] = ()
+    """The `Track.kind` of each fault behind `cause`."""
     unsettled: np.ndarray | float = 0.0
     """For each subject, the share of the steady part's items whose fate the simulation leaves open."""
     lasting: np.ndarray | float = 0.0

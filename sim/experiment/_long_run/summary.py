@@ -10,17 +10,15 @@ import numpy as np
 from sim.core.numbers import format_configured_duration, format_quantity
 from sim.core.statistics import Estimate
 from sim.core.words import listed, quoted
+from sim.experiment._long_run.attribution import cause_weights
 from sim.experiment._long_run.budget import MONTH_S, Cause, ErrorBudget, LongRun
 from sim.experiment._long_run.estimator import Harm, Totals
 from sim.experiment._long_run.periods import Periods, missed_share
 from sim.experiment._long_run.study import Progress, Study
-from sim.experiment._long_run.subjects import BAD
-from sim.experiment._long_run.tallies import sample_weights
 from sim.experiment._long_run.timeline import with_independent_faults
 from sim.experiment._running.jobs import Workers
 from sim.model import Model
 
-KEPT_PERIODS = 600
 NOTABLE_DOUBT = 0.25
 """A term of the interval is named if it exceeds this share of the downtime."""
 NO_RECOVERY = "requests still fail long after the repair of {}, so the availability may be much lower"
@@ -36,7 +34,7 @@ def estimate_long_run(model: Model, workers: Workers = None, progress: Progress 
 def summarize(study: Study) -> LongRun:
     totals, subjects = study.totals(), study.plan.subjects
     harm, periods = totals.harm_of(), Periods(study, totals)
-    causes = {cause: totals.harm_of(weights) for cause, weights in _cause_weights(totals).items()}
+    causes = {cause: totals.harm_of(weights) for cause, weights in cause_weights(totals).items()}
     budgets = {}
     for number in np.flatnonzero(totals.offered > 0.0).tolist():
         reason = "; ".join(_doubts(study, totals, harm, number))
@@ -46,7 +44,7 @@ def summarize(study: Study) -> LongRun:
         objective, per_s = objectives.pop() if len(objectives) == 1 else (None, None)
         run = study.model.run
         period_s = per_s or (MONTH_S if objective is None else run.duration_s - run.warmup_s)
-        bad_shares = periods.bad_shares(number, period_s)
+        bad_shares, first_shares = periods.bad_shares(number, period_s), periods.first_bad_shares(number, period_s)
         budgets[subjects.all[number]] = ErrorBudget(
             availability=Estimate(1.0 - bad.value, 1.0 - bad.high, 1.0 - bad.low, reason),
             errors=failed,
@@ -55,7 +53,7 @@ def summarize(study: Study) -> LongRun:
             period_s=period_s,
             downtime_period_s=per_s or MONTH_S,
             missed_periods=missed_share(bad_shares, objective, bad, is_exact=study.is_exact),
-            periods=tuple((1.0 - bad_shares[:KEPT_PERIODS]).round(9).tolist()),
+            periods=tuple((1.0 - first_shares).round(9).tolist()),
         )
     return LongRun(budgets, study.strata.length_s, study.simulations, study.plan.lengths.hold_s)
 
@@ -63,24 +61,6 @@ def summarize(study: Study) -> LongRun:
 def _estimate(harm: Harm, subject: int, column: int) -> Estimate:
     value, low, high = (float(shares[subject, column]) for shares in (harm.value, harm.low, harm.high))
     return Estimate(value, low, high)
-
-
-def _cause_weights(totals: Totals) -> dict[Cause, np.ndarray]:
-    """Return the share of each stratum's harm that belongs to each cause; shape (strata, subjects).
-
-    A stratum has one cause, unless it is a pool or has only borrowed the rates of another.
-    """
-    found: dict[Cause, np.ndarray] = {}
-    for number, stratum in enumerate(totals.strata.all):
-        samples = stratum.samples or totals.strata.all[totals.donors.get(number, number)].samples
-        if not samples:
-            continue
-        nearest = sample_weights(samples)[:, None]
-        harms = nearest * np.array([sample.weights @ sample.counts[..., BAD] for sample in samples])
-        harms = np.where(harms.any(axis=0), harms, nearest)
-        for sample, share in zip(samples, harms / harms.sum(axis=0), strict=True):
-            found.setdefault(sample.cause, np.zeros(totals.harm.shape[:2]))[number] += share
-    return found
 
 
 def _shares_of_causes(causes: dict[Cause, Estimate], total: float) -> dict[Cause, Estimate]:

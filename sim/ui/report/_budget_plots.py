@@ -29,6 +29,8 @@ MOST_NAMED = 3
 BAR_HEIGHT, ROW_IN, PERIOD_PANEL_IN = 0.6, 0.55, 1.7
 LABEL_ROOM = 1.45
 """The length of the axis relative to the longest bar, which leaves room for its figures."""
+LONGEST_INTERVAL = 3.0
+"""An interval is cut at this multiple of the longest bar or objective, so that the bars stay visible."""
 LOG_RANGE = 1e-4
 """The logarithmic axis of the periods reaches down to this share of their longest downtime, or below the objective."""
 OBJECTIVE_LOOK = {"color": style.BLACK, "linestyle": (0, (3, 1.5)), "linewidth": 1.8}
@@ -91,6 +93,8 @@ def plot_downtime(selection: Selection) -> style.Picture:
     colours = dict(zip(map(str, named), CAUSE_COLOURS, strict=False))
     figure, ((axes,),) = style.make_axes_grid(1, 1, height_in=1.6 + ROW_IN * len(entries))
     ends = []
+    shares = (share for one in entries for share in (one.budget.availability.value, one.budget.objective or 1.0))
+    most_share = LONGEST_INTERVAL * (1.0 - min(shares)) or 1.0
     for row, (_, _, budget) in enumerate(entries):
         left = 0.0
         for name, downtime_s in downtimes_s(budget, named).items():
@@ -98,7 +102,7 @@ def plot_downtime(selection: Selection) -> style.Picture:
             colour = colours.setdefault(OTHER_CAUSES, OTHER_COLOUR) if name == OTHER_CAUSES else colours[name]
             axes.barh(row, width, BAR_HEIGHT, left, color=colour, label=name)
             left += width
-        ends.append(_draw_total(axes, row, budget, period_s))
+        ends.append(_draw_total(axes, row, budget, period_s, most_share))
     axes.set_yticks(range(len(entries)), [style.wrap_name(entry.label, 24) for entry in entries])
     axes.set_ylim(len(entries) - 0.5, -0.5)
     axes.set_xlim(0.0, LABEL_ROOM * max(ends) or 1.0)
@@ -110,22 +114,24 @@ def plot_downtime(selection: Selection) -> style.Picture:
     return figure
 
 
-def _draw_total(axes: Axes, row: int, budget: ErrorBudget, period_s: float) -> float:
+def _draw_total(axes: Axes, row: int, budget: ErrorBudget, period_s: float, most_share: float) -> float:
     """Draw the interval, the objective and the figures of one bar, and return how far the first two reach."""
     availability, full = budget.availability, period_s / downtime_unit(period_s).scale
     value, low, high = (full * (1.0 - end) for end in (availability.value, availability.high, availability.low))
-    end = value
+    end, is_cut = value, high > full * most_share
     if availability.has_interval:
-        axes.errorbar(
-            value, row, xerr=[[max(value - low, 0.0)], [max(high - value, 0.0)]], color=style.BLACK, capsize=4
-        )
-        end = high
+        end = min(high, full * most_share)
+        reach = [[max(value - low, 0.0)], [max(end - value, 0.0)]]
+        axes.errorbar(value, row, xerr=reach, color=style.BLACK, capsize=0 if is_cut else 4)
     if budget.objective is not None:
         allowed = full * (1.0 - budget.objective)
         axes.plot([allowed, allowed], [row - 0.45, row + 0.45], **OBJECTIVE_LOOK)  # type: ignore[arg-type]
         end = max(end, allowed)
     downtime = downtime_text((1.0 - availability.value) * period_s, period_s)
     figures = f"{downtime}, {format_estimate(availability, 'share', spread=False)}"
+    if is_cut:
+        axes.plot(end, row, marker=">", color=style.BLACK)
+        figures += f"\nup to {downtime_text((1.0 - availability.low) * period_s, period_s)}"
     style.annotate_point(axes, figures, (end, row), (8.0, 0.0), va="center")
     return end
 
@@ -144,7 +150,9 @@ def _downtime_title(entries: Sequence[Entry]) -> str:
     sentences = []
     if statuses := {entry.label: status for entry in entries if (status := objective_status(entry.budget))}:
         missing = [quoted(label) for label, status in statuses.items() if status == "misses"]
-        if missing:
+        if missing and not entries[1:]:
+            sentences.append("The objective is missed")
+        elif missing:
             verb = "miss" if missing[1:] else "misses"
             sentences.append(f"{listed(truncate_names(missing, MOST_NAMED))} {verb} the objective")
         else:

@@ -206,6 +206,25 @@ def test_failures_without_a_fault_have_their_own_cause():
     assert sum(share.value for share in found.causes.values()) == pytest.approx(1.0 - found.availability.value)
 
 
+@pytest.mark.parametrize(
+    "other, overlap_share",
+    [("errors: api", 0.0), ("errors: api, share: 50%", 0.0), ("crash: spare", 0.0), ("crash: api-2", 1.0)],
+)
+def test_an_overlap_gets_only_the_harm_that_its_faults_do_not_cause_alone(other, overlap_share):
+    """Both faults are active for a fifth of the time."""
+    times = "mtbf: exponential(4d), mttr: exponential(1d)"
+    faults = f"failures={{dies: {{crash: api-1, {times}}}, other: {{{other}, {times}}}}}"
+    found = budget(TWO_SERVERS if overlap_share else ONE_SERVER, "services.spare={io: 1ms}", faults)
+    of_overlaps = sum(share.value for cause, share in found.causes.items() if cause.is_overlap)
+    assert of_overlaps / (1.0 - found.availability.value) == pytest.approx(overlap_share, abs=0.02)
+
+
+def test_variants_share_the_periods_of_a_fault_however_long_their_timelines_are():
+    rare = "failures.dies.mtbf=exponential(300d)"
+    more = "services.spare={io: 1ms}", "failures.harmless={crash: spare, mtbf: exponential(100d), mttr: 1min}"
+    assert budget(ONE_SERVER, rare).periods == pytest.approx(budget(ONE_SERVER, rare, *more).periods, abs=2e-4)
+
+
 def test_late_requests_are_unavailable_but_no_errors():
     found = budget(ONE_SERVER.replace("crash: api", "slow: api, factor: 0.01"), "traffic.users.slo={latency: 100ms}")
     assert_downtime(found, DOWN, 0.03)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -10,6 +11,7 @@ from matplotlib.figure import Figure
 
 import sim
 from sim.core.errors import DsimError
+from sim.experiment._long_run.estimates import LongRuns
 from tests.answer.budgets import HOST_S, PSP_S, SINGLE, run, shop
 
 MEASURES = ["long_run_availability", "downtime", "missed_periods"]
@@ -116,3 +118,16 @@ def test_the_plot_of_periods_has_a_panel_for_each_variant_with_the_same_scale() 
     one, two = figure.axes
     assert one.get_ylim() == two.get_ylim() and one.get_title("left").endswith("periods of 30 d miss 99.9 %")
     assert one.lines[0].get_ydata()[0] == pytest.approx(43.2)  # type: ignore[index]
+
+
+def test_a_very_wide_interval_leaves_the_bars_visible() -> None:
+    long_run = shop()._long_run("one")
+    assert long_run
+    budgets = {
+        key: replace(one, availability=replace(one.availability, low=0.0)) for key, one in long_run.budgets.items()
+    }
+    results = replace(shop().only("one"), _long_runs=LongRuns(known={"one": replace(long_run, budgets=budgets)}))
+    figure = results.select().plot_downtime()
+    assert isinstance(figure, Figure)
+    assert figure.axes[0].get_xlim()[1] < 5 * (HOST_S + PSP_S) / 60
+    assert figure.axes[0].texts[0].get_text().endswith("up to 43,200 min")

@@ -8,7 +8,8 @@ from dataclasses import dataclass, field
 from typing import Literal, get_args
 
 from sim.core.equality import equal_nan
-from sim.core.numbers import Kind, format_number, format_quantity
+from sim.core.numbers import Kind, format_estimate, format_number, format_quantity
+from sim.core.statistics import Estimate
 from sim.core.words import quoted
 from sim.engine.measures.measure import Better
 from sim.engine.measures.wording import change_clause
@@ -24,7 +25,7 @@ from sim.experiment._verdicts.scorecard.evidence import (
     weigh,
 )
 from sim.experiment._verdicts.scorecard.readings import Topic
-from sim.experiment._verdicts.scorecard.rows import LOST_WORK, Row
+from sim.experiment._verdicts.scorecard.rows import LONG_RUN, LOST_WORK, Row
 
 State = Literal["better", "worse", "same", "open", "not counted"]
 
@@ -91,6 +92,8 @@ class Cell:
             before, after = (_format(value, self.unit, digits) for value in (self.before, self.after))
             if before != after or not self.is_notable:
                 break
+        if self.metric.startswith(LONG_RUN):
+            before, after = _bound_text(self.evidence.base) or before, _bound_text(self.evidence.other) or after
         return f"{before} {self.currency}".strip(), f"{after} {self.currency}".strip()
 
     @property
@@ -125,6 +128,13 @@ class Cell:
 
 def _format(value: float, unit: Kind, digits: int) -> str:
     return format_number(value, digits) if unit == "count" else format_quantity(value, unit, digits)
+
+
+def _bound_text(share: Estimate) -> str:
+    """Return `over 99.95 %` for a share of which only a bound is known, and otherwise an empty text."""
+    if share.value not in (0.0, 1.0) or not share.half_width > 0.0:
+        return ""
+    return format_estimate(share, "share").replace(">", "over").replace("<", "under")
 
 
 def judge_rows(
