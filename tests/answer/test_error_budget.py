@@ -31,6 +31,18 @@ services: {api: {io: 5ms}}
 traffic: {users: {to: api, arrivals: poisson(0.03/s), slo: {availability: 99.9%}}}
 failures: {one outage: {at: 10d, crash: api-1, for: 10min}}
 """
+TWO_CLASSES = """\
+scenario: two-classes
+run: {duration: 1min, warmup: 5s, replications: 2}
+services: {api: {io: 5ms}, feed: {io: 5ms}}
+traffic:
+  bots: {to: feed, arrivals: poisson(10/s), timeout: 1s}
+  users: {to: api, arrivals: poisson(10/s), timeout: 1s, slo: {availability: 99.9%, per: 30d}}
+failures:
+  api dies: {crash: api-1, mtbf: exponential(30d), mttr: 4h}
+  feed dies: {crash: feed-1, mtbf: exponential(30d), mttr: 1h}
+variants: {quick: {}, slow: {failures.api dies.mttr: 12h, failures.feed dies.mttr: 20h}}
+"""
 
 
 def words(shown: object) -> str:
@@ -74,6 +86,19 @@ def test_a_comparison_names_the_causes_that_differ() -> None:
     assert "long-run" not in text.partition("In the simulated runs")[2] and "spends its time" not in text
     assert "Error budget" in comparison._repr_html_()
     assert "| · psp is out |" in comparison_comment(shop().only(["one", "two"]), comparison)
+
+
+def test_the_verdict_quotes_the_class_and_not_its_endpoint() -> None:
+    verdict = shop().only(["one", "two"]).compare().overall["two"]
+    assert verdict.text.startswith("long-run availability for “users” rises")
+    slight = tuple(replace(cell, is_large=False) if cell.flow == "users" else cell for cell in verdict.cells)
+    assert replace(verdict, cells=slight).text == verdict.text
+    same = tuple(replace(cell, state="same") if cell.flow == "users" else cell for cell in verdict.cells)
+    assert "“users → web.browse”" in replace(verdict, cells=same).text
+
+
+def test_the_verdict_prefers_the_class_with_an_objective() -> None:
+    assert "for “users” falls" in run(TWO_CLASSES).compare().overall["slow"].text
 
 
 def test_a_variant_without_faults_has_the_figures_of_its_runs() -> None:

@@ -191,15 +191,24 @@ def _cell(row: Row, evidence: Evidence, state: State, is_large: bool, more_runs:
     )
 
 
-def _rank(row: Row) -> tuple[float, int, bool, bool, float]:
-    """Return a row's place: by question, by topic, summaries of other rows last, and then by size."""
+def _rank(row: Row) -> tuple[float, int, bool, bool, int, float]:
+    """Return a row's place: by question, by topic, summaries of other rows last, by subject, and then by size."""
     reading = row.before
     low, high = sorted(abs(harm_of(one, one.value)) + FLOORS[one.unit].large for one in (row.before, row.after))
     question = math.inf if row.question is None else row.question
     is_stale_reads = (reading.topic, reading.unit) == ("data", "share")  # a share of the requests, like the failures
     seriousness = get_args(Topic).index("success" if is_stale_reads else reading.topic)
     is_summary = reading.metric.startswith("done_") or reading.metric == "answered_share" or is_stale_reads
-    return question, seriousness, reading.is_of_survivors, is_summary, low / high
+    return question, seriousness, reading.is_of_survivors, is_summary, _subject_rank(row), low / high
+
+
+def _subject_rank(row: Row) -> int:
+    """Order the long-run rows: traffic classes with an objective, the other classes, and then everything else."""
+    reading = row.before
+    is_of_requests = isinstance(reading.key, TrafficClass) and not reading.metric.startswith(f"{LONG_RUN}done")
+    if not (reading.is_long_run and is_of_requests):
+        return 2
+    return 0 if reading.has_objective or row.after.has_objective else 1
 
 
 # Gains that are none

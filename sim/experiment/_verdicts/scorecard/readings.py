@@ -26,7 +26,7 @@ from sim.engine.observed._processes import RAISED
 from sim.engine.observed._subjects import Flow, TrafficClass
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run, Scope, combine_scopes
-from sim.experiment._long_run.budget import DISCONNECTED, SHARES, LongRun
+from sim.experiment._long_run.budget import DISCONNECTED, SHARES, LongRun, Subject
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._verdicts.concerns import DIAGNOSTICS, concerns
 
@@ -90,6 +90,8 @@ class Reading:
     """The same share over months of faults, if that has been estimated."""
     is_long_run: bool = False
     """Whether `estimate` is such a share. It is then compared by its interval, and not run by run."""
+    has_objective: bool = False
+    """Whether `long_run` is the availability of a traffic class that has an objective for it."""
 
 
 class FlowReadings(NamedTuple):
@@ -177,7 +179,9 @@ def _flow_with_long_run(flow: FlowReadings, long_run: LongRun) -> FlowReadings:
 def _with_long_run(reading: Reading, long_run: LongRun) -> Reading:
     if reading.metric not in SHARES or reading.span is not None:
         return reading
-    return replace(reading, long_run=long_run.estimate_of(reading.metric, reading.flow))
+    budget = long_run.budget_of(Subject("source", reading.flow)) if reading.metric == "availability" else None
+    has_objective = budget is not None and budget.objective is not None
+    return replace(reading, long_run=long_run.estimate_of(reading.metric, reading.flow), has_objective=has_objective)
 
 
 # Flows

@@ -12,7 +12,7 @@ from sim.core.statistics.means import CONFIDENCE
 from sim.core.words import quoted
 from sim.engine.measures._names import SUCCESSES
 from sim.engine.measures.measure import MARGIN
-from sim.engine.observed._subjects import Flow
+from sim.engine.observed._subjects import Flow, TrafficClass
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._verdicts.scorecard.cells import FEW_FAULTS, NEUTRAL, Cell, gain_from_faults, judge_rows
 from sim.experiment._verdicts.scorecard.evidence import FLOORS, Direction
@@ -109,8 +109,21 @@ class OverallVerdict:
         candidates = [*self.deciding_cells, *(open_cells if self.word == "undecided" else ())]
         sides: tuple[Direction, ...] = ("better", "worse")
         leading = (next((cell for cell in candidates if cell.direction == side), None) for side in sides)
-        cells = sorted(filter(None, leading), key=lambda cell: (cell.state == "open", not cell.is_asked))
+        named = map(self._class_cell, filter(None, leading))
+        cells = sorted(named, key=lambda cell: (cell.state == "open", not cell.is_asked))
         return cells[::-1] if [cell.topic for cell in cells] == ["latency", "success"] else cells
+
+    def _class_cell(self, cell: Cell) -> Cell:
+        """Replace an endpoint's long-run cell by that of its traffic class, if that differs in the same direction.
+
+        The objective belongs to the class, so even a slight difference there may decide whether it is met.
+        """
+        if not isinstance(cell.key, Flow) or cell.key.is_job:
+            return cell
+        if cell.is_asked or cell.state == "open" or not cell.metric.startswith(LONG_RUN):
+            return cell
+        wanted = TrafficClass(cell.key.name.origin), cell.metric, cell.direction
+        return next((one for one in self.cells if (one.key, one.metric, one.state) == wanted), cell)
 
     @property
     def least_certain_cell(self) -> Cell | None:
