@@ -61,7 +61,11 @@ def claim_text(judged: ClaimJudgement, *, several: bool) -> str:
 
 
 def claim_sentence(judged: ClaimJudgement) -> str:
-    """Return the measured value together with the limit that the claim sets."""
+    """Return the measured value together with the limit that the claim sets, and the caveat if there is one."""
+    return ", ".join(filter(None, (_verdict_text(judged), judged.caveat)))
+
+
+def _verdict_text(judged: ClaimJudgement) -> str:
     claim = judged.claim
     if claim.text.isidentifier():  # a workload's guarantee
         verb = "is undecided" if judged.status == "undecided" else judged.status

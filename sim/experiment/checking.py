@@ -17,7 +17,14 @@ from sim.experiment._metrics.replications import Replications
 from sim.experiment._running.execution import without_recording
 from sim.experiment._running.jobs import Workers
 from sim.experiment._verdicts.comparison import compare
-from sim.experiment._verdicts.judging import ClaimJudgement, Status, claim_variant_pairs, is_about_long_run, judge_claim
+from sim.experiment._verdicts.judging import (
+    ClaimJudgement,
+    Status,
+    claim_variant_pairs,
+    is_about_long_run,
+    judge_claim,
+    with_fault_caveat,
+)
 from sim.experiment.display import _PrintsAnswer
 from sim.experiment.results import Results
 from sim.model.claims import Claim
@@ -65,7 +72,9 @@ def check_scenario(
         needed = {name for claim, variant in left for name in (variant, claim.of)}
         results = run(without_recording(scenario), [name for name in scenario.variants if name in needed], replications)
         long_runs_s.append(_estimate_long_runs(results, left, long_run_context))
-        judged |= {line: judge_claim(results, *line, confidence=confidence) for line in left}
+        judged |= {
+            line: with_fault_caveat(results, judge_claim(results, *line, confidence=confidence)) for line in left
+        }
     return CheckResult(scenario, [judged[line] for line in lines], time.perf_counter() - started_s)
 
 

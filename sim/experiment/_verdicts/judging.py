@@ -8,6 +8,7 @@ docs/reference/statistics.md gives the error rates.
 from __future__ import annotations
 
 import math
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
@@ -46,12 +47,46 @@ class ClaimJudgement:
     """Why the claim fails regardless of the measurements, or why no interval can decide it."""
     is_long_run: bool = False
     """Whether `value` is the estimate over months of faults. More replications would not change the verdict."""
+    caveat: str = ""
+    """For a claim that holds in runs that are too short for the random faults: `in runs that met no fault`."""
 
 
 def judge_all_claims(results: Replications) -> list[ClaimJudgement]:
     """Judge every claim under the scenario's `expect:`, for each simulated variant that it applies to."""
     lines = claim_variant_pairs(results.origin.expectations, results.variants)
-    return [judge_claim(results, claim, variant) for claim, variant in lines]
+    return [with_fault_caveat(results, judge_claim(results, claim, variant)) for claim, variant in lines]
+
+
+def with_fault_caveat(results: Replications, judged: ClaimJudgement) -> ClaimJudgement:
+    """Add a caveat to a claim that holds only as far as runs with too few random faults can tell.
+
+    A cost and a time range are not about these faults. This simulates nothing.
+    """
+    claim = judged.claim
+    has_time_range = claim.after_s is not None or claim.before_s is not None
+    if judged.status != "holds" or judged.is_long_run or has_time_range or CLAIMED[claim.metric].is_cost:
+        return judged
+    return replace(judged, caveat=_fault_caveat(results, judged.variant))
+
+
+def _fault_caveat(results: Replications, variant: str) -> str:
+    """Return how few of a variant's random faults its runs met, or "" if it has none, or they met enough."""
+    runs = results.of(variant)
+    causes = {fault.name: fault.cause for fault in results.models[variant].faults if fault.at_random}
+    if not causes:
+        return ""
+    episodes = [name for run in runs for name, _, _ in run.faults]
+    counts = Counter(causes[name] for name in episodes if name in causes)
+    if not counts:
+        return "in runs that met none of the rare faults" if episodes else "in runs that met no fault"
+    if not results._long_runs.is_needed(variant, runs):
+        return ""
+    from sim.experiment._long_run.need import ENOUGH_VISITS  # most scenarios do not need this module
+
+    if len(episodes) < ENOUGH_VISITS:
+        return "in runs that met few faults"
+    has_rare_fault = any(counts[cause] < ENOUGH_VISITS for cause in causes.values())
+    return "in runs that met few of the rare faults" if has_rare_fault else ""
 
 
 def claim_variant_pairs(expectations: Iterable[Expectation], variants: Sequence[str]) -> list[tuple[Claim, str]]:
