@@ -224,3 +224,21 @@ def test_a_claim_that_holds_says_that_its_runs_met_no_fault(monkeypatch: pytest.
 def test_the_caveat_of_a_claim_follows_the_faults_in_the_runs(change: str, caveat: str) -> None:
     (judged,) = judge_all_claims(run(f"{SINGLE}expect: [offered > 1/s]", change))
     assert (judged.status, judged.caveat) == ("holds", caveat)
+
+
+@pytest.mark.parametrize("changes, has_note", [((), False), (("run.long_run=none",), True), (("failures=null",), True)])
+def test_a_job_that_only_the_long_run_reaches_has_an_effect(changes: tuple[str, ...], has_note: bool) -> None:
+    job = 'traffic.nightly={to: api, arrivals: {cron: {schedule: "0 2 * * *"}}}'
+    notes = load_text(SINGLE, "single.yaml", (job, *changes)).notes
+    assert any("No effect: arrivals of nightly" in str(note) for note in notes) == has_note
+
+
+def test_a_trivial_bound_is_not_printed() -> None:
+    long_run = shop()._long_run("one")
+    assert long_run
+    unknown = {
+        subject: replace(budget, availability=Estimate(1.0, 0.016, 1.0), causes={})
+        for subject, budget in long_run.budgets.items()
+    }
+    text = words(replace(shop().only("one"), _long_runs=LongRuns(known={"one": replace(long_run, budgets=unknown)})))
+    assert "users too few simulated undecided" in text and "> 1 %" not in text and "< 42," not in text

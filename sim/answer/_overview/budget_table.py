@@ -23,6 +23,8 @@ AVAILABILITY, OBJECTIVE = "long-run availability", "objective"
 ALL_CAUSES = "in total"
 NEGLIGIBLE = 0.01
 """A smaller share of the downtime is lost in the rounding of the total, and gets no line."""
+TOO_FEW, TRIVIAL_BOUND = "too few simulated", 0.9
+"""If no item failed and the availability is only known to exceed less than this, the words replace the bound."""
 
 
 def budget_blocks(found: BudgetRows, baseline: str | None = None) -> list[Block]:
@@ -63,6 +65,8 @@ class _Headers:
             texts[self.objective] = f"{own}{status}{on_average}"
             period = f" of {period_text(budget.period_s)}" if len(self._periods) > 1 else ""
             texts[self.missed] = MISSING if math.isnan(missed) else format_quantity(missed, "share", 2) + period
+        if budget.availability.value == 1.0 and budget.availability.low < TRIVIAL_BOUND:
+            return texts | {AVAILABILITY: TOO_FEW, self.downtime: MISSING}
         per = "" if self._has_one_downtime_period else f" per {period_text(budget.downtime_period_s)}"
         return texts | {self.downtime: total_downtime_text(budget) + per}
 

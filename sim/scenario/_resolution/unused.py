@@ -13,7 +13,7 @@ from sim.core.traffic._once import OneJob
 from sim.core.traffic.varying import PiecewiseLinearRate
 from sim.core.units import format_duration
 from sim.core.words import listed
-from sim.model import CONNECT_TIMEOUT, CallPolicy, Fault, Ideal, Network, Node, Service, Source, Tcp, Threads
+from sim.model import CONNECT_TIMEOUT, CallPolicy, Fault, Ideal, Network, Node, Once, Service, Source, Tcp, Threads
 from sim.model.filters.clients import CLIENTS
 from sim.model.forms import CallPolicyForm
 from sim.model.limits import LIMITS
@@ -56,7 +56,7 @@ def check_unused_settings(
     _check_network(form, called, placement, findings)
     _check_zone_links(form, placement, findings)
     _check_convergence(form, faults, findings)
-    _check_arrivals(form, sources, findings)
+    _check_arrivals(form, sources, faults, findings)
     _check_caches(form, services, sources, findings)
     _check_slowdowns(form, services, findings)
     _check_scales(form, services, findings)
@@ -380,13 +380,22 @@ def _check_convergence(form: ScenarioForm, faults: Sequence[Fault], findings: Fi
         findings._record_visible_effect(form, ("network", "convergence"), may_change, text)
 
 
-def _check_arrivals(form: ScenarioForm, sources: Sequence[Source], findings: Findings) -> None:
-    end_s = form.run.duration
+def _may_have_long_run(form: ScenarioForm, sources: Sequence[Source], faults: Sequence[Fault]) -> bool:
+    """Return whether the availability may be estimated over months. Only the runs decide whether it is."""
+    if form.run.long_run != "auto":
+        return form.run.long_run == "always"
+    has_longer_period = any((source.slo_period_s or 0.0) > form.run.duration for source in sources)
+    return any(has_longer_period or not isinstance(fault.when, Once) for fault in faults)
+
+
+def _check_arrivals(form: ScenarioForm, sources: Sequence[Source], faults: Sequence[Fault], findings: Findings) -> None:
+    end_s, may_have_long_run = form.run.duration, _may_have_long_run(form, sources, faults)
     for source in sources:
         place = ("traffic", source.name, "arrivals")
         if isinstance(source.arrivals, PiecewiseLinearRate | Trace | Every | Cron):
             text = f"no request is sent before the run ends at {format_duration(end_s)}; remove it, or give it a rate"
-            findings.record_setting_effect(form, place, source.arrivals.mean_rate(end_s) > 0, text)
+            is_in_long_run = may_have_long_run and isinstance(source.arrivals, Every | Cron)
+            findings.record_setting_effect(form, place, is_in_long_run or source.arrivals.mean_rate(end_s) > 0, text)
         if isinstance(source.arrivals, OneJob):
             text = f"the run ends at {format_duration(end_s)}; write an earlier time, or a longer run"
             findings.record_setting_effect(form, place, source.arrivals.at_s <= end_s, text)
