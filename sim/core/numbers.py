@@ -142,10 +142,17 @@ def fits_plus_minus(estimate: ValueWithInterval, kind: Kind) -> bool:
 
 
 def format_interval_ends(estimate: ValueWithInterval, kind: Kind) -> str:
-    """Return both ends of an interval: `120 ms to 1.5 s`, or `62 to 100 %` where they have the same unit."""
+    """Return both ends of an interval: `120 ms to 1.5 s`, or `62 to 100 %` where they have the same unit.
+
+    If the whole interval of a share is too close to 0 or 100 % to be written, return one bound: `> 99.999 %`.
+    """
     low, high = (format_quantity(end, kind, CLOSE_DIGITS) for end in (estimate.low, estimate.high))
     if estimate.low == 0.0:
         return f"0 to {high}"
+    if kind == "share" and 1.0 - LEAST_SHARE < estimate.low <= estimate.high <= 1.0:
+        return low
+    if kind == "share" and 0.0 < estimate.low <= estimate.high < LEAST_SHARE:
+        return high
     symbol = choose_display_unit(kind, estimate.high).symbol
     if symbol == choose_display_unit(kind, estimate.low).symbol:
         low = low.removesuffix(symbol).rstrip()

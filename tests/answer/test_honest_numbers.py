@@ -124,3 +124,8 @@ def test_a_resource_that_is_full_for_a_short_time_mentions_its_simplification(ki
 def test_a_simplification_that_does_not_matter_is_not_mentioned() -> None:
     assert answered("failures.reboot={at: 2s, crash: app-1, for: 1s}").simplifications == ()
     assert answered("failures.gone={at: 2s, crash: app-1}").simplifications
+
+
+def test_an_interval_within_the_last_digit_of_a_share_is_one_bound() -> None:
+    assert format_estimate(Estimate(1 - 2e-7, 1 - 9e-7, 1 - 1e-8), "share").endswith("% (> 99.999 %)")
+    assert format_estimate(Estimate(2e-7, 1e-8, 9e-7), "share").endswith("% (< 0.001 %)")
