@@ -15,6 +15,7 @@ import numpy as np
 from sim.core.errors import DsimError
 from sim.core.names import fault_of_episode
 from sim.core.units import parse_duration
+from sim.engine.observed.outline import FaultOutline
 from sim.engine.observed.run import Run
 from sim.model.forms import unknown
 
@@ -96,10 +97,16 @@ class Timing:
     any of the `chosen` runs of that replication, or, if none of these has it, in any of `all_runs`.
 
     The periods of flows end where faults start and end. Time windows do not, and one that lies mostly outside a fault
-    never stands for it.
+    never stands for it. `declared` are the faults of the scenario, which the runs may not have met.
     """
 
-    def __init__(self, conditions: Sequence[Condition], chosen: Sequence[Run], all_runs: Sequence[Run]) -> None:
+    def __init__(
+        self,
+        conditions: Sequence[Condition],
+        chosen: Sequence[Run],
+        all_runs: Sequence[Run],
+        declared: Sequence[FaultOutline] = (),
+    ) -> None:
         self.conditions = conditions
         self._episodes: dict[str, dict[int, np.ndarray]] = {}
         self._spared: dict[str, set[str]] = {}
@@ -108,8 +115,7 @@ class Timing:
         for keyword, fault in (one for one in conditions if isinstance(one, AroundFault)):
             self._episodes[fault] = _episodes_of(fault, chosen) or _episodes_of(fault, all_runs)
             if not self._episodes[fault]:
-                known = {fault_of_episode(name) for run in all_runs for name, _, _ in run.faults}
-                raise DsimError(f"{keyword}: {unknown('fault', fault, known, 'select a range of times instead')}")
+                raise DsimError(f"{keyword}: {_missing_fault_text(fault, all_runs, declared)}")
             struck = {run.variant for run in all_runs if _episodes_of(fault, [run])}
             self._spared[fault] = {run.variant for run in all_runs} - struck
 
@@ -189,6 +195,19 @@ class Timing:
         """Return phrases such as `during app-2 dies`."""
         faults = (one for one in self.conditions if isinstance(one, AroundFault))
         return [f"{'during' if keyword == 'fault' else keyword} {fault}" for keyword, fault in faults]
+
+
+def _missing_fault_text(fault: str, runs: Sequence[Run], declared: Sequence[FaultOutline]) -> str:
+    """Return why no run has this fault: it did not occur, or the scenario does not have it."""
+    if meant := [one for one in declared if fault in (one.name, fault_of_episode(one.name))]:
+        advice = (
+            "select().downtime_by_cause() gives its downtime over months"
+            if meant[0].at_random
+            else "select a range of times instead"
+        )
+        return f"the runs did not meet the fault {fault!r}; {advice}"
+    names = [*(name for run in runs for name, _, _ in run.faults), *(one.name for one in declared)]
+    return unknown("fault", fault, set(map(fault_of_episode, names)), "select a range of times instead")
 
 
 def _episodes_of(fault: str, runs: Sequence[Run]) -> dict[int, np.ndarray]:

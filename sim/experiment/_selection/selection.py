@@ -90,7 +90,8 @@ class Selection(NotebookDisplay):
         self._all_results, self._criteria = results, criteria
         self._chosen = ChosenSubjects(results, criteria)
         self._results, self._readers = self._chosen.results, self._chosen.readers
-        self._timing = Timing(criteria.conditions, self._results.runs, results.runs)
+        declared = [fault for outline in results.models.values() for fault in outline.faults]
+        self._timing = Timing(criteria.conditions, self._results.runs, results.runs, declared)
         if self._readers and not any(self._masks(one) or self._unresolved_span(one) for one in self._readers):
             measured = span_text((results.runs[0].warmup_s, max(run.end_s for run in self._results.runs)))
             overlap = ", and all selected periods must overlap" if len(criteria.conditions) > 1 else ""

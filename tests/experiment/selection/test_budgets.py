@@ -131,3 +131,11 @@ def test_a_very_wide_interval_leaves_the_bars_visible() -> None:
     assert isinstance(figure, Figure)
     assert figure.axes[0].get_xlim()[1] < 5 * (HOST_S + PSP_S) / 60
     assert figure.axes[0].texts[0].get_text().endswith("up to 43,200 min")
+
+
+@pytest.mark.parametrize("fault", ["hosts", "psp is out"])
+def test_a_fault_that_the_runs_did_not_meet_is_not_unknown(fault: str) -> None:
+    with pytest.raises(DsimError, match=f"the runs did not meet the fault '{fault}'; .*downtime_by_cause"):
+        shop().select(fault=fault)
+    with pytest.raises(DsimError, match=f"unknown fault .*did you mean .*{fault}"):
+        shop().select(fault=f"{fault}x")
