@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import math
 import re
+import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -211,6 +212,23 @@ def test_the_end_of_the_wall_time_stops_a_long_run() -> None:
     budget.start_pacing()
     with pytest.raises(BudgetSpentError):
         budget.long_run(how_many().resolve("baseline"))
+
+
+def test_the_wall_time_stops_the_first_long_run_of_a_capacity_search(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def slow(model: Model, workers: Any, progress: Callable[[str], None]) -> None:
+        for _ in range(200):
+            progress("availability over months")
+            time.sleep(0.05)
+        pytest.fail("the long run was not stopped")
+
+    monkeypatch.setattr(summary, "estimate_long_run", slow)
+    (tmp_path / "how-many.yaml").write_text(HOW_MANY, "utf-8")
+    arguments = ["capacity", str(tmp_path / "how-many.yaml"), FOUR_NINES, "--budget", "1s", "--workers", "1"]
+    result = CliRunner().invoke(app, arguments)
+    assert re.search(r"the time ran out after \d+ runs, before any load was decided; raise --budget", result.output)
+    assert result.exit_code == 2 and "the search did not finish" in result.output
 
 
 def test_an_interrupt_during_a_long_run_ends_the_search_without_a_winner(long_runs: list[Model]) -> None:

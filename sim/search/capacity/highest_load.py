@@ -64,6 +64,10 @@ _PROBE_EVENTS = 4.0
 """A run for the first range is aborted beyond this multiple of the first run's events per request."""
 
 
+class UnfinishedSearchError(ScenarioErrors):
+    """No capacity was found, because the budget ended first."""
+
+
 def find_capacity(
     scenario: ScenarioLike,
     claim: str,
@@ -113,7 +117,7 @@ def find_capacity(
         )
         for name, model in models.items()
     }
-    found, without, is_interrupted = [], {}, False
+    found, without, is_interrupted, is_unfinished = [], {}, False, False
     for name, model in models.items():
         first = replications or max(model.run.replications, REPLICATIONS)
         if is_interrupted:
@@ -132,13 +136,14 @@ def find_capacity(
             found.append(replace(capacity, outlook=limit))
         except DsimError as error:
             without[name] = str(error)
+            is_unfinished |= runs.left <= 0
             if not runs.is_interrupted:
                 report_interim(f"no capacity was found for {name}", name)
         is_interrupted = runs.is_interrupted
     if is_interrupted and not found:
         raise KeyboardInterrupt
     if not found:
-        raise ScenarioErrors(list(without.values()))
+        raise (UnfinishedSearchError if is_unfinished else ScenarioErrors)(list(without.values()))
     found.sort(key=lambda one: (one.values == "pessimistic", one.amount, one.users.value), reverse=True)
     return Capacities(scenario.name, claim, tuple(found), without, is_interrupted)
 
@@ -230,27 +235,30 @@ class _CapacitySearch:
             self.model, self.is_coarse, replications = _shortened(self.model), True, 1
             self.trials.budget.limit = _LARGE_RUNS * (1 + LONG_RUN_COST if self.may_need_long_runs else 1)
             start = _LARGE_START * self.most if math.isfinite(self.most) else 1.0
+        ending = "the time ran out" if math.isfinite(self.trials.budget.seconds) else "the budget ended"
+        if self.may_need_long_runs:  # even the first long run may take minutes
+            self.trials.budget.start_pacing()
         with self.trials.budget.until_stopped():
             found = self._search(replications, start)
             if not is_rough:
                 return found
-        return self._partial_capacity()
+        return self._partial_capacity(ending)
 
-    def _partial_capacity(self) -> Capacity:
+    def _partial_capacity(self, ending: str) -> Capacity:
+        """Return the range that is known. Raises: DsimError, which starts with `ending`, if no load has passed."""
         self.search.replications, spent = 1, self.trials.budget.spent
         for load in self._known_range():
             if load is not None and load not in self.search.trials:
                 self.search.trials[load], self.points[load] = self._evaluate_load(load, self.probes[load][1])
         below, above = self.search.bracketing_trials()
         if below is None:
-            known = (
-                f"the claim fails at {words.format_percentage(above.load)} of the file's load"
-                if above
-                else "no load was judged"
-            )
+            known = ", before any load was decided"
+            if above:
+                verb = "is undecided" if self.points[above.load]._is_undecided else "fails"
+                known = f"; the claim {verb} at {words.format_percentage(above.load)} of the file's load"
             if self.trials.budget.is_interrupted:
-                raise DsimError(f"{self.model.variant}: interrupted after {spent} runs; {known}")
-            raise DsimError(f"{self.model.variant}: the budget ended after {spent} runs; {known}; raise --budget")
+                raise DsimError(f"{self.model.variant}: interrupted after {spent} runs{known}")
+            raise DsimError(f"{self.model.variant}: {ending} after {spent} runs{known}; raise --budget")
         self.search.trials = {trial.load: trial for trial in (below, above) if trial}
         found = self._capacity(Estimate(below.load, below.load, (above or below).load), is_limit=above is not None)
         return replace(found, replications=below.replications, stopped_after=spent)

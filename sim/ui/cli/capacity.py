@@ -68,7 +68,7 @@ def capacity(
     with exit_status() as stage:
         from sim.experiment._running.cluster import dask_executor
         from sim.experiment._storage.folder import check_output_folder_free
-        from sim.search.capacity.highest_load import find_capacity
+        from sim.search.capacity.highest_load import UnfinishedSearchError, find_capacity
 
         if out is not None:
             check_output_folder_free(out)
@@ -90,15 +90,19 @@ def capacity(
             def progress(attempt: SearchProgress) -> None:
                 show_status(attempt.text)
 
-            found = find_capacity(
-                scenario,
-                claim,
-                variants=variant,
-                executor=executor,
-                progress=progress,
-                budget=budget,
-                **given.run_arguments,
-            )
+            try:
+                found = find_capacity(
+                    scenario,
+                    claim,
+                    variants=variant,
+                    executor=executor,
+                    progress=progress,
+                    budget=budget,
+                    **given.run_arguments,
+                )
+            except UnfinishedSearchError:
+                stage.outcome = "the search did not finish"
+                raise
         if out is not None:
             _write_output_files(found, out)
         if as_json:

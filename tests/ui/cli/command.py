@@ -41,5 +41,7 @@ class Command:
         assert "Traceback" not in result.stderr
         assert sorted(Path().rglob("*")) == before
         *sentences, count = result.stderr.splitlines()
-        assert re.fullmatch(rf"{len(sentences)} errors?; (nothing was \w+|no such load was found)\.", count)
+        assert re.fullmatch(
+            rf"{len(sentences)} errors?; (nothing was \w+|no such load was found|the search did not finish)\.", count
+        )
         return "\n".join(sentences)
