@@ -15,10 +15,15 @@ _SIGNED_NUMBER = re.compile(r"[-+](?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?%?")
 
 
 def csv_bytes(table: pd.DataFrame) -> bytes:
-    """Return a table as CSV in UTF-8, with an apostrophe before any text that could be read as a formula."""
+    """Return `csv_text` in UTF-8."""
+    return csv_text(table).encode()
+
+
+def csv_text(table: pd.DataFrame) -> str:
+    """Return a table as CSV, with an apostrophe before any text that could be read as a formula."""
     escaped = table.apply(lambda column: column if column.dtype.kind in "biuf" else column.astype(object).map(_escape))
     text: str = escaped.rename(columns=_escape).to_csv(index=False)
-    return text.encode()
+    return text
 
 
 def _escape(cell: Any) -> Any:

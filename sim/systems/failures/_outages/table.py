@@ -11,6 +11,7 @@ from pathlib import Path
 
 import numpy as np
 
+from sim.core._csv_text import csv_text
 from sim.core.distributions._json_rows import load_json_rows
 from sim.core.distributions.files import line_hint, load_table, pick_column
 from sim.core.errors import DsimError
@@ -38,7 +39,7 @@ class OutageTable:
 
     def digest(self) -> str:
         """Return a hash of the cells, which does not depend on the file's path, encoding or line ends."""
-        text = self._frame.to_csv(index=False, lineterminator="\n")
+        text = csv_text(self._frame).replace("\r\n", "\n")
         return hashlib.blake2b(text.encode(errors="replace"), digest_size=DIGEST_BYTES).hexdigest()
 
     def find_column(self, name: str) -> str:
