@@ -25,6 +25,7 @@ from sim.experiment._selection.breakdown.sources import Part, PathSource
 from sim.experiment._selection.flows import Users
 from sim.experiment._verdicts.comparison import Comparison
 from sim.experiment._verdicts.scorecard.cells import Cell
+from sim.experiment._verdicts.scorecard.rows import LONG_RUN
 from sim.experiment._verdicts.scorecard.verdict import OverallVerdict
 
 MOST_ROWS, ROWS_IF_HEALTHY, MOST_FLOWS = 6, 3, 4
@@ -42,11 +43,17 @@ FAILURE_METRICS = ("answered_share", "errors", "killed_job_share")
 # Verdicts
 
 
-def verdict_breakdowns(results: Replications, comparison: Comparison) -> dict[str, list[TextTable]]:
-    """Return, for each variant, the breakdowns of its main gain and its main loss against the baseline."""
+def verdict_breakdowns(
+    results: Replications, comparison: Comparison, *, with_long_run: bool = False
+) -> dict[str, list[TextTable]]:
+    """Return, for each variant, the breakdowns of its main gain and its main loss against the baseline.
+
+    Args:
+        with_long_run: whether a difference in the long run gets the breakdown of the runs, if they show it too.
+    """
     tables: dict[str, list[TextTable]] = {variant: [] for variant in comparison.overall}
     for variant, verdict in comparison.overall.items():
-        for cell in cells_to_explain(verdict):
+        for cell in (*cells_to_explain(verdict), *(_cells_of_runs(verdict) if with_long_run else ())):
             if explanation := explain_cell(results, comparison, variant, cell):
                 table = _cell_table(results, cell, *explanation)
                 tables[variant] += [] if table in tables[variant] else [table]
@@ -60,6 +67,15 @@ def cells_to_explain(verdict: OverallVerdict) -> Iterator[Cell]:
         alike = [cell for cell in verdict.cells if cell.direction == leading.direction and cell.is_notable]
         alike.sort(key=lambda cell: (cell.topic != leading.topic, cell.flow != leading.flow, not cell.is_large))
         yield from [cell for cell in (leading, *alike) if _has_breakdown(_with_key(cell, verdict))][:1]
+
+
+def _cells_of_runs(verdict: OverallVerdict) -> Iterator[Cell]:
+    """Yield the runs' cell for each long-run cell that the verdict names, if it is notable and points the same way."""
+    for leading in filter(is_of_long_run, verdict.leading_cells):
+        for cell in verdict.cells:
+            is_same_measure = (cell.flow, LONG_RUN + cell.metric) == (leading.flow, leading.metric)
+            if is_same_measure and cell.direction == leading.direction and cell.is_notable:
+                yield replace(cell, state=leading.state)
 
 
 def _with_key(cell: Cell, verdict: OverallVerdict) -> Cell:

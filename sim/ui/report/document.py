@@ -88,7 +88,10 @@ def comparison_document(results: Results, comparison: Comparison) -> dict[str, A
             for variant, one in comparison.overall.items()
             for work in one.unshared
         ],
-        "breakdowns": {name: _grid_documents(own) for name, own in verdict_breakdowns(results, comparison).items()},
+        "breakdowns": {
+            name: _grid_documents(own)
+            for name, own in verdict_breakdowns(results, comparison, with_long_run=True).items()
+        },
         "part": comparison.part,
         "notes": comparison.notes,
         "across_unknowns": {entry.variant: _robustness_document(entry) for entry in comparison.robustness},
