@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from sim.answer import answer
 from sim.core.statistics import Estimate
 from sim.engine.measures import CLAIMED
+from sim.experiment._selection.budgets import has_long_run
 from sim.experiment._verdicts.judging import judge_all_claims
 from sim.ui.report.document import _to_json_data
 from tests.validation.views.cells import Case, Check, same_estimate
@@ -25,11 +26,23 @@ def claims(case: Case) -> Iterator[Check]:
         period = {"after": claim.after_s, "before": claim.before_s}
         expected = case.cell(judged.variant, claim.metric, source=source, **period)
         cell = f"{judged.variant} {claim.text} after {claim.after_s}"
+        is_whole_run = claim.after_s is None and claim.before_s is None
+        if is_whole_run and claim.metric in ("availability", "errors") and has_long_run(case.results, judged.variant):
+            yield from same_estimate(cell, judged.value, _long_run_share(case, judged.variant, claim.metric, source))
+            continue
         # An undecided claim shows an interval that reaches its limit, and a stopped run has none in `select`.
         if judged.status == "undecided" or case.results.unstable():
             yield Check(cell, judged.value.value, expected.value)
         else:
             yield from same_estimate(cell, judged.value, expected)
+
+
+def _long_run_share(case: Case, variant: str, measure: str, source: str) -> Estimate:
+    """Return the long-run availability or errors that a selection gives. Only its error budget has the errors."""
+    if measure == "availability":
+        return case.cell(variant, "long_run_availability", source=source)
+    ((_, budget),) = case.results.select(variant=variant, source=source)._budgets("errors")
+    return budget.errors
 
 
 def scorecard(case: Case) -> Iterator[Check]:
