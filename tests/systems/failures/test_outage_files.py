@@ -212,3 +212,8 @@ def test_other_timings_are_refused(tmp_path: Path, setting: str) -> None:
 def test_a_graceful_restart_is_refused(tmp_path: Path) -> None:
     with pytest.raises(DsimError, match="must be on a schedule"):
         load(tmp_path, HOURS + "1,2", fault="restart: api-1, graceful: true")
+
+
+@pytest.mark.parametrize("content", ["created_at,resolved_at\n2,3\n", "created_at,started_at,resolved_at\n2.5,2,3\n"])
+def test_the_time_of_creation_is_the_start_unless_another_column_is(tmp_path: Path, content: str) -> None:
+    assert schedules_of(load(tmp_path, content, "unit: s"))[0].spans_s == ((2.0, 3.0),)

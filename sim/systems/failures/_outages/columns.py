@@ -71,6 +71,8 @@ def target_column(table: OutageTable, form: OutagesForm) -> str | None:
 def _required(table: OutageTable, key: str, named: str | None, taken: str = "") -> str:
     """Return the column for a key: the named one, or the only one that its name suggests, other than `taken`."""
     candidates = [named] if named else _candidates(table, key, taken)
+    if key == "start" and not candidates:  # only a fallback, because a ticket is often created after its `started_at`
+        candidates = [column for column in table.columns if "created" in name_words(column)]
     if len(candidates) > 1:
         text = f"the column for {key} may be {listed(candidates, 'or')}; write e.g. {key}: {candidates[0]}"
         raise DsimError(f"{table.path}: {text}")
