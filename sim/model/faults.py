@@ -58,6 +58,8 @@ class Recorded:
     """The name of the random stream that draws the weeks. Faults from one file share it, and so stay together."""
     origin: str = field(default="", compare=False)
     """The name of the file."""
+    hits_all_targets: bool = False
+    """Whether the file names no targets, so that each outage affects all targets of its entry at once."""
 
     @property
     def per_s(self) -> float:

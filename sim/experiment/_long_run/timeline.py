@@ -7,6 +7,7 @@ from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
+from itertools import groupby
 
 import numpy as np
 
@@ -14,11 +15,14 @@ from sim.core._spans import merged_spans
 from sim.engine._lifecycle.episodes import episodes_until
 from sim.engine.fault_free import without_disturbances
 from sim.model import Fault, Model, Once, Recorded, Renewal
+from sim.systems.failures.common_cause import split_common_cause
 
 Spans = np.ndarray
 """Time ranges [start, end) in seconds, in order and without overlaps; shape (occurrences, 2)."""
 MOST_DISTINCT_MEMBERS = 9
 """The members of a registry or store have different roles. In a larger one, they are taken to be interchangeable."""
+MOST_REPEATED_EPISODES = 200_000
+"""A record is not repeated to fill the period of an objective if the timeline would then have more occurrences."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -128,21 +132,35 @@ def fault_tracks(model: Model, roles: Roles) -> list[Track]:
 
 
 def whole_cycle_s(model: Model, tracks: Sequence[Track]) -> tuple[float, float]:
-    """Return the start and the end of a timeline that has each schedule and each record once."""
+    """Return the start and the end of a timeline that has each schedule and each record at least once."""
     schedules = [track.fault.when for track in tracks if track.fault]
     records_s = [when.length_s for when in schedules if isinstance(when, Recorded)]
     if records_s and not any(isinstance(when, Once) for when in schedules):
-        return 0.0, max(records_s)
+        return 0.0, _whole_records_s(model, max(records_s), sum(track.rate_per_s for track in tracks))
     return model.run.warmup_s, model.run.warmup_s + max([schedule_cycle_s(model), *records_s])
 
 
+def _whole_records_s(model: Model, record_s: float, episodes_per_s: float) -> float:
+    """Return the length of the fewest repetitions of a record that fill the period of every availability objective."""
+    measured_s = model.run.duration_s - model.run.warmup_s
+    periods_s = [one.slo_period_s or measured_s for one in model.sources if one.slo_availability is not None]
+    length_s = record_s * math.ceil(max([record_s, *periods_s]) / record_s)
+    return length_s if length_s * episodes_per_s <= MOST_REPEATED_EPISODES else record_s
+
+
 def with_independent_faults(model: Model) -> Model | None:
-    """Return the model with independent faults in place of recorded outages, or None if it has none."""
+    """Return the model with outages at independent times in place of recorded ones, or None if it has none.
+
+    The targets of an entry still fail together if its file names no targets. Otherwise each fails on its own.
+    """
     if not any(isinstance(fault.when, Recorded) for fault in model.faults):
         return None
-    faults = (
-        replace(one, when=one.when.independent) if isinstance(one.when, Recorded) else one for one in model.faults
-    )
+    faults: list[Fault] = []
+    for cause, entry in groupby(model.faults, key=lambda fault: fault.cause):
+        recorded = list(entry)
+        own = [replace(one, when=one.when.independent) if isinstance(one.when, Recorded) else one for one in recorded]
+        is_shared = len(own) > 1 and isinstance(when := recorded[0].when, Recorded) and when.hits_all_targets
+        faults += split_common_cause(own, cause, 1.0) if is_shared else own
     return replace(model, faults=tuple(faults))
 
 

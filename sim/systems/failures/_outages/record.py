@@ -49,7 +49,10 @@ class OutageRecord:
         return [self._schedule(own, independent) for own in spans_s]
 
     def _schedule(self, spans_s: Spans, independent: Renewal) -> Recorded:
-        return Recorded(spans_s, self.length_s, independent, self.is_resampled, self.stream, self.origin)
+        hits_all_targets = EVERY_TARGET in self.spans_s
+        return Recorded(
+            spans_s, self.length_s, independent, self.is_resampled, self.stream, self.origin, hits_all_targets
+        )
 
     def _independent(self, spans_s: Sequence[Spans]) -> Renewal:
         """Return the exponential schedule that gives a target the same mean number of outages and mean downtime."""
