@@ -7,7 +7,7 @@ take seconds. Random episodes are those of a full simulation with the same seed.
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING
@@ -17,6 +17,7 @@ import numpy as np
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate, exact_rate, mean_estimate, ratio_estimate
 from sim.core.statistics.availability import FEW
+from sim.core.words import listed, quoted
 from sim.experiment._long_run.instance_counts import InstanceCounter, InstanceCounts
 from sim.experiment._long_run.timeline import Timeline, Track, fault_tracks, whole_cycle_s, with_independent_faults
 from sim.experiment._running.execution import check_plan
@@ -79,7 +80,8 @@ class _StateCounts:
 class States(NotebookDisplay):
     """The failure states of one variant, observed over `duration_s` simulated seconds in each replication.
 
-    If no fault is random, there is one replication, which has each schedule and each record of outages once.
+    If no fault is random, there is one replication, which has each schedule and each record of outages at
+    least once.
     """
 
     model: Model
@@ -237,17 +239,27 @@ def _observe(model: Model, years: float | None, replications: int, seed: int) ->
         raise DsimError(f"years: got {years}; must be at most {most:.2g}, which makes {MOST_EPISODES:,} fault episodes")
     drawn = (_draw(model, counter, seed, number, duration_s) for number in range(replications))
     seen = tuple(_count_states(timeline, counts, counter.totals) for timeline, counts in drawn)
-    counted = {fault.cause for fault in model.faults if counter.roles.taken_down_by(fault)}
-    notes = (
-        f"Fault “{cause}” is not in the states: it does not take down a fixed set of instances."
-        for cause in sorted({fault.cause for fault in model.faults} - counted)
-    )
-    return States(model, duration_s, replications, seed, counter.totals, tuple(notes), seen)
+    return States(model, duration_s, replications, seed, counter.totals, tuple(_notes(model, counter)), seen)
+
+
+def _notes(model: Model, counter: InstanceCounter) -> Iterator[str]:
+    """Yield a note on the faults that the states leave out, and one on the counts that are only bounds."""
+    counted = {fault.cause for fault in model.faults if counter.counts(fault)}
+    if omitted := sorted({fault.cause for fault in model.faults} - counted):
+        yield (
+            f"The states leave out faults that stop no instance, or none that is known in advance: "
+            f"{listed(map(quoted, omitted))}. Such faults may cause most of the downtime; --requests includes them."
+        )
+    if counter.bounded:
+        yield (
+            f"If the leader of {listed(counter.bounded, 'or')} is down during another fault, the two are assumed to "
+            "stop different instances, so such states may be rarer than shown."
+        )
 
 
 def _tracks_with_states(model: Model, counter: InstanceCounter) -> list[Track]:
     """Return the tracks of the faults that take instances down, which are those that define the states."""
-    return [one for one in fault_tracks(model, counter.roles) if one.fault and counter.roles.taken_down_by(one.fault)]
+    return [one for one in fault_tracks(model, counter.roles) if one.fault and counter.counts(one.fault)]
 
 
 def _draw(

@@ -13,6 +13,7 @@ from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.engine._lifecycle.episodes import fault_episodes
 from sim.experiment import run_scenario
+from sim.experiment._long_run.instance_counts import InstanceCounter
 from sim.experiment.state_runs import weigh
 from sim.experiment.states import _down_crossings, failure_states
 from sim.scenario import Scenario, load_text
@@ -122,7 +123,45 @@ failures:
     assert set(probability) == set(expected)
     for state, true in expected.items():
         assert abs(probability[state].value - true) <= 1.8 * probability[state].half_width
-    assert found.notes == ("Fault “limps” is not in the states: it does not take down a fixed set of instances.",)
+    assert found.notes == (
+        "The states leave out faults that stop no instance, or none that is known in advance: “limps”. "
+        "Such faults may cause most of the downtime; --requests includes them.",
+    )
+
+
+def database(faults: str, replicas: int = 1) -> Scenario:
+    text = f"""
+scenario: s
+run: {{duration: 100s, warmup: 0s}}
+stores: {{db: {{postgres: {{replicas: {replicas}}}}}}}
+services: {{api: {{steps: [{{call: db.write}}]}}}}
+traffic: {{users: {{to: api, arrivals: poisson(5/s)}}}}
+failures: {{{faults}}}
+"""
+    return load_text(text, "db.yaml")
+
+
+@pytest.mark.parametrize("target", ["{leader: db}", "{node: {leader: db}}"])
+def test_a_crash_of_the_leader_is_one_instance_fewer(target: str) -> None:
+    found = failure_states(database(f"dies: {{crash: {target}, mtbf: 9h, mttr: 1h}}"), years=10)
+    assert [state.up for state in found.states] == [{"db": 2}, {"db": 1}] and found.notes == ()
+    both = found.at_least("db", 2)
+    assert abs(both.value - 0.9) <= 1.8 * both.half_width
+
+
+@pytest.mark.parametrize("replicas, expected", [(1, {2: 0.7, 1: 0.2, 0: 0.1}), (0, {1: 0.7, 0: 0.3})])
+def test_the_leader_counts_besides_a_named_member(replicas: int, expected: dict[int, float]) -> None:
+    faults = "member: {crash: db-1, at: 10s, for: 20s}, leader: {crash: {leader: db}, at: 20s, for: 20s}"
+    found = failure_states(database(faults, replicas))
+    assert {state.up["db"]: state.probability.value for state in found.states} == pytest.approx(expected)
+    assert any("may be rarer than shown" in note for note in found.notes) == (replicas > 0)
+    counter = InstanceCounter(found.model)
+    assert all(counter.during(state.faults) == state.up for state in found.states)
+
+
+def test_a_leader_that_is_only_slow_is_not_in_the_states() -> None:
+    found = failure_states(database("limps: {slow: {leader: db}, factor: 0.5, mtbf: 9h, mttr: 1h}"))
+    assert found.instances == {} and "“limps”" in found.notes[0]
 
 
 def test_a_change_hands_over_within_a_state() -> None:
