@@ -61,3 +61,10 @@ class PeriodCounts:
         held = sum(block.columns["in_system"].sum(axis=1) for block in windows.blocks if "in_system" in block.columns)
         middle, last = np.maximum(windows.start_s.searchsorted([(start_s + end_s) / 2.0, end_s]) - 2, 0)
         return isinstance(held, np.ndarray) and len(held) > last and held[last] > GROWTH * held[middle] + MIN_GROWTH
+
+    def highest_utilization(self, start_s: float, end_s: float) -> float:
+        """Return that of the busiest instance or node in any window that begins in a time range."""
+        windows = self.run.windows
+        rows = slice(*windows.start_s.searchsorted([start_s, end_s]))
+        columns = (block.columns["utilization"][rows] for block in windows.blocks if "utilization" in block.columns)
+        return max((float(np.nan_to_num(column).max(initial=0.0)) for column in columns), default=0.0)

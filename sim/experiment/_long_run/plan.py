@@ -54,6 +54,8 @@ class Plan:
     subjects: Subjects
     lengths: Lengths
     work_per_s: float
+    slow_timer_s: float
+    """`Reaction.slow_timer_s`. If the excerpts are shorter, the harm at their end may not last."""
 
     @property
     def excerpt_work(self) -> float:
@@ -92,7 +94,8 @@ def make_plan(model: Model, simulate: Simulate) -> Plan:
     jobs = [_job_track(name, excerpts, simulate) for name, curve in loads.curves.items() if curve.has_rare_rounds]
     lengths = _lengths(work_per_s, reaction.settle_s, max(reaction.patience_s, _slowest_s(run)), jobs)
     on_timeline = [*(track for track in tracks if track not in background), *jobs]
-    return Plan(model, roles, on_timeline, loads, excerpts, Subjects(model, run, loads, load_s), lengths, work_per_s)
+    subjects = Subjects(model, run, loads, load_s)
+    return Plan(model, roles, on_timeline, loads, excerpts, subjects, lengths, work_per_s, reaction.slow_timer_s)
 
 
 def _background(tracks: Sequence[Track]) -> list[Track]:

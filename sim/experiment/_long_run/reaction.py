@@ -17,6 +17,12 @@ TIMER_MARGIN = 3.0
 """Timers may run one after the other."""
 NO_TIMERS = ("_per_s", "resend_max_s")
 """Rates, and the cap on the backoff of retransmissions, which every call has."""
+TIMER_SECTIONS, NO_TIMER_SECTIONS = ("components", "probes", "policy"), ("transport", "topics", "queues")
+"""The parts of a model whose timers end the harm of a fault, such as a lease, and those that only say how long
+connections and data are kept."""
+SLOW_TIMER_MARGIN, FAILOVER_S = 1.2, 40.0
+LONGEST_TIMER_S = 3600.0
+"""Longer timers are for housekeeping, such as the time for which Cassandra keeps hints."""
 RUN_UP_S, RUN_UP_MARGIN = 750.0, 0.2
 """A system with an autoscaler or a cache is not ready for its peak when it starts. It gets this time to grow into the
 load, and a share of that to settle."""
@@ -42,6 +48,24 @@ class Reaction:
         self.run_up_s = RUN_UP_S if load_varies and adapts else 0.0
         """The first part of the warm-up, in which the load rises to that of the excerpt's time."""
         self.warmup_s = max(self.warmup_s, self.run_up_s * (1.0 + RUN_UP_MARGIN))
+        timers_s = (timer_s for timer_s in _timers_s(plain) if timer_s <= LONGEST_TIMER_S)
+        slowest_s = SLOW_TIMER_MARGIN * max(timers_s, default=0.0) + FAILOVER_S
+        self.slow_timer_s = slowest_s if slowest_s > SLOW_REACTION_S else 0.0
+        """If a timer is unusually long, the time after which it has surely expired; otherwise 0."""
+        self.settle_s = max(self.settle_s, self.slow_timer_s)
+
+
+def _timers_s(plain: object, *, is_timer: bool = False) -> Iterator[float]:
+    """Yield the durations in the `TIMER_SECTIONS` of a plain-data model."""
+    if isinstance(plain, Mapping):
+        for name, value in plain.items():
+            if isinstance(value, float):
+                yield from _durations_s({name: value}) if is_timer else ()
+            elif name not in NO_TIMER_SECTIONS:
+                yield from _timers_s(value, is_timer=is_timer or name in TIMER_SECTIONS)
+    elif isinstance(plain, list):
+        for item in plain:
+            yield from _timers_s(item, is_timer=is_timer)
 
 
 def _durations_s(plain: object) -> Iterator[float]:

@@ -27,6 +27,8 @@ DEVIATIONS, CLEAR_RATIO = 5.0, 1.5
 ratio."""
 NO_GROWTH = 0.75
 """Harm does not grow with an outage if one of half the length leaves this share of it."""
+BUSY, COLLAPSED = 2.0 / 3.0, 0.5
+"""A system is strained if it is this busy while some of its requests fail, but less than this share."""
 Reader = Callable[[PeriodCounts], None]
 
 
@@ -144,13 +146,16 @@ class Sampler:
     def _cause(self, segments: Segments | None) -> tuple[Cause, tuple[str, ...]]:
         """Return `Sample.cause` and `kinds` for the first segment, or for the time without any."""
         if segments is None:
-            names = {track.fault.cause for track in self.plan.excerpts.background if track.fault}
-            return Cause(tuple(sorted(names)), has_baseline=bool(names)), ()
+            frequent = {track.fault.cause for track in self.plan.excerpts.background if track.fault}
+            return Cause(tuple(sorted(frequent)), has_baseline=bool(frequent)), ()
         # A job that runs without any fault may be harmed by the next one.
         faults = self.timeline.faults_at(segments.start_s[0]) or self.timeline.faults_at(segments.end_s[0])
         if not faults:
             return self._cause(None)
-        cause = Cause(tuple(sorted({fault.cause for fault in faults})), len(faults) > 1)
+        names = tuple(sorted({fault.cause for fault in faults}))
+        # Targets of one entry that fail at the same instant have one outage.
+        has_earlier = bool(self.timeline.faults_at(np.nextafter(segments.start_s[0], -np.inf)))
+        cause = Cause(names, len(names) > 1 or (len(faults) > 1 and has_earlier))
         return cause, tuple(map(self.plan.roles.kind_of, faults))
 
     # Segments
@@ -167,6 +172,8 @@ class Sampler:
             lasting = self._lasting(choice, number, planned, periods)
             if stratum.kind == "long" and stratum.growth is None and counts[AROUND, :, BAD].any():
                 stratum.growth = self._growth(stratum, choice, planned, periods)
+            if stratum.kind == "long" and not number and not stratum.is_pool:
+                stratum.is_strained = _is_strained(planned, periods, counts)
             cause, kinds = self._cause(choice.segment)
             stratum.samples.append(Sample(choice.position, weights, counts, load, cause, kinds, unsettled, lasting))
 
@@ -187,8 +194,8 @@ class Sampler:
         return replace(planned, excerpt=excerpt.with_edges(edges_s))
 
     def _unsettled(self, planned: SegmentExcerpt, periods: PeriodCounts) -> np.ndarray:
-        """Return `Sample.unsettled`: the failure rate still drifts, or requests wait for the repair, which the excerpt
-        brings much too early. Raises: PhaseTooShortError if a longer excerpt is affordable."""
+        """Return `Sample.unsettled`: the failure rate still drifts, a timer still runs, or requests wait for the
+        repair, which the excerpt brings much too early. Raises: PhaseTooShortError if more is affordable."""
         start_s, middle_s, end_s = planned.steady_s
         early, late = periods.between(start_s, middle_s), periods.between(middle_s, end_s)
         drift = np.maximum(_clear_excess(early, late), _clear_excess(late, early))
@@ -204,6 +211,8 @@ class Sampler:
             and longer.excerpt_work <= MOST_WORK
         ):
             raise PhaseTooShortError(longer)
+        if planned.lengths.settle_s < self.plan.slow_timer_s:
+            drift = np.maximum(drift, late[:, BAD] / np.maximum(late[:, OFFERED], 1.0))
         mean_latency_s = early[:, LATENCY] / np.maximum(early[:, OFFERED], 1.0)
         is_waiting = (mean_latency_s > end_s - middle_s) & self.plan.subjects.are_requests
         answered = 1.0 - early[:, FAILED] / np.maximum(early[:, OFFERED], 1.0)
@@ -253,6 +262,13 @@ class Sampler:
             return 1.0
         slope_per_s = min(1.0 - share, 0.5) / (lengths.hold_s - half.hold_s)
         return 1.0 + slope_per_s * (stratum.total_s / stratum.count - lengths.hold_s)
+
+
+def _is_strained(planned: SegmentExcerpt, periods: PeriodCounts, counts: np.ndarray) -> bool:
+    """Return `Stratum.is_strained`. The first subject is all traffic."""
+    has_failures, steady = counts[:, 0, FAILED].any(), counts[STEADY, 0]
+    utilization = periods.highest_utilization(planned.excerpt.onset_s, planned.ends_s[-1])
+    return bool(has_failures and steady[FAILED] < COLLAPSED * steady[OFFERED] and utilization > BUSY)
 
 
 def _clear_excess(counts: np.ndarray, reference: np.ndarray) -> np.ndarray:

@@ -22,6 +22,8 @@ ROUTINE_WORK, ROUTINE_COUNT, FREQUENT_COUNT = 30e6, 5, 100
 segments. One that does harm stays so only with the second number; excerpts of its own measure the harm sooner."""
 FIRST_POSITION = 0.995
 """The first segment to be simulated is among the most severe, so that a harmless one says much about the others."""
+STRAINED_SAMPLES, STRAINED_RANGE = 6, 0.2
+"""A strained stratum needs this many samples. After the first, they are taken from this most severe share."""
 Kind = Literal["calm", "routine", "short", "long", "rollouts"]
 
 
@@ -72,6 +74,8 @@ class Stratum:
     samples: list[Sample] = field(default_factory=list)
     growth: float | None = None
     """The harm after a segment of the mean length, relative to that after a shortened one; None if it is unknown."""
+    is_strained: bool = False
+    """Whether its first sample had failures on a busy system. Retries may then tip a similar outage into overload."""
 
     def add(self, segments: Segments) -> None:
         self.count += len(segments)
@@ -100,6 +104,8 @@ class Stratum:
         sizes = (members.length_s + members.length_s.mean())[order]
         # The most severe segment of a pool says little about the others, and would bias the estimate.
         position = position_of(len(self.samples) + self.is_pool)
+        if self.is_strained and len(self.samples) < STRAINED_SAMPLES:
+            position = 1.0 - STRAINED_RANGE * position
         rank = int(sizes.cumsum().searchsorted(position * sizes.sum()))
         return Choice(position, members[order[rank : rank + 1]], float(sizes[rank]), float(load_at_s[order[rank]]))
 

@@ -13,7 +13,7 @@ from sim.experiment._long_run.estimator import Harm, KnownTallies, Totals
 from sim.experiment._long_run.plan import EPISODE_WORK, Plan, make_plan
 from sim.experiment._long_run.sampler import PhaseTooShortError, Sampler
 from sim.experiment._long_run.segments import Segmenter
-from sim.experiment._long_run.strata import Strata, Stratum
+from sim.experiment._long_run.strata import STRAINED_SAMPLES, Strata, Stratum
 from sim.experiment._long_run.timeline import Timeline, whole_cycle_s
 from sim.experiment._running.jobs import Workers, run_groups
 from sim.experiment._running.work import run_work
@@ -155,7 +155,9 @@ class Study:
         least = max(self._least_samples, FEW_SAMPLES if self.work < EASY_WORK or self.plan.loads.varies else 1)
         is_notable = shares > NOTABLE * np.maximum(harm.value[:, 0], 2.0 * NEGLIGIBLE)
         is_affordable = self.work < EASY_WORK or not self._effort.is_costly
-        wanted = np.where(sizes > 1.0, least, is_affordable & is_notable[:, self.plan.subjects.is_class].any(axis=1))
+        is_strained = [one.is_strained and is_affordable for one in self.strata.all]
+        enough = np.where(is_strained, max(least, STRAINED_SAMPLES + FEW_SAMPLES - 1), least)
+        wanted = np.where(sizes > 1.0, enough, is_affordable & is_notable[:, self.plan.subjects.is_class].any(axis=1))
         ranked = np.argsort(-sizes, kind="stable")
         return [one for number in ranked if len((one := self.strata.all[number]).samples) < wanted[number]]
 

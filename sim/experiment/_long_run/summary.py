@@ -21,7 +21,7 @@ from sim.model import Model
 
 NOTABLE_DOUBT = 0.25
 """A term of the interval is named if it exceeds this share of the downtime."""
-NO_RECOVERY = "requests still fail long after the repair of {}, so the availability may be much lower"
+NO_RECOVERY = "requests still fail long after the repair of {}; the interval allows for 30 days of that"
 
 
 def estimate_long_run(model: Model, workers: Workers = None, progress: Progress = lambda text: None) -> LongRun:
@@ -82,7 +82,7 @@ def _doubts(study: Study, totals: Totals, harm: Harm, subject: int) -> Iterator[
     if (lasting := totals.lasting[:, subject]).sum() > least:
         yield NO_RECOVERY.format(causes(lasting))
     if (unsettled := totals.unsettled[:, subject]).sum() > least:
-        yield f"after {hold} of {causes(unsettled)}, requests were still waiting or their failure rate still changed"
+        yield f"after {hold} of {causes(unsettled)}, requests were still waiting or their failure rate could change"
     if (extrapolated := totals.extrapolated[:, subject, 0]).sum() > least:
         yield f"a backlog grows during {causes(extrapolated)}, and its harm is extrapolated from {hold} of that"
     if (unsimulated := float(harm.unsimulated[subject, 0])) > max(least, harm.above[subject, 0]):

@@ -225,6 +225,27 @@ def test_variants_share_the_periods_of_a_fault_however_long_their_timelines_are(
     assert budget(ONE_SERVER, rare).periods == pytest.approx(budget(ONE_SERVER, rare, *more).periods, abs=2e-4)
 
 
+def test_targets_that_fail_together_are_no_overlap():
+    found = budget(TWO_SERVERS, "failures.dies={crash: api, at: 1min, for: 1min}")
+    assert list(found.causes) == [Cause(("dies",))]
+
+
+@pytest.mark.parametrize("mean_per_s, is_strained", [(5, False), (32, True)])
+def test_failures_on_a_busy_system_get_more_excerpts_near_the_peak(mean_per_s, is_strained):
+    load = f"traffic.users.arrivals={{diurnal: {{mean: {mean_per_s}/s, amplitude: 50%, period: 24h}}}}"
+    study = Study(model_of(TWO_SERVERS, load), workers=1)
+    outage = max((one for one in study.strata.all if one.kind == "long"), key=lambda one: one.total_s)
+    near_peak = sum(sample.position > 0.8 for sample in outage.samples)
+    assert outage.is_strained == is_strained and (near_peak >= 6 or not is_strained)
+
+
+@pytest.mark.parametrize("ttl_s", [600, 1500])
+def test_an_excerpt_outlasts_a_slow_failover(ttl_s):
+    store = f"stores.db={{postgres: {{ttl: {ttl_s}s}}}}", "services.api={steps: [{call: db.write}]}"
+    found = budget(ONE_SERVER, *store, "failures.dies={crash: {leader: db}, mtbf: 30d, mttr: 4h}")
+    assert 1.0 - found.availability.value == pytest.approx(ttl_s / MONTH_S, rel=0.15)
+
+
 def test_late_requests_are_unavailable_but_no_errors():
     found = budget(ONE_SERVER.replace("crash: api", "slow: api, factor: 0.01"), "traffic.users.slo={latency: 100ms}")
     assert_downtime(found, DOWN, 0.03)
