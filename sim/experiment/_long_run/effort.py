@@ -14,6 +14,8 @@ EASY_WORK, FULL_WORK = 40e6, 1.2e9
 COSTLY_WORK, COSTLY_EXCERPTS, COSTLY_LIMIT = 5e6, 15, 250e6
 """A study is costly if a long excerpt takes more than `COSTLY_WORK`. Its limit is then `COSTLY_LIMIT`, or that many
 excerpts, and no class needs a much narrower interval than the one with the most downtime."""
+JOB_EXCERPTS = 50
+"""A long job meets each fault in several ways, so a costly study may simulate this many of its rounds."""
 EASY_PRECISION, PRECISION, DECIDING_PRECISION = 0.08, 0.2, 0.04
 """The half-width to reach, relative to the downtime: within `EASY_WORK`, after it, and while the interval includes an
 objective."""
@@ -33,8 +35,10 @@ class Effort:
     """The limit and the aims of one plan."""
 
     def __init__(self, plan: Plan) -> None:
-        self._plan, self.is_costly = plan, plan.excerpt_work > COSTLY_WORK
-        self.limit = max(COSTLY_LIMIT, COSTLY_EXCERPTS * plan.excerpt_work) if self.is_costly else FULL_WORK
+        job_work = plan.work_per_s * plan.lengths.job_s
+        self._plan, self.is_costly = plan, max(plan.excerpt_work, job_work) > COSTLY_WORK
+        costly_limit = max(COSTLY_LIMIT, COSTLY_EXCERPTS * plan.excerpt_work, min(JOB_EXCERPTS * job_work, FULL_WORK))
+        self.limit = costly_limit if self.is_costly else FULL_WORK
         # The time without faults has only a bound while no item fails in it, and that falls slowly with the work.
         bound_by_work = UNSEEN_EVENTS / _items_per_work(plan)
         self._least_bound = bound_by_work / (CALM_SHARE * self.limit)
@@ -64,7 +68,8 @@ class Effort:
 
 def _items_per_work(plan: Plan) -> np.ndarray:
     """Return how many items of each subject a unit of work simulates. A rare job has one round in each excerpt."""
-    round_work = setup_work(plan.model) + plan.work_per_s * (plan.excerpts.warmup_s + plan.lengths.recovery_s)
+    round_s = plan.excerpts.warmup_s + plan.lengths.job_s + plan.lengths.recovery_s
+    round_work = setup_work(plan.model) + plan.work_per_s * round_s
     curves = plan.loads.curves.values()
     covered_s = [one.interval_s / round_work if one.has_rare_rounds else 1.0 / plan.work_per_s for one in curves]
     return np.asarray(np.array([1.0 / plan.work_per_s, *covered_s]) @ plan.subjects.rates_per_s)

@@ -81,9 +81,10 @@ class Excerpts:
         )
         skipped_s, last_s = float(segment.skipped_s(lengths)[0]), last_s + lengths.patience_s
         spans_s = []
+        history_s = max(lengths.settle_s, lengths.job_s * segment.has_job[0])
         for own in timeline.part(start_s - lengths.recovery_s, last_s).spans_s:
             own = np.minimum(own, last_s) - start_s
-            own[:, 0] = np.maximum(own[:, 0], np.minimum(own[:, 1], 0.0) - lengths.settle_s)
+            own[:, 0] = np.maximum(own[:, 0], np.minimum(own[:, 1], 0.0) - history_s)
             spans_s.append(own - skipped_s * (own >= end_s - start_s))
         first_s = min(-lengths.patience_s, *(own[0, 0] for own in spans_s if len(own)))
         # Successive excerpts meet the periodic probes and the expiries of caches in different phases.
@@ -92,7 +93,7 @@ class Excerpts:
         onset_s = self.warmup_s + phase_s - first_s
         shifted = Timeline(timeline.tracks, [own + onset_s for own in spans_s])
         origin_s, clock_s, duration_s = start_s - onset_s, load_at_s - onset_s, onset_s + (last_s - start_s) - skipped_s
-        model = self._model(shifted, origin_s, clock_s, duration_s, 2.0 * lengths.hold_s, number)
+        model = self._model(shifted, origin_s, clock_s, duration_s, lengths.drain_s, number)
         return Excerpt(model, origin_s, clock_s, onset_s, skipped_s)
 
     def of_rollouts(self, number: int) -> Excerpt:

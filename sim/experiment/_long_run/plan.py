@@ -139,6 +139,5 @@ def _lengths(work_per_s: float, reaction_s: float, patience_s: float, jobs: Sequ
     steady_s = max(min(cheap_s / 4.0, LONGEST_SETTLE_S / 2.0), shortest_s)
     patience_s = min(max(patience_s, 1.0), settle_s / 4.0)
     recovery_s = max(steady_s / 2.0, 2.0 * patience_s, shortest_s)
-    # A job is never shortened, since its requests are not spread over its time.
     jobs_s = (float(np.diff(track.pattern_s).max()) for track in jobs if track.pattern_s is not None)
-    return Lengths(max(settle_s, *jobs_s, 0.0), steady_s, patience_s, recovery_s)
+    return Lengths(settle_s, steady_s, patience_s, recovery_s, max(jobs_s, default=0.0))

@@ -114,7 +114,7 @@ class Sampler:
         position = position_of(number)
         start_s = float(self.window_starts_s[int(position * WINDOW_STARTS)])
         timeline = self.timeline.only(self._routine_kinds if number else ())
-        excerpt = self.plan.excerpts.window(timeline, start_s, self.window_s, 2.0 * lengths.hold_s, number)
+        excerpt = self.plan.excerpts.window(timeline, start_s, self.window_s, lengths.drain_s, number)
         margin_s = 2.0 * lengths.hold_s + lengths.recovery_s  # the segments at both ends need their true length
         segments = self._segmenter.divide(timeline, start_s - margin_s, start_s + self.window_s + margin_s, lengths)
         pieces = list(segments.since(excerpt.origin_s).pieces(lengths))

@@ -35,11 +35,18 @@ class Lengths:
     """Requests that were sent this long before a change may still be affected by it."""
     recovery_s: float
     """The time after the last repair in which requests may still fail."""
+    job_s: float = 0.0
+    """The longest round of a rare job. It is never shortened, since its requests are not spread over its time."""
 
     @property
     def hold_s(self) -> float:
-        """The longest time for which a segment is simulated."""
+        """The longest time for which a segment without a job is simulated."""
         return self.settle_s + self.steady_s + self.patience_s
+
+    @property
+    def drain_s(self) -> float:
+        """The time that the work of an excerpt gets to end."""
+        return 2.0 * max(self.hold_s, self.job_s)
 
     def settle_after_s(self, is_repair: np.ndarray) -> np.ndarray:
         """Return the time to settle in each segment. After a repair, the faults that remain have had theirs."""
@@ -66,6 +73,7 @@ class Segments:
     """The sum of their positions, counted from 1. It tells segments of the same state apart."""
     is_repair: np.ndarray
     """Whether the segment begins with the end of a fault, and has no job."""
+    has_job: np.ndarray
 
     def __len__(self) -> int:
         return len(self.start_s)
@@ -89,7 +97,7 @@ class Segments:
     def skipped_s(self, lengths: Lengths) -> np.ndarray:
         """Return the part of each segment that an excerpt leaves out. A segment that has any is *long*."""
         simulated_s = lengths.settle_after_s(self.is_repair) + lengths.steady_s + lengths.patience_s
-        return np.asarray(np.maximum(self.length_s - simulated_s, 0.0))
+        return np.where(self.has_job, 0.0, np.maximum(self.length_s - simulated_s, 0.0))
 
     def pieces(self, lengths: Lengths) -> Iterator[Piece]:
         """Yield the time ranges of the parts. Those that a segment lacks are empty."""
@@ -144,7 +152,8 @@ class Segmenter:
         lead_s[-1] = 0.0
         recovery_s = np.where(is_calm, np.minimum(length_s - lead_s, lengths.recovery_s), 0.0)
         leads_s, recovered_s = edges_s[:-1] - np.append(0.0, lead_s[:-1]), edges_s[1:] + np.append(recovery_s[1:], 0.0)
-        found = Segments(leads_s, edges_s[:-1], edges_s[1:], recovered_s, state, key, active, identity, is_repair)
+        times_s = leads_s, edges_s[:-1], edges_s[1:], recovered_s
+        found = Segments(*times_s, state, key, active, identity, is_repair, jobs > 0)
         return replace(found, key=key + (found.skipped_s(lengths) > 0.0))[~is_calm]
 
 

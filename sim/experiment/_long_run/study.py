@@ -146,6 +146,7 @@ class Study:
         if stratum.kind in ("short", "long") and stratum.members:
             history_s = lengths.settle_s if stratum.members.lead_s[0] == stratum.members.start_s[0] else 0.0
             length_s = history_s + min(stratum.total_s / stratum.count, lengths.hold_s) + lengths.recovery_s
+            length_s = max(length_s, lengths.job_s * stratum.members.has_job[0])
         return self._setup_work + self.plan.work_per_s * (self.plan.excerpts.warmup_s + length_s)
 
     def _neglected(self, totals: Totals, harm: Harm, targets: np.ndarray) -> list[Stratum]:

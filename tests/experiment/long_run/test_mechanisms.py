@@ -9,6 +9,7 @@ import sim
 from sim.experiment._long_run.budget import Cause, Subject
 from sim.experiment._long_run.estimates import long_run_of_model
 from sim.experiment._long_run.study import Study
+from sim.experiment._long_run.summary import summarize
 
 HOUR_S, DAY_S = 3600.0, 86400.0
 MONTH_S = 30 * DAY_S
@@ -244,6 +245,13 @@ def test_an_excerpt_outlasts_a_slow_failover(ttl_s):
     store = f"stores.db={{postgres: {{ttl: {ttl_s}s}}}}", "services.api={steps: [{call: db.write}]}"
     found = budget(ONE_SERVER, *store, "failures.dies={crash: {leader: db}, mtbf: 30d, mttr: 4h}")
     assert 1.0 - found.availability.value == pytest.approx(ttl_s / MONTH_S, rel=0.15)
+
+
+def test_a_long_job_does_not_widen_the_interval_of_the_users():
+    job = "services.billing={io: 1h}", 'traffic.nightly={to: billing, arrivals: {cron: {schedule: "0 2 * * *"}}}'
+    study = Study(model_of(ONE_SERVER, *job), workers=1)
+    assert study.plan.lengths.hold_s < HOUR_S < study.plan.lengths.job_s
+    assert_downtime(summarize(study).budgets[Subject("source", "users")], DOWN, 0.03)
 
 
 def test_late_requests_are_unavailable_but_no_errors():
