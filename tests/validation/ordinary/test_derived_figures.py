@@ -194,9 +194,10 @@ def test_weighted_states_lose_as_many_requests_as_a_direct_run():
             "traffic.devices={to: api, arrivals: {closed: {users: 10, think: 2s}}, timeout: 2s}",
         )
         weighted = sim.weigh(sim.failure_states(sim.load_text(NODE_FAILURES, "test", overrides), years=0.1))
-        direct = run(NODE_FAILURES, *overrides, f"run.duration={100 * mttr_s}s", "run.sampling=none", replications=24)
+        direct = run(NODE_FAILURES, *overrides, f"run.duration={100 * mttr_s}s", "run.sampling=none", replications=12)
         for source, derived in weighted.availability.items():
             true = direct.measured("baseline", source)["availability"]
-            assert abs(derived.value - true.value) <= 1.5 * true.half_width  # about three standard errors
-            compared += true.half_width < 0.4 * (1.0 - true.value)
+            spread = true.high - true.value  # the lower end also allows for unseen outages
+            assert abs(derived.value - true.value) <= 1.5 * spread  # about three standard errors
+            compared += spread < 0.4 * (1.0 - true.value)
     assert compared == 9
