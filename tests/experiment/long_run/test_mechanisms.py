@@ -82,6 +82,21 @@ def test_without_a_period_the_objective_is_judged_over_the_measured_time():
     assert found.missed_periods.low < DOWN * (1 + 270 / (4 * HOUR_S)) < found.missed_periods.high
 
 
+def test_two_servers_with_a_retry_reach_five_nines():
+    assert_downtime(budget(TWO_SERVERS, "failures.dies.mttr=exponential(2.284h)"), 1e-5, 0.15)
+
+
+@pytest.mark.parametrize("own, providers", [("crash", "crash"), ("errors", "errors"), ("crash", "errors")])
+def test_hard_dependencies_multiply_whatever_their_kind_of_fault(own, providers):
+    parts = "a: {io: 5ms}, b: {io: 5ms}, c: {io: 5ms}"
+    services = f"services={{api: {{steps: [{{call: a}}, {{call: b}}, {{call: c}}]}}, {parts}}}"
+    faults = (
+        f"failures.dies={{{own}: a, mtbf: exponential(9999h), mttr: exponential(1h)}}",
+        f"failures.providers={{{providers}: [b, c], mtbf: exponential(999h), mttr: exponential(1h)}}",
+    )
+    assert_downtime(budget(ONE_SERVER, services, *faults), 1.0 - 0.9999 * 0.999**2, 0.03)
+
+
 def test_a_common_cause_takes_both_servers_down():
     own, shared = 4 / (720 / 0.9 + 4), 4 / (720 / 0.1 + 4)
     assert_downtime(budget(TWO_SERVERS, "failures.dies.common_cause=10%"), shared + own**2)
