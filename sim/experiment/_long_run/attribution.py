@@ -64,5 +64,5 @@ def _parts_of_single_faults(
         yield kind, _ratio(alone[kind], whole)
 
 
-def _ratio(items: np.ndarray, of: np.ndarray) -> np.ndarray:
-    return np.asarray(np.divide(np.maximum(items, 0.0), of, out=np.zeros(len(of)), where=of > 0.0))
+def _ratio(items: np.ndarray, total: np.ndarray) -> np.ndarray:
+    return np.asarray(np.divide(np.maximum(items, 0.0), total, out=np.zeros(len(total)), where=total > 0.0))

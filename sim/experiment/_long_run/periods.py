@@ -14,7 +14,7 @@ from sim.experiment._long_run.study import Study
 from sim.experiment._long_run.subjects import BAD, OFFERED
 
 MOST_PERIODS = 50_000
-"""Of more periods, this many are judged, evenly spaced."""
+"""If the timeline has more periods, this many evenly spaced ones are evaluated."""
 KEPT_PERIODS = 600
 
 
