@@ -303,7 +303,10 @@ def test_a_plot_of_availability_asks_for_the_long_run(long_runs: list[Model]) ->
     assert axes.lines[0].get_ydata()[0] == pytest.approx(100 * ONE_SERVER, abs=100 * TOLERANCE)
 
 
-def test_a_selection_estimates_the_long_run_only_on_request(long_runs: list[Model]) -> None:
+def test_a_selection_estimates_the_long_run_only_on_request(
+    long_runs: list[Model], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(estimates, "code_digest", lambda: None)  # as with a plugin, only the sweep keeps the estimates
     selection = sim.sweep(how_many(), ["services.api.instances=1..2"], replications=2, workers=1).select()
     selection.table()
     assert not long_runs

@@ -109,6 +109,7 @@ class SweepSelection:
             else:
                 has_any = True
                 yield values, selection
+                _keep_long_runs(together._long_runs, parts)
         if not has_any:
             raise error
 
@@ -119,3 +120,9 @@ def _joined_long_runs(parts: Sequence[Replications]) -> LongRuns:
     models = {variant: model for one in estimates for variant, model in one.models.items()}
     known = {variant: long_run for one in estimates for variant, long_run in one.known.items()}
     return LongRuns(models, known, code=next((one.code for one in estimates if one.models), None))
+
+
+def _keep_long_runs(joined: LongRuns, parts: Sequence[Replications]) -> None:
+    """Store new estimates with the points of the sweep, so that its next table or plot does not repeat them."""
+    for part in parts:
+        part._long_runs.known |= {variant: joined.known[variant] for variant in part.models if variant in joined.known}
