@@ -10,7 +10,7 @@ look_at: >-
 run: {duration: 20s, warmup: 0s, window: 0.5s, replications: 3}
 network: {same_zone: {latency: 20ms}}
 nodes: {host: {count: 3}}
-stores: {etcd: {etcd@3.4: {members: 3, nodes: host}}}
+stores: {etcd: {etcd@3.4: {members: 3, nodes: host, leader: etcd-1}}}
 traffic:
   users: {to: etcd.put, from: {zone: default}, arrivals: constant(4/s), timeout: 1s, retry: {attempts: 4, server: another}, slo: {latency: 500ms}}
 failures:

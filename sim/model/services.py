@@ -187,6 +187,13 @@ class Service:
     """The regions that each have their own autoscaler."""
     _is_stateful: bool = False
     """Whether its pods stay on a lost node, as those of a StatefulSet do."""
+    _leader_candidates: tuple[str, ...] = field(default=(), kw_only=True)
+    """The instances to which the scenario pins its elected leader at time 0; empty if any may lead."""
+
+    @property
+    def _initial_leaders(self) -> tuple[str, ...]:
+        """The instances among which each replication draws the leader at time 0, if they elect one."""
+        return self._leader_candidates or tuple(instance.name for instance in self.instances)
 
     @property
     def most(self) -> int:

@@ -139,6 +139,8 @@ class Model:
     """The copies that have replaced the stores with `per: region`."""
     long_run: Literal["auto", "always", "none"] = field(default="auto", kw_only=True)
     """Whether availability is estimated over months of faults; with `auto`, only if the runs see too few of them."""
+    _preferred_leaders: tuple[str, ...] = field(default=(), kw_only=True)
+    """Instances in the order in which they win the elections at time 0. If it is empty, the winners are drawn."""
 
     @property
     def _consumers(self) -> list[str]:

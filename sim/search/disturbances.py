@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from sim.core.numbers import format_configured_duration
 from sim.core.traffic import Closed
 from sim.core.units import plain_number
+from sim.model import ReplicatedLog
 from sim.search.system import LintedSystem
 
 SPIKE = "spike"
@@ -113,6 +114,25 @@ def _first_instances(system: LintedSystem, service: str, count: float) -> list[s
     return [instance.name for instance in system.services[service].instances[: int(count)]]
 
 
+def _targets_leader(system: LintedSystem, service: str, count: float) -> bool:
+    """Return whether a fault on `count` instances names the leader, because a Raft group has no fixed first member."""
+    members = system.services[service]
+    return count == 1 and isinstance(members.log, ReplicatedLog) and len(members._initial_leaders) > 1
+
+
+def _some_instances(system: LintedSystem, service: str, count: float) -> str:
+    """Return the fault target for `count` instances of a service."""
+    if _targets_leader(system, service, count):
+        return f"{{leader: {service}}}"
+    return instance_targets(_first_instances(system, service, count))
+
+
+def _one_instance_text(system: LintedSystem, service: str) -> str:
+    return (
+        f"the leader of {service}" if _targets_leader(system, service, 1) else _first_instances(system, service, 1)[0]
+    )
+
+
 def _instance_counts(system: LintedSystem, service: str) -> list[float]:
     """Return one instance, a quarter and half of the instances."""
     count = len(system.services[service].instances)
@@ -121,7 +141,9 @@ def _instance_counts(system: LintedSystem, service: str) -> list[float]:
 
 def _instances_clause(system: LintedSystem, service: str, count: float, singular: str, plural: str) -> str:
     names, total = _first_instances(system, service, count), len(system.services[service].instances)
-    return f"{names[0]} {singular}" if len(names) == 1 else f"{len(names)} of {total} instances of {service} {plural}"
+    if len(names) == 1:
+        return f"{_one_instance_text(system, service)} {singular}"
+    return f"{len(names)} of {total} instances of {service} {plural}"
 
 
 def _share_of_instances(system: LintedSystem, count: float) -> float:
@@ -171,7 +193,7 @@ KINDS: dict[str, DisturbanceKind] = {
     ),
     "crash": DisturbanceKind(
         _services_by_load,
-        lambda system, name, count: f"crash: {instance_targets(_first_instances(system, name, count))}",
+        lambda system, name, count: f"crash: {_some_instances(system, name, count)}",
         lambda system, name, count: _instances_clause(system, name, count, "is down", "are down"),
         lambda system, name, count: _share_of_instances(system, count),
         _instance_counts,
@@ -205,16 +227,14 @@ KINDS: dict[str, DisturbanceKind] = {
     ),
     "hang": DisturbanceKind(
         _replicated_services,
-        lambda system, name, count: f"pause: {instance_targets(_first_instances(system, name, count))}",
+        lambda system, name, count: f"pause: {_some_instances(system, name, count)}",
         lambda system, name, count: _instances_clause(system, name, count, "hangs", "hang"),
         lambda system, name, count: _share_of_instances(system, count),
     ),
     "slow_instance": DisturbanceKind(
         _replicated_services,
-        lambda system, name, times: (
-            f"slow: {instance_targets(_first_instances(system, name, 1))}, factor: {plain_number(1.0 / times, 2)}"
-        ),
-        lambda system, name, times: f"{_first_instances(system, name, 1)[0]} is {times:g} times slower",
+        lambda system, name, times: f"slow: {_some_instances(system, name, 1)}, factor: {plain_number(1.0 / times, 2)}",
+        lambda system, name, times: f"{_one_instance_text(system, name)} is {times:g} times slower",
         lambda system, name, times: _share_of_instances(system, 1.0 - 1.0 / times),
         lambda system, name: (2.0, 5.0, 10.0),
     ),

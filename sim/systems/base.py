@@ -69,7 +69,7 @@ class RegistryUser(NamedTuple):
     """The instances of each service that this process calls, by service name."""
 
 
-_PLACES = ("region", "primary", "leader_region", "leader_zone")
+_PLACES = ("region", "primary", "leader", "leader_region", "leader_zone")
 """The keys that put a store, or its leader, into one region."""
 
 

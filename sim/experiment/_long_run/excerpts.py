@@ -12,7 +12,7 @@ from sim.engine.fault_free import without_disturbances
 from sim.experiment._long_run.load import Loads
 from sim.experiment._long_run.reaction import SHORTEST_PHASE_S, SLOW_REACTION_S, Reaction
 from sim.experiment._long_run.segments import Lengths, Segments
-from sim.experiment._long_run.timeline import Spans, Timeline, Track
+from sim.experiment._long_run.timeline import Spans, Timeline, Track, most_exposed_first
 from sim.model import Fault, Model, Once
 
 GOLDEN_RATIO = (math.sqrt(5.0) - 1.0) / 2.0
@@ -50,6 +50,7 @@ class Excerpts:
         self.warmup_s, self._run_up_s = reaction.warmup_s, reaction.run_up_s
         normal = without_disturbances(model)
         self._healthy = replace(normal, faults=tuple(self._kept(normal.faults)), chaos=None)
+        self._preferred_leaders = most_exposed_first(model)
 
     def _kept(self, normal: Iterable[Fault]) -> Iterator[Fault]:
         """Yield the faults that belong to the normal state, fitted into the warm-up of an excerpt."""
@@ -75,6 +76,9 @@ class Excerpts:
         """Return the excerpt with one segment, the faults shortly before it, and the changes that follow it.
 
         The segment begins with the load of the time `load_at_s`. Earlier faults get the time to settle, and no more.
+
+        The leaders are not drawn here. A stratum may get a single excerpt, whose fault could then miss the leader by
+        chance, and seem harmless. With fixed leaders, the faults of the leader and of each follower are all simulated.
         """
         start_s, end_s, last_s = (
             float(times_s[0]) for times_s in (segment.start_s, segment.end_s, segment.recovered_s)
@@ -94,6 +98,7 @@ class Excerpts:
         shifted = Timeline(timeline.tracks, [own + onset_s for own in spans_s])
         origin_s, clock_s, duration_s = start_s - onset_s, load_at_s - onset_s, onset_s + (last_s - start_s) - skipped_s
         model = self._model(shifted, origin_s, clock_s, duration_s, lengths.drain_s, number)
+        model = replace(model, _preferred_leaders=self._preferred_leaders)
         return Excerpt(model, origin_s, clock_s, onset_s, skipped_s)
 
     def of_rollouts(self, number: int) -> Excerpt:

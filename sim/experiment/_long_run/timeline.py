@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from bisect import bisect_left, bisect_right
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby
@@ -96,16 +96,30 @@ class Roles:
         nodes, instances = ([name for kind, name in fault.takes_down if kind == one] for one in ("node", "instance"))
         return frozenset(self._instances(nodes, instances))
 
+    def hit_by(self, fault: Fault) -> list[str]:
+        """Return the instances that a fault names, and those on the nodes that it names."""
+        return self._instances(fault.nodes, fault.instances)
+
     def kind_of(self, fault: Fault) -> str:
         """Return a text that the faults of one entry share if their targets are interchangeable."""
         if not (fault.nodes or fault.instances):
             return fault.name
-        roles = Counter(self.of_instance[name] for name in self._instances(fault.nodes, fault.instances))
+        roles = Counter(self.of_instance[name] for name in self.hit_by(fault))
         return f"{fault.cause} {type(fault).__name__} {fault.target_kind} {sorted(roles.items())}"
 
     def _instances(self, nodes: Iterable[str], instances: Iterable[str]) -> list[str]:
         hosted = (name for node in nodes for name in self._on_node.get(node, ()))
         return [*hosted, *(name for name in instances if name in self.of_instance)]
+
+
+def most_exposed_first(model: Model) -> tuple[str, ...]:
+    """Return all instances, ordered by how often faults name them or their nodes. Ties keep the model's order."""
+    roles, rates_per_s = Roles(model), defaultdict[str, float](float)
+    for track in fault_tracks(model, roles):
+        assert track.fault is not None
+        for name in roles.hit_by(track.fault):
+            rates_per_s[name] += track.rate_per_s
+    return tuple(sorted(roles.of_instance, key=lambda name: -rates_per_s[name]))
 
 
 def schedule_cycle_s(model: Model) -> float:

@@ -1014,6 +1014,7 @@ ConsulDict = TypedDict("ConsulDict", {
     "failures_before_critical": "Integer | str",
     "ignore_empty": "bool | str",
     "interval": "Duration",
+    "leader": "str",
     "leader_region": "str",
     "leader_zone": "str",
     "message_cpu": "Duration",
@@ -1038,6 +1039,7 @@ ConsulPatchDict = TypedDict("ConsulPatchDict", {
     "failures_before_critical": "Integer | str | None",
     "ignore_empty": "bool | str | None",
     "interval": "Duration | None",
+    "leader": "str | None",
     "leader_region": "str | None",
     "leader_zone": "str | None",
     "message_cpu": "Duration | None",
@@ -1497,11 +1499,13 @@ EjectPatchLinkerdDict = TypedDict("EjectPatchLinkerdDict", {
 ElectedForm: TypeAlias = "str | ElectedFormMapping"
 ElectedFormMapping: TypeAlias = "ElectedFormMappingDict"
 ElectedFormMappingDict = TypedDict("ElectedFormMappingDict", {
+    "leader": "str",
     "lease": "Duration",
     "store": "str",
 }, total=False)
 ElectedFormMappingPatch: TypeAlias = "ElectedFormMappingPatchDict"
 ElectedFormMappingPatchDict = TypedDict("ElectedFormMappingPatchDict", {
+    "leader": "str | None",
     "lease": "Duration | None",
     "store": "str | None",
 }, total=False)
@@ -1528,6 +1532,7 @@ EtcdDict = TypedDict("EtcdDict", {
     "ignore_empty": "bool | str",
     "keep_alive": "Literal['none'] | Duration",
     "keep_alive_timeout": "Duration",
+    "leader": "str",
     "leader_region": "str",
     "leader_zone": "str",
     "lease": "Duration",
@@ -1550,6 +1555,7 @@ EtcdPatchDict = TypedDict("EtcdPatchDict", {
     "ignore_empty": "bool | str | None",
     "keep_alive": "Literal['none'] | Duration | None",
     "keep_alive_timeout": "Duration | None",
+    "leader": "str | None",
     "leader_region": "str | None",
     "leader_zone": "str | None",
     "lease": "Duration | None",
@@ -2019,6 +2025,7 @@ IoFormDict = TypedDict("IoFormDict", {
 }, total=False)
 Kafka: TypeAlias = "KafkaDict"
 KafkaDict = TypedDict("KafkaDict", {
+    "active_controller": "str",
     "batch_cpu": "Duration",
     "brokers": "Integer | str",
     "controller_nodes": "str | Sequence[str]",
@@ -2036,6 +2043,7 @@ KafkaDict = TypedDict("KafkaDict", {
 }, total=False)
 KafkaPatch: TypeAlias = "KafkaPatchDict"
 KafkaPatchDict = TypedDict("KafkaPatchDict", {
+    "active_controller": "str | None",
     "batch_cpu": "Duration | None",
     "brokers": "Integer | str | None",
     "controller_nodes": "str | Sequence[str] | None",
@@ -2141,6 +2149,7 @@ KubernetesDict = TypedDict("KubernetesDict", {
     "failures": "Integer | str",
     "grace": "Duration",
     "ignore_empty": "bool | str",
+    "leader": "str",
     "lease": "Duration",
     "monitor": "Duration",
     "nodes": "str | Sequence[str]",
@@ -2160,6 +2169,7 @@ KubernetesPatchDict = TypedDict("KubernetesPatchDict", {
     "failures": "Integer | str | None",
     "grace": "Duration | None",
     "ignore_empty": "bool | str | None",
+    "leader": "str | None",
     "lease": "Duration | None",
     "monitor": "Duration | None",
     "nodes": "str | Sequence[str] | None",

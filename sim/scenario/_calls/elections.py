@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 
 from sim.core.words import listed
 from sim.model import Service
-from sim.model.forms import MistakeError, MistakesError
+from sim.model.forms import MistakeError, MistakesError, unknown
 from sim.model.steps.leads import Leads
 from sim.model.steps.lock import Lock, lock_steps_in
 from sim.model.steps.step import Step
@@ -54,4 +54,19 @@ def resolve_elections(form: ScenarioForm, services: Iterable[Service], findings:
                 f"got {step.key} as the key of a lock in {step.store}, but {step.key} uses that key to elect its leader"
             )
             findings.add(form, ("services", service.name), f"{text}; give the lock another key")
-    return tuple(Election(name, step.key, step.store, step.lease_s, step._region) for name, step in found.items())
+    electing = {service.name: service for service, step in needed if isinstance(step, Leads)}
+    pinned = {name: _pinned_leader(form, service, findings) for name, service in electing.items()}
+    return tuple(
+        Election(name, step.key, step.store, step.lease_s, step._region, pinned.get(step.key))
+        for name, step in found.items()
+    )
+
+
+def _pinned_leader(form: ScenarioForm, service: Service, findings: Findings) -> str | None:
+    """Return the instance that `leader_elected.leader` names, or None if the leader is drawn."""
+    written = form.services.get(service.name)
+    leader = written.leader_elected.leader if written and written.leader_elected else None
+    names = [instance.name for instance in service.instances]
+    if leader is not None and leader not in names:
+        findings.add(form, ("services", service.name, "leader_elected", "leader"), unknown("instance", leader, names))
+    return leader

@@ -194,3 +194,6 @@ class ElectedForm(Form):
     lease: Annotated[Duration, LEASE] = declare_optional(
         "how long the lock outlives an unresponsive leader", "10s", LEASE_S
     )
+    leader: Identifier | None = declare_optional(
+        "the instance that leads at time 0; if left out, each replication draws it", "api-1"
+    )

@@ -36,7 +36,7 @@ class PartSummary:
     """The number of instances in each zone. Those that were not placed are in the zone `default`."""
     nodes: tuple[str, ...]
     primaries: dict[str, str]
-    """The zone of each instance that is a primary or the leader at the start."""
+    """The zone of each instance that is a primary or the leader at the start of every replication."""
     primary_role: Literal["primary", "leader"]
     """What these are called: a Raft group has a leader."""
     settings: dict[str, str]
@@ -49,6 +49,8 @@ class PartSummary:
     """The endpoints of a service that no traffic reaches."""
     copies: int = 1
     """The number of independent copies of a store with `per: region`. Each has the number of `shards`."""
+    leader_candidates: tuple[str, ...] = ()
+    """The instances among which each replication draws the leader at the start; empty if it is always the same."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -177,6 +177,9 @@ def _part_sentences(system: SystemSummary) -> Iterator[str]:
 
 
 def _role_facts(part: PartSummary) -> Iterator[str]:
+    if part.leader_candidates:
+        leaders = "the leaders" if part.copies > 1 else "the leader"
+        yield f"each replication draws {leaders} from {compact_name_list(list(part.leader_candidates))}"
     if not part.primaries:
         return
 

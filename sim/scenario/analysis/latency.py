@@ -18,7 +18,7 @@ import numpy as np
 
 from sim.core.distributions import Distribution
 from sim.kernel.resources.io_jobs import _BLOCK_BYTES
-from sim.model import CallPolicy, Disk, EventLoop, Ideal, Model, Node, Retry, Service, Source
+from sim.model import CallPolicy, Disk, EventLoop, Ideal, Model, Node, ReplicatedLog, Retry, Service, Source
 from sim.model.steps._items import items_by_handler
 from sim.model.steps._server_cpu import cost_key, stated_costs, steps_with_cpu
 from sim.model.steps.call import Call
@@ -61,6 +61,7 @@ class UncontendedLatency:
         programs = {(s.name, e.name): e.steps for s in model.services for e in s.endpoints}
         self.residence = {name: Moments.zero(len(self.locations[name[0]].site)) for name in programs}
         self._logs = {service.name: service.log for service in model.services if service.log is not None}
+        self._leader_positions = {one.name: _leader_positions(one) for one in model.services if one.log is not None}
         self._items = items_by_handler(model.services)
         self._asked: set[EndpointName] = set()
         self._costed_programs = {
@@ -105,13 +106,18 @@ class UncontendedLatency:
         return np.asarray(self._latency_moments(*ends)[0] + self._latency_moments(ends[1], ends[0])[0].T)
 
     def commit_s(self, service: str, *, is_write: bool = True) -> float:
-        """Return the time that a service's replicated log needs for a write or a linearizable read, if its first
-        instance leads; 0 without a log."""
+        """Return the time that a service's replicated log needs for a write or a linearizable read, averaged over the
+        instances that may lead at the start; 0 without a log."""
         if service not in self._logs:
             return 0.0
         disks = self.locations[service].disks
         flushes_s = [disk.fsync.mean() if is_write and disk and disk.fsync else 0.0 for disk in disks]
-        return self._logs[service].commit_s(flushes_s, self.round_trips_s(service, service)[0].tolist())
+        log, round_trips_s = self._logs[service], self.round_trips_s(service, service)
+        commits_s = [
+            log.commit_s(np.roll(flushes_s, -leader).tolist(), np.roll(round_trips_s[leader], -leader).tolist())
+            for leader in self._leader_positions[service]
+        ]
+        return sum(commits_s) / len(commits_s)
 
     def client_locations(self, source: Source) -> InstanceLocations:
         """Return the locations of a source's clients."""
@@ -423,3 +429,10 @@ def _callees_first(programs: Mapping[EndpointName, Sequence[Step]]) -> list[Endp
         return list(TopologicalSorter(calls).static_order())
     except CycleError:
         return list(programs)
+
+
+def _leader_positions(service: Service) -> list[int]:
+    """Return the positions of the instances that may lead a replicated log at the start. A primary is the first."""
+    if not isinstance(service.log, ReplicatedLog):
+        return [0]
+    return [position for position, one in enumerate(service.instances) if one.name in service._initial_leaders]

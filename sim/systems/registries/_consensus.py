@@ -1,4 +1,4 @@
-"""The settings that etcd and Consul share: the CPU time of their members, and the zone of their first leader.
+"""The settings that etcd and Consul share: the CPU time of their members, and the place of their first leader.
 
 The default costs are those of etcd, from `tests/validation/real/measure_etcd_reads.py`. For Consul they are assumed.
 """
@@ -17,6 +17,7 @@ from sim.model.forms._initial_data import data_setting
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.replicate import Replicate
 from sim.systems._data.value_store import ValueStore
+from sim.systems._initial_leaders import leader_setting, with_pinned_leader
 from sim.systems.registries.form import Registry, RegistryScope
 
 if TYPE_CHECKING:
@@ -50,6 +51,7 @@ class ConsensusRegistry(Registry, ValueStore):
     message_cpu_s: float | None = _cost(
         "CPU time of a heartbeat or read index message, at each end", MEASURED.message_s
     )
+    leader: str | None = leader_setting("control-1")
     leader_zone: str | None = setting("name", "the zone of the leader at time 0", None, example="a")
     leader_region: str | None = setting("name", "the region of the leader at time 0", None, example="eu")
     data: Mapping[str, Any] | None = data_setting("strings")
@@ -76,7 +78,8 @@ class ConsensusRegistry(Registry, ValueStore):
         return replace(servers, log=replace(servers.log, message_cpu_s=self.costs.message_s))
 
     def leader_first(self, scope: RegistryScope, servers: Service) -> Service:
-        """Return the servers with one of `leader_region` and `leader_zone` first, since that leads at time 0."""
+        """Return the servers with those first that may lead at time 0, given `leader_region`, `leader_zone` and
+        `leader`."""
         candidates = list(servers.instances)
         for level, place_of in ("region", scope.region_of), ("zone", scope.zone_of):
             if wanted := getattr(self, f"leader_{level}"):
@@ -84,4 +87,8 @@ class ConsensusRegistry(Registry, ValueStore):
                     with inside(f"leader_{level}"):
                         raise MistakeError(unknown(f"{level} of a member", wanted, places))
                 candidates = [one for one in candidates if place_of(one.node) == wanted]
-        return replace(servers, instances=tuple(sorted(servers.instances, key=lambda one: one not in candidates)))
+        servers = with_pinned_leader(
+            replace(servers, _leader_candidates=tuple(one.name for one in candidates)), self.leader
+        )
+        leaders = servers._initial_leaders
+        return replace(servers, instances=tuple(sorted(servers.instances, key=lambda one: one.name not in leaders)))

@@ -3,8 +3,10 @@
 Source: etcd's `client/v3/concurrency` 3.5, election.go and session.go. `Campaign` creates a key under a session and
 waits until it is the first, as the package's mutex does, so here it takes the store's lock. When its session ends
 (`Session.Done`), the leader steps down and campaigns again; `Resign` gives up leadership. Campaigns start with the
-process, also at time 0, so the first leader is not decided before the run. etcd leaves retrying a failed campaign to
-the application; here it is retried after 1 s.
+process. etcd leaves retrying a failed campaign to the application; here it is retried after 1 s.
+
+The processes that run at time 0 stand for older ones. The drawn leader among them campaigns first, and the standbys
+queue behind it in a random order. All their sessions are renewed with random phases.
 """
 
 from __future__ import annotations
@@ -18,6 +20,8 @@ from sim.engine.daemons import Daemon
 from sim.systems.registries.locks import HeldLock, Locks, Steps
 
 RETRY_S = 1.0
+QUEUEING_S = 0.1
+"""The standbys of time 0 start their campaigns at random times within this many seconds, which orders their queue."""
 
 
 class ElectionSettings(Protocol):
@@ -46,10 +50,33 @@ class ElectionCandidate(Daemon):
         self._campaign: simpy.Process | None = None
         self._is_stopping = False
         self._leaving: Steps | None = None
+        self._renewal_phase = 0.0
+        self._is_held_back = False
+        self._standbys: list[ElectionCandidate] = []
+        """The candidates that wait for the end of this one's first campaign."""
+
+    def queue_behind(self, leader: ElectionCandidate) -> None:
+        """Delay the campaign of time 0 until that of `leader` has ended, but by at most one lease."""
+        self._is_held_back = True
+        leader._standbys.append(self)
 
     def started(self) -> None:
         self._is_stopping = False
-        self.after(0.0, self._start_campaign)
+        self._renewal_phase = self.uniform() if self.is_old else 0.0
+        self._is_held_back &= self.is_old
+        if self._is_held_back:
+            self.after(self._election.lease_s, self._join_queue)
+        else:
+            self.after(0.0, self._start_campaign)
+
+    def _join_queue(self) -> None:
+        if self._is_held_back:
+            self._is_held_back = False
+            self.after(QUEUEING_S * self.uniform(), self._start_campaign)
+
+    def _release_standbys(self) -> None:
+        while self._standbys:
+            self._standbys.pop()._join_queue()
 
     def crashed(self) -> None:
         self.holding = None
@@ -75,10 +102,12 @@ class ElectionCandidate(Daemon):
     def _run_campaign(self) -> Steps:
         election = self._election
         locks: Locks = self.cluster.component(election.store).locks
+        phase, self._renewal_phase = self._renewal_phase, 0.0
         try:
-            holding = yield from locks.acquire(self.host, election.service, election.lease_s, None)
+            holding = yield from locks.campaign(self.host, election.service, election.lease_s, phase)
         except simpy.Interrupt:
             return
+        self._release_standbys()
         if holding is None:
             self.after(RETRY_S, self._start_campaign)
         else:
@@ -97,6 +126,7 @@ class ElectionCandidate(Daemon):
             self._start_campaign()
 
     def _resign(self) -> None:
+        self._release_standbys()
         if self._campaign is not None and self._campaign.is_alive:
             self._campaign.interrupt()
 

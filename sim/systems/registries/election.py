@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from sim.model import Component
+from sim.systems._initial_leaders import draw_leader
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -22,15 +23,21 @@ class Election(Component):
     lease_s: float
     _region: str = ""
     """The region whose instances take part, if each region elects its own leader."""
+    _leader: str | None = None
+    """The instance to which the scenario pins the leader at time 0."""
 
     def start(self, cluster: Cluster) -> None:
         from sim.systems.registries.candidate import ElectionCandidate
 
         regions = cluster.env.tables.model._instance_regions(self.service)
         instances = [name for name, region in regions.items() if self._region in ("", region)]
-        cluster.components[self.name] = _Candidates(
-            (host, ElectionCandidate(cluster, host, self)) for host in instances
-        )
+        candidates = _Candidates((host, ElectionCandidate(cluster, host, self)) for host in instances)
+        cluster.components[self.name] = candidates
+        if running := [host for host in instances if cluster.is_up(host)]:
+            leader = self._leader if self._leader in running else draw_leader(cluster, self.name, running)
+            for host in running:
+                if host != leader:
+                    candidates[host].queue_behind(candidates[leader])
 
 
 class _Candidates(dict[str, "ElectionCandidate"]):

@@ -69,6 +69,14 @@ class Locks(ABC):
         """Wait for a lock, at most `wait_s` of the node's clock (None: for ever). Returns a Holding, or None if the
         process did not get the lock."""
 
+    def campaign(self, host: str, key: str, lease_s: float, renewal_phase: float) -> Steps:
+        """Wait without a time limit for the lock of an election, as `acquire` does.
+
+        `renewal_phase` is the share of the lease's first renewal interval that counts as elapsed, from 0 to 1. It is
+        random for a process that was running before time 0.
+        """
+        return self.acquire(host, key, lease_s, None)
+
 
 class SessionLocks(Locks):
     """Distributed locks that are released when their owner's session ends. `store` is the store's name in the run's
@@ -82,7 +90,14 @@ class SessionLocks(Locks):
         """Create an attempt by the process `host` to acquire the lock `name`."""
 
     def acquire(self, host: str, key: str, lease_s: float, wait_s: float | None) -> Steps:
+        return self._wait_for(self.attempt(host, key, lease_s), wait_s)
+
+    def campaign(self, host: str, key: str, lease_s: float, renewal_phase: float) -> Steps:
         attempt = self.attempt(host, key, lease_s)
+        attempt.renewal_phase = renewal_phase
+        return self._wait_for(attempt, None)
+
+    def _wait_for(self, attempt: LockAttempt, wait_s: float | None) -> Steps:
         try:
             attempt.begin(wait_s)
             holding = yield attempt.done
@@ -107,6 +122,8 @@ class LockAttempt(ABC):
         self.is_over = self._has_lost_lease = False
         self.called_s = host.now
         """Send time of the request that may acquire the lock; used by the invariant checkers."""
+        self.renewal_phase = 0.0
+        """The share of the session's first renewal interval that counts as elapsed."""
         self._locks, self._host = locks, host
 
     @abstractmethod

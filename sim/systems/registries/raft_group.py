@@ -201,9 +201,9 @@ class RaftGroup:
     def address(self, host: str) -> str:
         return f"{host}/{self.name}.raft"
 
-    def bootstrap(self, initial: Sequence[Any] = ()) -> None:
-        """Bootstrap the group in steady state: the first of `hosts` leads, `initial` is committed, timers have random
-        phases.
+    def bootstrap(self, initial: Sequence[Any] = (), leader: str | None = None) -> None:
+        """Bootstrap the group in steady state: `leader` leads (by default the first of `hosts`), `initial` is
+        committed, and timers have random phases.
 
         Messages take no time. Call this after creating all members; otherwise the first member to start does.
         """
@@ -212,7 +212,7 @@ class RaftGroup:
         self._is_founded = True
         for member in self.members.values():
             member.create_state_machine()
-        first = self.members[self.hosts[0]]
+        first = self.members[leader or self.hosts[0]]
         self.cluster.groups.bootstrap_group(first.host, initial)
         for _ in ("elected", "heard by all"):
             first.raft.tick(first.raft.due_tick)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.scenario.language.inert_cases import Case
+from tests.scenario.language.inert_cases import Case, case
 from tests.scenario.language.inert_registry_effects import cases
 
 SYSTEM = """\
@@ -33,10 +33,13 @@ services: {api: {instances: 2, drain: 1s, steps: [{call: KIND.READ}]}}
 traffic: {users: {to: api, arrivals: poisson(40/s)}}
 failures: {x: {restart: api-2, at: 100ms, for: 1s, graceful: true}}
 """
-COSTS = {"read_cpu": "1ms", "watch_cpu": "1ms", "message_cpu": "1ms", "leader_zone": "b"}
+COSTS = {"read_cpu": "1ms", "watch_cpu": "1ms", "message_cpu": "1ms"}
 for form, kind, read in (
     ("Etcd", "etcd", "get"),
     ("ConsensusRegistry", "etcd", "get"),
     ("Consul", "consul", "get_consistent"),
 ):
     CASES |= cases(form, READ.replace("KIND", kind).replace("READ", read), f"registry.{kind}", "numbers", **COSTS)
+    system = READ.replace("KIND", kind).replace("READ", read)
+    for key, places in ("leader", ("srv-1", "srv-2")), ("leader_zone", ("a", "b")):
+        CASES[f"{form}.{key}"] = case(system, f"registry.{kind}.{key}", *places, as_is=False)

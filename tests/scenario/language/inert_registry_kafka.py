@@ -51,6 +51,9 @@ CASES = {
     "Kafka.brokers": case(BROKER, f"{STORE}.brokers", "2"),
     "Kafka.topics": case(BROKER, f"{STORE}.topics", "{orders: {}}"),
     "Kafka.controller_nodes": case(HOST, f"{STORE}.controller_nodes", "data"),
+    "Kafka.active_controller": case(
+        HOST, f"{STORE}.active_controller", "data-1", "data-2", as_is=False, also=f"{STORE}.controller_nodes=data"
+    ),
     "Kafka.cpu": case(BROKER, f"{STORE}.cpu", "1ms"),
     "Kafka.batch_cpu": case(BROKER, f"{STORE}.batch_cpu", "1ms"),
     "Kafka.session_timeout": case(BROKER, f"{STORE}.session_timeout", "600ms"),

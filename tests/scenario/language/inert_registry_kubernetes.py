@@ -38,6 +38,14 @@ KUBERNETES = "registry.kubernetes"
 CASES: dict[str, Case] = {
     "Kubernetes.servers": case(FOUND, f"{KUBERNETES}.servers", "3", "4"),
     "Kubernetes.nodes": case(FOUND, f"{KUBERNETES}.nodes", "[data]", also="failures.late={at: 40s, crash: data-2}"),
+    "Kubernetes.leader": case(
+        FOUND,
+        f"{KUBERNETES}.leader",
+        "kubernetes-1",
+        "kubernetes-2",
+        as_is=False,
+        also=f"{KUBERNETES}.servers=3;failures.server={{at: 1s, crash: kubernetes-1}}",
+    ),
     "Kubernetes.period": case(FOUND, f"{KUBERNETES}.period", "500ms", "2s"),
     "Kubernetes.timeout": case(FOUND, f"{KUBERNETES}.timeout", "100ms", "900ms"),
     "Kubernetes.failures": case(FOUND, f"{KUBERNETES}.failures", "1", "3"),

@@ -95,6 +95,7 @@ CASES: dict[str, Case] = {
     "ServiceForm.leader_elected": case(ELECTED, LEADER, "{store: locks, lease: 5s}"),
     "ElectedForm.store": case(ELECTED, f"{LEADER}.store", "others"),
     "ElectedForm.lease": case(ELECTED, f"{LEADER}.lease", "5s"),
+    "ElectedForm.leader": case(ELECTED, f"{LEADER}.leader", "job-1", "job-2", as_is=False),
     "Redlock.members": case(REDLOCK, f"{STORE}.members", "3"),
     "Redlock.nodes": case(REDLOCK, f"{STORE}.nodes", "[app]", also="failures.silent=null"),
     "Redlock.request_timeout": case(REDLOCK, f"{STORE}.request_timeout", "10ms", "200ms"),

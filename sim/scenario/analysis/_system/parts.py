@@ -72,6 +72,7 @@ def describe_parts(variant: Variant) -> Iterator[PartSummary]:
             calls_per_s=None if may_be_used and not rates_per_s[name] else rates_per_s[name],
             unused_endpoints=tuple(one for one in endpoints if not any((shard.name, one) in used for shard in shards)),
             copies=variant.copy_count(name),
+            leader_candidates=tuple(one for shard in shards for one in _drawn_leaders(shard)),
         )
 
 
@@ -83,11 +84,19 @@ def _endpoints_with_uncounted_calls(model: Model) -> set[EndpointName]:
 
 
 def _primaries(service: Service, directory: Directory | None) -> Sequence[Instance]:
-    """Return the instances that are primaries or lead at the start. They are always the first ones."""
+    """Return the instances that are primaries or lead at the start of every replication."""
     if service.replicas:
         return service.instances[: -service.replicas]
+    if isinstance(service.log, ReplicatedLog) and len(service.instances) > 1:
+        return [one for one in service.instances if (one.name,) == service._initial_leaders]
     has_leader = directory is not None and getattr(directory.settings, "has_leader", False)
     return service.instances[:1] if has_leader and service.log and len(service.instances) > 1 else ()
+
+
+def _drawn_leaders(service: Service) -> tuple[str, ...]:
+    """Return the members of a Raft group that may lead at the start, unless that is always the same one."""
+    is_drawn = isinstance(service.log, ReplicatedLog) and len(service._initial_leaders) > 1
+    return service._initial_leaders if is_drawn else ()
 
 
 def zones_by_region(variant: Variant) -> dict[str, tuple[str, ...]]:

@@ -14,6 +14,7 @@ from sim.core.names import SOURCE
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import RpcResult
 from sim.model.checks.events import InstanceRegistered
+from sim.systems._initial_leaders import draw_leading_server
 from sim.systems.protocols.swim import SERF
 from sim.systems.registries.consul.agent import ConsulAgent
 from sim.systems.registries.consul.calls import JITTER_FRACTION, RpcFailed, ServerPool, Then
@@ -71,7 +72,8 @@ class Datacenter:
         for entry in self._entries.values():
             cluster.observe(InstanceRegistered(0.0, entry.service, entry.instance))
         health: list[Command] = [NodeHealth(node, "passing") for node in nodes]
-        self.raft.bootstrap([*health, *(Register(entry) for entry in self._entries.values())])
+        registrations = [Register(entry) for entry in self._entries.values()]
+        self.raft.bootstrap([*health, *registrations], draw_leading_server(cluster, consul))
 
     def _make_clients(self, entries: Mapping[str, CatalogInstance]) -> None:
         consul, cluster = self.consul, self.cluster

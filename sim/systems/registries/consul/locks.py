@@ -101,7 +101,7 @@ class ConsulAttempt(LockAttempt):
             self.fail()
             return
         self._has_session, self._renewed_s = True, self.client.clock_s
-        self.client.after(self._ttl_s / 2, self._renew)
+        self.client.after(self._ttl_s / 2 * (1.0 - self.renewal_phase), self._renew)
         self._wait_for_key(0)
 
     def _renew(self) -> None:

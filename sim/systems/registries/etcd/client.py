@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import RpcResult
 from sim.systems.registries.etcd.connections import Connection, MemberStream, _ConnectionOwner
-from sim.systems.registries.etcd.renewals import LeaseKeeper
+from sim.systems.registries.etcd.renewals import LeaseKeeper, renewal_interval_s
 from sim.systems.registries.etcd.server import (
     CancelWatch,
     RangeRequest,
@@ -227,8 +227,10 @@ class Session:
         """Guaranteed lifetime of the lease after a keep-alive."""
         return max(self._ttl_s, self.client.settings.minimum_ttl_s)
 
-    def open(self) -> None:
+    def open(self, renewal_phase: float = 0.0) -> None:
+        """Request the lease. `renewal_phase` is the share of its first renewal interval that counts as elapsed."""
         self.asked_s = self.client.now
+        self._age_s = renewal_phase * renewal_interval_s(self.min_ttl_s)
         self.client.write(GrantLease(self.lease, self._ttl_s), self._on_lease_granted)
 
     def resume(self, lease: str, confirmed_ago_s: float) -> None:
@@ -248,7 +250,7 @@ class Session:
         if self.is_closed:
             return
         if isinstance(result, CommandResult) and not result.error:
-            self.client.renewals.start_renewing(self.lease, self._ttl_s, self._end_session, kept=self._kept)
+            self.client.renewals.start_renewing(self.lease, self._ttl_s, self._end_session, self._age_s, self._kept)
             self._opened(self)
         else:
             self._end_session()

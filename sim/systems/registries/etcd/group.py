@@ -8,15 +8,15 @@ registers again, as most libraries do, retrying after the setting `retry_s`.
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from math import floor
 from typing import TYPE_CHECKING, Any
 
 from sim.engine.cluster import Cluster
 from sim.model.checks.events import InstanceRegistered as Known
+from sim.systems._initial_leaders import draw_leading_server
 from sim.systems.registries.etcd.client import EtcdClient, Session
 from sim.systems.registries.etcd.locks import PREFIX as LOCKS
 from sim.systems.registries.etcd.locks import EtcdLocks
-from sim.systems.registries.etcd.renewals import SEND_CHECK_S
+from sim.systems.registries.etcd.renewals import renewal_interval_s
 from sim.systems.registries.etcd.server import EtcdServer, RangeResponse
 from sim.systems.registries.etcd.state import Command, CommandResult, GrantLease, KeyEvent, PutKey, RevokeLease
 from sim.systems.registries.locks import lock_user_instances
@@ -43,8 +43,7 @@ class EtcdCluster:
         self._called = {host: tuple(called) for host, _, called in etcd.parties(cluster)}
         self._ago_s: dict[str, float] = {}
         self._ttl_s = max(etcd.lease_s, etcd.minimum_ttl_s)
-        # at the first check after a third of the TTL
-        renewed_every_s = SEND_CHECK_S * (floor(self._ttl_s / 3.0 / SEND_CHECK_S) + 1)
+        renewed_every_s = renewal_interval_s(self._ttl_s)
         timers = etcd_timers(self.etcd.heartbeat_s, self.etcd.election_s, self.etcd.pre_vote)
         self.raft = RaftGroup(cluster, etcd.name, etcd.hosts, timers, etcd.costs_in(cluster))
         self.leader = self.raft.leader
@@ -58,7 +57,7 @@ class EtcdCluster:
             client = self.clients[host] = EtcdClient(cluster, host, etcd, self._start_client)
             if host in self._service_of and client.is_up:
                 self._ago_s[self._initial_lease_id(host)] = renewed_every_s * client.uniform()
-        self.raft.bootstrap(self._bootstrap_commands())
+        self.raft.bootstrap(self._bootstrap_commands(), draw_leading_server(cluster, etcd))
         self._first_revision = self.servers[etcd.hosts[0]].store.revision
 
     def _client_at(self, host: str) -> EtcdClient:

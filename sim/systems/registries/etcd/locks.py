@@ -55,7 +55,7 @@ class EtcdAttempt(LockAttempt):
         self._watched: ClientWatch | None = None
 
     def open(self) -> None:
-        self.session.open()
+        self.session.open(self.renewal_phase)
 
     def close(self) -> None:
         if self.client.is_up and self.client.life == self.session.life:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from math import ceil, inf
+from math import ceil, floor, inf
 
 from sim.engine._control.timers import SkippablePeriodicRequest
 from sim.engine.daemons import MESSAGE_BYTES, RpcResult
@@ -22,6 +22,11 @@ DEADLINE_CHECK_S = 1.0
 ROUNDING_MARGIN_S = 1e-6
 """Rounding margin in seconds: if a lease renewal falls due this close to a periodic check, rounding decides which check
 sends it."""
+
+
+def renewal_interval_s(ttl_s: float) -> float:
+    """Return the time between two keep-alives of a lease: until the first check after a third of its TTL."""
+    return SEND_CHECK_S * (floor(ttl_s / 3.0 / SEND_CHECK_S) + 1)
 
 
 class LeaseKeeper:

@@ -33,6 +33,7 @@ from sim.model import Probe, ReplicatedLog, Service
 from sim.model._auxiliaries import AuxiliaryService
 from sim.model.forms.base import InputProblem
 from sim.model.machines import ReadinessProbe
+from sim.systems._initial_leaders import draw_leading_server, leader_setting, with_pinned_leader
 from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope, check_outlasts_renewal
 
 if TYPE_CHECKING:
@@ -90,6 +91,7 @@ class Kubernetes(Registry):
         also=("tolerationSeconds",),
         tuning=LEASE.within(10.0),
     )
+    leader: str | None = leader_setting("control-1", "leads etcd and runs the active controller manager")
 
     @property
     def _unused_timers(self) -> tuple[str, ...]:
@@ -105,7 +107,7 @@ class Kubernetes(Registry):
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         servers = replace(scope.servers(self.servers, self.nodes), log=ReplicatedLog())
-        return servers, scope.agents("node")
+        return with_pinned_leader(servers, self.leader), scope.agents("node")
 
     def probes(self, scope: RegistryScope, services: tuple[Service, ...]) -> tuple[Probe, ...]:
         found = []
@@ -130,8 +132,9 @@ class Kubernetes(Registry):
         services = {service: tuple(cluster.instances_of(service)) for service in self.registered}
         nodes = {pod: cluster.node_of(pod) for pods in services.values() for pod in pods}
         agents = {cluster.node_of(agent): agent for agent in self.agents}
+        active_manager = draw_leading_server(cluster, self, "controller manager")
         founding = KubernetesStore.initial_state(
-            services, nodes, self.hosts[0], [pod for pod in nodes if not cluster.is_up(pod)]
+            services, nodes, active_manager, [pod for pod in nodes if not cluster.is_up(pod)]
         )
         group = cluster.components[self.name] = RaftGroup(cluster, self.name, self.hosts, etcd_timers())
         servers = [ApiServer(cluster, host, group, founding) for host in self.hosts]
@@ -140,7 +143,7 @@ class Kubernetes(Registry):
             manager = ControllerManager(cluster, server.host, self, server)
             if lost_nodes is not None:
                 manager._taints = TaintController(manager, server, lost_nodes, self.toleration_s)
-        group.bootstrap()
+        group.bootstrap(leader=draw_leading_server(cluster, self))
         own = {service.name: service.readiness for service in cluster.env.tables.model.services}
         pods: dict[str, dict[str, tuple[str, ReadinessProbe]]] = {node: {} for node in agents}
         for service, names in services.items():

@@ -21,6 +21,7 @@ from sim.model._auxiliaries import AuxiliaryService
 from sim.model.forms.base import InputProblem
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.enqueue import Enqueue
+from sim.systems._initial_leaders import draw_leading_server, leader_setting, with_pinned_leader
 from sim.systems.registries.form import MAX_SERVERS, RegistryScope
 from sim.systems.roles import BrokerCounter, PartitionLayout
 from sim.systems.stores._placement import PlacedStore
@@ -97,6 +98,7 @@ class Kafka(PlacedStore, BrokerStore):
     has_eligible: bool = False
     linger_s: float = 0.005
     fence_check_share: float = 1 / 8
+    active_controller: str | None = leader_setting("control-1", "is the active controller")
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "members", self.brokers)
@@ -150,7 +152,8 @@ class Kafka(PlacedStore, BrokerStore):
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         brokers = scope.servers(self.brokers, self.nodes)
-        return brokers, scope.servers(3, self.controller_nodes, role="controller", key="controller_nodes")
+        controllers = scope.servers(3, self.controller_nodes, role="controller", key="controller_nodes")
+        return brokers, with_pinned_leader(controllers, self.active_controller, "active_controller")
 
     def endpoints(self) -> tuple[Endpoint, ...]:
         """Return one endpoint per Kafka topic, with two steps. The broker responds at the first step; the second only
@@ -188,6 +191,9 @@ class Kafka(PlacedStore, BrokerStore):
         from sim.systems.stores.kafka.lowering import LeaderFinder
 
         cluster.components[self.name] = LeaderFinder(cluster, self.name)
+        tables = cluster.env.tables
+        if (K := tables.broker_tables.get(self.name)) is not None:
+            K.controller = tables.instance_row[draw_leading_server(cluster, self, service=f"{self.name}-controller")]
 
     @classmethod
     def stand_in(cls, queues: Sequence[str], is_busy: bool) -> dict[str, Any]:
