@@ -43,6 +43,7 @@ from sim.scenario._resolution.discovery import DeclaredRegistry, declared_regist
 DETECTION_TIMERS = (
     "ttl", "keep", "lease", "grace", "monitor", "period", "interval", "renew", "expected_renewal", "evict", "fetch",
     "response_cache", "balancer_refresh", "refresh", "poll", "cache", "operator", "endpoint_batch", "proxy_sync",
+    "check_ttl", "check_heartbeat",
 )  # fmt: skip
 """The parameters of registries that add to the time until clients learn of a change."""
 FOREVER_S = _timers.FOREVER_S
@@ -66,7 +67,7 @@ def shorter_timers(settings: Any, keys: Sequence[str], factor: float = 0.1) -> t
     shorter = {}
     for key in sorted(timers, key=lambda key: -timers[key]):
         least_s = max(settings.parameters[key].at_least or 0.0, 1.0 if timers[key] >= 4.0 else 0.0)
-        direction = math.ceil if key == "ttl" else math.floor  # a ttl must cover the timers that renew it
+        direction = math.ceil if key.endswith("ttl") else math.floor  # a ttl must cover the timers that renew it
         value_s = factor * min(timers[key], 300.0)
         shorter[key] = round_duration(value_s, direction) if value_s > least_s else ascii_duration(least_s)
     return ", ".join(setting_text(settings, key) for key in list(shorter)[:2]), shorter
@@ -98,13 +99,16 @@ def registries(account: Account) -> Iterator[Resource]:
 
 def _stale_view(account: Account, declared: DeclaredRegistry, affected: tuple[str, ...]) -> Iterator[Resource]:
     registry: Any = declared.settings
-    timers, shorter = shorter_timers(registry, DETECTION_TIMERS)
+    timers, shorter = shorter_timers(registry, [key for key in DETECTION_TIMERS if key not in registry._unused_timers])
     if getattr(registry, "self_preservation", False):
         shorter["self_preservation"] = False
     if "health" in registry.parameters and not (registry.health and registry.health.interval_s <= 2.0):
         shorter["health"] = {"haproxy": FAST_CHECKS}
     written = declared.written[declared.at]
     (tuned,) = with_parameters(written, {}).values()
+    if getattr(registry, "dns", None) and registry.dns.ttl_s > 1.0:
+        others = {key: value for key, value in tuned["dns"].items() if key != "service_ttl"}
+        shorter["dns"] = others | shorter_timers(registry.dns, ["ttl"])[1]
     first = [key for key in shorter if key in tuned or key == "keep"][:1]
     dead, stale_s = stale_instances(account, affected)
     had_no_leader = was_leaderless(account, declared.name)

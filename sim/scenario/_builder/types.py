@@ -1008,9 +1008,12 @@ ClaimPatch: TypeAlias = "Duration"
 Consul: TypeAlias = "ConsulDict"
 ConsulDict = TypedDict("ConsulDict", {
     "check": "bool | str",
+    "check_heartbeat": "Duration",
+    "check_ttl": "Duration",
     "consistency": "Literal['consistent', 'default', 'stale']",
     "data": "Mapping[Any, Any]",
     "deregister_critical_after": "Literal['none'] | Duration",
+    "dns": "ConsulDnsDict",
     "failures_before_critical": "Integer | str",
     "ignore_empty": "bool | str",
     "interval": "Duration",
@@ -1030,12 +1033,20 @@ ConsulDict = TypedDict("ConsulDict", {
     "wait": "Duration",
     "watch_cpu": "Duration",
 }, total=False)
+ConsulDnsDict = TypedDict("ConsulDnsDict", {
+    "allow_stale": "bool | str",
+    "ttl": "Duration",
+    "udp_answer_limit": "Integer | str",
+}, total=False)
 ConsulPatch: TypeAlias = "ConsulPatchDict"
 ConsulPatchDict = TypedDict("ConsulPatchDict", {
     "check": "bool | str | None",
+    "check_heartbeat": "Duration | None",
+    "check_ttl": "Duration | None",
     "consistency": "Literal['consistent', 'default', 'stale'] | None",
     "data": "Mapping[Any, Any] | None",
     "deregister_critical_after": "Literal['none'] | Duration | None",
+    "dns": "ConsulPatchDnsDict | None",
     "failures_before_critical": "Integer | str | None",
     "ignore_empty": "bool | str | None",
     "interval": "Duration | None",
@@ -1054,6 +1065,11 @@ ConsulPatchDict = TypedDict("ConsulPatchDict", {
     "timeout": "Duration | None",
     "wait": "Duration | None",
     "watch_cpu": "Duration | None",
+}, total=False)
+ConsulPatchDnsDict = TypedDict("ConsulPatchDnsDict", {
+    "allow_stale": "bool | str | None",
+    "ttl": "Duration | None",
+    "udp_answer_limit": "Integer | str | None",
 }, total=False)
 CoroutineForm: TypeAlias = "CoroutineFormDict"
 CoroutineFormDict = TypedDict("CoroutineFormDict", {

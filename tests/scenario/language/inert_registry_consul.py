@@ -30,6 +30,7 @@ LONG = (
 )
 CONSUL = "registry.consul"
 
+BY_DNS = f"{CONSUL}.dns={{}}"
 UNTIMED = f"{CONSUL}.interval=null;{CONSUL}.timeout=null"
 CASES: dict[str, Case] = {
     "Consul.servers": case(FOUND, f"{CONSUL}.servers", "1", "5"),
@@ -44,5 +45,11 @@ CASES: dict[str, Case] = {
     "Consul.wait": case(FOUND, f"{CONSUL}.wait", "1s", "4s", also=f"{CONSUL}.servers=1;run.seed=4"),
     "Consul.raft_multiplier": case(FOUND, f"{CONSUL}.raft_multiplier", "1", "2"),
     "Consul.sync_interval": case(LONG, f"{CONSUL}.sync_interval", "5s", "20s"),
+    "Consul.check_ttl": case(FOUND, f"{CONSUL}.check_ttl", "3s", "6s", also=UNTIMED),
+    "Consul.check_heartbeat": case(FOUND, f"{CONSUL}.check_heartbeat", "1s", also=f"{UNTIMED};{CONSUL}.check_ttl=6s"),
+    "Consul.dns": case(FOUND, f"{CONSUL}.dns", "{ttl: 5s}"),
+    "ConsulDns.ttl": case(FOUND, f"{CONSUL}.dns.ttl", "3s", "10s", also=BY_DNS),
+    "ConsulDns.allow_stale": case(FOUND, f"{CONSUL}.dns.allow_stale", "false", also=BY_DNS),
+    "ConsulDns.udp_answer_limit": case(FOUND, f"{CONSUL}.dns.udp_answer_limit", "1", also=BY_DNS),
     "Consul.reap_interval": case(LONG, f"{CONSUL}.reap_interval", "1s", "7s"),
 }

@@ -34,6 +34,7 @@ ONLY_THROUGH_ANOTHER = {
     # Details of a failover, for which the fault and the main timers are reported:
     "sentinels failover_timeout full_coverage maximum_lag min_replicas_max_lag pre_vote raft_multiplier subscribe "
     # Those of a registry that serves as a lock store, for which the lock is reported:
+    "check_ttl check_heartbeat dns "
     "check consistency deregister_critical_after drift failures_before_critical interval keep_alive keep_alive_timeout "
     "ignore_empty lease reads reap_interval request_timeout retry success_before_passing sync_interval timeout",
 }

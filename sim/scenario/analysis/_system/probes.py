@@ -47,7 +47,7 @@ def _registry_probes(variant: Variant, service: Service, registry: Directory) ->
             if service.readiness:
                 origin = _origin(variant, service, "readiness_probe")
             yield _summary(variant, service, "readiness", check, origin)
-        case Consul(check=True) as consul:
+        case Consul(sends_probes=True) as consul:
             check = _consul_check(consul)
             yield _summary(
                 variant, service, HEALTH_CHECK, check, "" if check == _consul_check(Consul()) else "registry"

@@ -8,7 +8,7 @@ reads still return the last known state; default and consistent reads fail, and 
 Models Consul 1.17 with Serf 0.10, memberlist 0.5 and hashicorp/raft 1.5 (no PreVote); each module here names its
 sources. Consul has no default check; here checks run every 10 s with a timeout of 10 s, as in its documentation's
 examples and its default for HTTP checks. Departures: a server that shares its node with a client agent gossips
-separately; there is one datacenter, without ACLs, DNS, agent caches, autopilot or agent snapshots; TTL and script
+separately; there is one datacenter, without ACLs, agent caches, autopilot or agent snapshots; script
 checks are left out; clients outside all nodes query the servers directly.
 """
 
@@ -18,7 +18,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._tuning import FAILURE_THRESHOLD, PROBE_INTERVAL, PROBE_TIMEOUT
+from sim.core._tuning import FAILURE_THRESHOLD, INTERVAL, LEASE, PROBE_INTERVAL, PROBE_TIMEOUT
 from sim.core.parameters import NEVER, choice_setting, setting
 from sim.core.units import format_duration
 from sim.model import Endpoint, Probe, ReplicatedLog, Service
@@ -28,8 +28,9 @@ from sim.model.services import _LEADER_ROLE as LEADER_ROLE
 from sim.model.steps.replicate import Replicate
 from sim.systems._data.value_store import ValueEndpoints
 from sim.systems.registries._consensus import ConsensusRegistry
+from sim.systems.registries.consul._dns.settings import ConsulDns
 from sim.systems.registries.consul.consistency import Consistency
-from sim.systems.registries.form import MAX_SERVERS, RegistryScope
+from sim.systems.registries.form import MAX_SERVERS, RegistryScope, check_outlasts_renewal
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -43,6 +44,11 @@ MAX_WAIT_S = 600.0
 """Maximum duration of a blocking query (`agent/consul/rpc.go`: `maxQueryTime`)."""
 CHECK_KEYS = ("interval", "timeout", "success_before_passing", "failures_before_critical", "deregister_critical_after")
 """Scenario keys that configure health checks."""
+_PROBE_KEYS = ("interval", "timeout", "success_before_passing", "failures_before_critical")
+_TTL_CHECK_KEYS = ("check_ttl", "check_heartbeat")
+_WATCH_KEYS = ("consistency", "wait")
+_HEARTBEAT_SHARE = 2.0 / 3.0
+"""The default interval of an instance's reports, relative to the TTL of its check (see `_ttl_checks`)."""
 
 
 @dataclass(frozen=True)
@@ -54,7 +60,16 @@ class Consul(ConsensusRegistry):
     versions: ClassVar = {"1.17": {}}
     is_store = True
     _value_endpoints = ValueEndpoints(write="put", reads=("get", "get_consistent", "get_stale"))
-    of_discovery = ("check", *CHECK_KEYS, "consistency", "wait", "sync_interval", "reap_interval")
+    of_discovery = (
+        "check",
+        *CHECK_KEYS,
+        "consistency",
+        "wait",
+        "sync_interval",
+        "reap_interval",
+        "dns",
+        *_TTL_CHECK_KEYS,
+    )
     has_locks = True
     keeps_alive = True
     shortest_lease_s = MIN_SESSION_TTL_S
@@ -89,6 +104,45 @@ class Consul(ConsensusRegistry):
     raft_multiplier: int = setting("integer", "multiplier of all Raft timeouts", 5, at_least=1, at_most=10)
     sync_interval_s: float = setting("duration", "how often agents compare their state with the servers", 60.0, above=0)
     reap_interval_s: float = setting("duration", "how often agents look for instances to remove", 30.0, above=0)
+    check_ttl_s: float | None = setting(
+        "duration",
+        "use TTL checks instead of probes: an instance is unhealthy if it has not reported for this long",
+        None,
+        above=0,
+        example="30s",
+        tuning=LEASE,
+    )
+    check_heartbeat_s: float | None = setting(
+        "duration",
+        "how often an instance reports to its agent",
+        None,
+        above=0,
+        example="10s",
+        left_out="two thirds of `check_ttl`",
+        needs="check_ttl",
+        tuning=INTERVAL,
+    )
+    dns: ConsulDns | None = setting(
+        "settings",
+        "callers use the DNS interface instead of blocking queries",
+        None,
+        of=ConsulDns,
+        example="{ttl: 30s}",
+    )
+
+    @property
+    def sends_probes(self) -> bool:
+        """Whether the agents probe their instances."""
+        return self.check and self.check_ttl_s is None
+
+    @property
+    def report_interval_s(self) -> float:
+        """The interval at which an instance with a TTL check reports to its agent."""
+        return self.check_heartbeat_s or _HEARTBEAT_SHARE * (self.check_ttl_s or 0.0)
+
+    @property
+    def _unused_timers(self) -> tuple[str, ...]:
+        return _TTL_CHECK_KEYS if self.check_ttl_s is None else _PROBE_KEYS
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         after_s = self.deregister_critical_after_s
@@ -98,7 +152,14 @@ class Consul(ConsensusRegistry):
         if self.wait_s > MAX_WAIT_S:
             text = f"got {format_duration(self.wait_s)}; must be at most {format_duration(MAX_WAIT_S)}, as in Consul"
             yield InputProblem(("wait",), text)
-        for key in CHECK_KEYS if not self.check else ():
+        if self.check_ttl_s is not None:
+            yield from check_outlasts_renewal("check_ttl", self.check_ttl_s, "check_heartbeat", self.report_interval_s)
+            for key in (key for key in _PROBE_KEYS if key in given):
+                yield InputProblem((key,), "with check_ttl, agents send no probes; remove one of the two", is_idle=True)
+        for key in (key for key in _WATCH_KEYS if self.dns is not None and key in given):
+            text = "with dns, callers send no blocking queries; remove it, and see dns.allow_stale and dns.ttl"
+            yield InputProblem((key,), text, is_idle=True)
+        for key in (*CHECK_KEYS, *_TTL_CHECK_KEYS) if not self.check else ():
             if key in given:
                 yield InputProblem(
                     (key,), "check: false disables the health checks; remove one of the two", is_idle=True
@@ -123,7 +184,7 @@ class Consul(ConsensusRegistry):
         )
 
     def probes(self, scope: RegistryScope, services: tuple[Service, ...]) -> tuple[Probe, ...]:
-        return self.probes_from(scope, services[1], self.timeout_s) if self.check else ()
+        return self.probes_from(scope, services[1], self.timeout_s) if self.sends_probes else ()
 
     @classmethod
     def _access_class(cls) -> type[DirectAccess]:

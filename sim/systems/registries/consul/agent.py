@@ -90,7 +90,7 @@ class ConsulAgent(Daemon):
         )
         local.critical_since_s = self.clock_s if status == "critical" else None
         self.locals[entry.instance] = local
-        if self.settings.check:
+        if self.settings.sends_probes:
             self.after(self.settings.interval_s * self.uniform(), self._run_health_check, local)
 
     # Processes of the node

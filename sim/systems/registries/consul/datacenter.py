@@ -16,6 +16,8 @@ from sim.engine.daemons import RpcResult
 from sim.model.checks.events import InstanceRegistered
 from sim.systems._initial_leaders import draw_leading_server
 from sim.systems.protocols.swim import SERF
+from sim.systems.registries.consul._dns.lookups import DnsInterface
+from sim.systems.registries.consul._ttl_checks import TtlCheckAgent, TtlReporter
 from sim.systems.registries.consul.agent import ConsulAgent
 from sim.systems.registries.consul.calls import JITTER_FRACTION, RpcFailed, ServerPool, Then
 from sim.systems.registries.consul.catalog import Catalog, CatalogInstance, Command, Deregister, NodeHealth, Register
@@ -61,13 +63,18 @@ class Datacenter:
             for instance in cluster.instances_of(service)
         }
         self._entries = {instance: entry for instance, entry in entries.items() if cluster.is_up(instance)}
+        agent_class = TtlCheckAgent if consul.check and consul.check_ttl_s else ConsulAgent
         self.agents = {
-            node: ConsulAgent(
+            node: agent_class(
                 cluster, agent, node, consul, pool, [entry for entry in self._entries.values() if entry.node == node]
             )
             for node, agent in nodes.items()
         }
         self._make_clients(entries)
+        for entry in entries.values():
+            if isinstance(agent := self.agents[entry.node], TtlCheckAgent):
+                TtlReporter(agent, entry.instance)
+        self._dns = None if consul.dns is None else DnsInterface(cluster, consul, consul.dns, self.servers, self.agents)
         self.locks = ConsulLocks(self)
         for entry in self._entries.values():
             cluster.observe(InstanceRegistered(0.0, entry.service, entry.instance))
@@ -77,7 +84,7 @@ class Datacenter:
 
     def _make_clients(self, entries: Mapping[str, CatalogInstance]) -> None:
         consul, cluster = self.consul, self.cluster
-        watched = {host: tuple(called) for host, _, called in consul.parties(cluster)}
+        watched = {host: () if consul.dns else tuple(called) for host, _, called in consul.parties(cluster)}
         for user in lock_user_instances(consul.name, cluster):
             watched.setdefault(user, ())
         self.clients = {host: self._new_client(host, entries.get(host), names) for host, names in watched.items()}
@@ -97,6 +104,8 @@ class Datacenter:
 
     def _journal_command(self, index: int, command: Command, catalog: Catalog) -> None:
         """Write a committed Consul command to the run's event log, once, when the first server applies it."""
+        if self._dns is not None and isinstance(command, Register | Deregister | NodeHealth):
+            self._dns.resume_lookups()
         if not self.raft.is_first_to_apply(index) or self.cluster.env.now == 0.0:
             return
         for freed in catalog.freed:
