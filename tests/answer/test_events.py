@@ -16,7 +16,7 @@ nodes:
   app: {count: 6, cores: 1, zones: [a, b, c]}
   control: {count: 3, cores: 1, zones: [a, b, c]}
 network: {across_zones: {latency: 1ms, bandwidth: 1Gbps}}
-registry: {consul: {nodes: control}}
+registry: {consul: {nodes: control, leader: control-1}}
 services:
   proxy:
     profile: envoy

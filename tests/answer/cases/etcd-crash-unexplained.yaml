@@ -16,4 +16,4 @@ services:
 failures:
   api-1 crashes: {at: 20s, crash: api-1, for: 30s}
   etcd-1 crashes: {at: 20s, crash: etcd-1, for: 10s}
-registry: etcd
+registry: {etcd: {leader: etcd-1}}

@@ -17,9 +17,9 @@ failures:
 variants:
   static: {registry: static}
   dns: {registry: {dns: {nodes: control}}, failures: {names: {at: 55s, dns_outage: [cart], for: 20s}}}
-  etcd: {registry: {etcd: {nodes: control}}}
-  consul: {registry: {consul: {nodes: control}}}
+  etcd: {registry: {etcd: {nodes: control, leader: control-1}}}
+  consul: {registry: {consul: {nodes: control, leader: control-1}}}
   eureka: {registry: {eureka: {nodes: control}}, run: {duration: 6min}, failures: {instance: {for: 5min}}}
   go_micro: {registry: {go_micro: {nodes: control}}}
   redis: {registry: {redis: {nodes: control}}}
-  kubernetes: {registry: {kubernetes: {nodes: control}}, failures: {upgrade: {at: 75s, drain: app-1, for: 10s}}}
+  kubernetes: {registry: {kubernetes: {nodes: control, leader: control-1}}, failures: {upgrade: {at: 75s, drain: app-1, for: 10s}}}

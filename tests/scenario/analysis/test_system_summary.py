@@ -110,7 +110,7 @@ def test_the_intended_system_is_described() -> None:
         "us (1 in each of 2 zones), eu (2 in eu-a)",
         "one lock for each key, 200 in all",
         "a separate cache in each region (us and eu)",
-        "the leader is locks-1",
+        "each replication draws the leader from locks-1",
         "5 attempts, backoff 2 s to 1 min (consume)",
         "No timeout and no retries (dsim's default)",
     ):

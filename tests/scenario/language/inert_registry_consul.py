@@ -13,7 +13,7 @@ services:
   api: {nodes: app, instances: 2, steps: [{call: db}]}
   db: {instances: 2, io: exponential(5ms)}
 registry:
-  consul: {nodes: infra, interval: 2s, timeout: 1s}
+  consul: {nodes: infra, leader: consul-1, interval: 2s, timeout: 1s}
 traffic: {users: {to: api, from: {zone: default}, arrivals: poisson(20/s)}}
 failures:
   silent: {at: 1s, pause: db-2, for: 8s}

@@ -13,7 +13,7 @@ services:
   api: {nodes: app, instances: 2, steps: [{call: db}]}
   db: {instances: 2, io: exponential(5ms)}
 registry:
-  etcd: {nodes: infra, lease: 4s, keep_alive: 1s, request_timeout: 2s}
+  etcd: {nodes: infra, leader: etcd-1, lease: 4s, keep_alive: 1s, request_timeout: 2s}
 traffic: {users: {to: api, from: {zone: default}, arrivals: poisson(20/s)}}
 failures:
   dies: {at: 1s, crash: db-1, for: 8s}

@@ -28,7 +28,7 @@ ONLY_THROUGH_ANOTHER = {
     "node": "clock first_zone",  # timeouts; faults
     "store": "nodes controller_nodes coordinator_nodes dcs_nodes sentinel_nodes brokers coordinators servers wal "
     # The places and sizes of its servers, for which links and the CPU are reported:
-    "region primary per cores "
+    "region primary per cores leader active_controller "
     # It raises an exception in a process, whose failure is reported:
     "max_message_size "
     # Details of a failover, for which the fault and the main timers are reported:

@@ -24,7 +24,7 @@ services:
   scheduler:
     nodes: app
     instances: 3
-    leader_elected: {{store: locks, lease: {lease}}}
+    leader_elected: {{store: locks, lease: {lease}, leader: {first}}}
     endpoints: {{main: [{{io: 400ms}}, {{call: ledger}}], ask: [{{io: 1ms}}]}}
   ledger: {{nodes: books, steps: [{{guard: {{resource: ledger, fencing: {fencing}}}}}]}}
 traffic:
@@ -39,8 +39,6 @@ LEASE_S = 5.0
 EXPIRY_S = 0.5
 """etcd looks every 500 ms for leases that are over (`lessor.go`)."""
 FIRST = "scheduler-1"
-FIRST_WINS = 3
-"""A seed with which it is the first to ask."""
 PAUSE = "{at: 20s, pause: scheduler-1, for: 15s}"
 
 
@@ -54,11 +52,12 @@ class Reigns:
         lease: str = "5s",
         fencing: str = "false",
         duration: str = "50s",
-        seed: int = FIRST_WINS,
+        seed: int = 3,
+        first: str = FIRST,
     ) -> None:
         listed = "\n".join(f"  f{number}: {fault}" for number, fault in enumerate(failures))
         text = SYSTEM.format(
-            store=store, lease=lease, fencing=fencing, duration=duration, seed=seed, failures=listed
+            store=store, lease=lease, fencing=fencing, duration=duration, seed=seed, failures=listed, first=first
         )  # fmt: skip
         model = load_text(text if failures else text.replace("failures:\n", ""), "s.yaml").resolve("baseline")
         self.run = Simulation(model).run()
@@ -178,7 +177,7 @@ def test_consul_elects_too() -> None:
     its TTL, and the key rests for the lock-delay of 15 s."""
     stop = "{at: 20s, restart: scheduler-3, graceful: true, for: 2s}"
     still = "{at: 60s, pause: [scheduler-1, scheduler-2], for: 50s}"
-    reigns = Reigns(stop, still, store="consul", lease="10s", duration="2min")
+    reigns = Reigns(stop, still, store="consul", lease="10s", duration="2min", first="scheduler-3")
     [(_, first), (second_s, second), (third_s, third)] = reigns.of("elected")
     assert first == third == "scheduler-3"
     assert 20.0 < second_s < 20.0 + TRIP_S
@@ -190,7 +189,7 @@ def test_consul_elects_too() -> None:
 FAULTS = (
     "{at: 10s, crash: scheduler-1, for: 3s}",
     "{at: 17s, restart: scheduler-2, graceful: true, for: 1s}",
-    "{at: 22s, crash: locks-1, for: 4s}",
+    "{at: 22s, crash: {leader: locks}, for: 4s}",
     "{at: 30s, crash: app-3, for: 5s}",
     "{at: 38s, restart: scheduler-1, graceful: true, for: 1s}",
 )

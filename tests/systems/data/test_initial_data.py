@@ -117,12 +117,12 @@ def test_each_replica_shows_its_own_values(kind):
             await asyncio.sleep(0.2)
             await self.call("db-1", STORE_ENDPOINTS[kind][0], "a", "new")
 
+    replicas, leader = {"replicas": 2}, {"leader": "db-1"}
+    own = {"redis": replicas, "postgres": replicas, "etcd": leader, "consul": leader}
     scenario = {
         "run": {"duration": "1s"},
         "nodes": {"data": {"count": 3, "zones": ["a", "b", "c"]}, "apps": {"count": 1, "zones": ["a"]}},
-        "stores": store(
-            kind, {"nodes": "data"} | ({"replicas": 2} if kind in ("redis", "postgres") else {}), {"a": "old"}
-        ),
+        "stores": store(kind, {"nodes": "data"} | own.get(kind, {}), {"a": "old"}),
         "services": {"app": {"process": Writer, "nodes": "apps"}},
         "failures": {"f": {"at": "0.1s", "partition": [{"zone": "c"}, {"zone": ["a", "b"]}]}},
     }

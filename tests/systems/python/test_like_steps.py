@@ -20,6 +20,8 @@ STOP = "failures.x: {restart: p-1, at: 0.3s, for: 0.1s, graceful: true}"
 THREADS, PROBE = "concurrency: {threads: {workers: 3}}", "{period: 200ms, timeout: 2ms, failures: 1, endpoint: main}"
 WORKERS = "channels: {jobs: {buffer: 2}}, workers: {all: {count: 1, range: jobs, steps: [{cpu: 0.5ms}]}}"
 REGIONS = "network.regions: {far: [x]}"
+FREE_ETCD = "{etcd: {read_cpu: 0s, watch_cpu: 0s, message_cpu: 0s}}"
+"""Its work would otherwise cost CPU time only with a process, which may call it."""
 CASES = [
     "nodes: app, nodes.app: {count: 1, cores: 2}",
     "zone: far",
@@ -71,7 +73,7 @@ CASES = [
     "batch: {size: 4, wait: 5ms, takes: 1ms}",
     f"max_connections: 2, backlog: 1, accept_cpu: 1ms, {TCP}",
     f"keep_alive: 5ms, max_connection_age: 100ms, max_requests_per_connection: 5, {TCP}",
-    f"registry: static, .registry: etcd, {CRASH}",
+    f"registry: static, .registry: {FREE_ETCD}, {CRASH}",
     "instances: 2, leader_elected: {store: locks, lease: 10s}, stores.locks: etcd",
     f"{WORKERS}, steps: [{{send: jobs}}]",
     "message_cpu: 0.213ms",

@@ -18,7 +18,7 @@ services:
 registry: {etcd: {members: 3, nodes: reg, lease: 5s}}
 traffic: {users: {to: web, from: {zone: a}, arrivals: poisson(50/s)}}
 failures:
-  leader: {at: 5s, crash: etcd-1, for: 8s}
+  leader: {at: 5s, crash: {leader: registry}, for: 8s}
   apart: {at: 16s, partition: [{zone: a}, {zone: b}], for: 5s}
   dies: {at: 27s, crash: api-2, for: 8s}
 """

@@ -22,6 +22,7 @@ EVERY_S = 3.5
 """The first look, every half second, after a third of 10 s."""
 THREE = "{etcd: {nodes: control}}"
 FIVE = "{etcd: {nodes: control, members: 5}}"
+FIRST_LEADS = "{etcd: {nodes: control, members: 5, leader: etcd-1}}"
 RAFT_S = 0.02
 """More than a commit and the way of an event take on the network of the story."""
 
@@ -105,7 +106,7 @@ def test_a_leader_that_stops_gracefully_hands_over_first(dead: str) -> None:
     """Within the last heartbeat, and a few ways of 0.1 ms; who is left without a leader waits for 1 s and more."""
     before = (f"{{at: {AT_S - 20.0}s, crash: {dead}}}",) if dead else ()
     for fault, hands_over in ((f"restart: etcd-1, for: 5s, graceful: {str(g).lower()}", g) for g in (True, False)):
-        story = Story(model_of(FIVE, *before, f"{{at: {AT_S}s, {fault}}}", duration="50s"))
+        story = Story(model_of(FIRST_LEADS, *before, f"{{at: {AT_S}s, {fault}}}", duration="50s"))
         old, new = (subject for event, subject in story.events("etcd") if event == "elected")
         assert old == "etcd-1" and new != dead and not story.times("expired")
         at_s = story.times("elected")[1] - AT_S

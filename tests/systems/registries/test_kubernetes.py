@@ -17,6 +17,7 @@ from tests.tiers.meter import shared
 
 AT_S = 30.0
 FIVE = [f"api-{number}" for number in range(1, 6)]
+FIRST_LEADS = ", leader: kubernetes-1"
 
 
 def registry(keys: str = "", version: str = "1.32", servers: int = 3) -> str:
@@ -131,7 +132,7 @@ def test_endpoint_lists_freeze_while_api_servers_are_down() -> None:
 
 def test_the_other_controllers_take_over() -> None:
     """They saw the last renewal, up to 2 s old, within 2 s, and take its lease at their eighth try after that."""
-    for story in stories(model_of(registry(), "{at: 30s, crash: kubernetes-1}", duration="55s"), 3):
+    for story in stories(model_of(registry(FIRST_LEADS), "{at: 30s, crash: kubernetes-1}", duration="55s"), 3):
         [taken] = story.times("controls")
         assert 44.0 < taken < 48.0
         assert 30.8 < story.times("elected")[1] < 35.0, "the store has a leader long before"
@@ -189,14 +190,14 @@ ZONE_CUT_OFF = (
 @shared
 def cut_off() -> Story:
     """Until all is over, with its Raft group checked."""
-    return Story(replace(model_of(registry(), *ZONE_CUT_OFF, duration="290s"), checks=("raft",)))
+    return Story(replace(model_of(registry(FIRST_LEADS), *ZONE_CUT_OFF, duration="290s"), checks=("raft",)))
 
 
 def test_a_partitioned_api_server_serves_its_stale_state() -> None:
     """Outside, the node's lease ends and the other instance's container is missing; a kubelet that had used the API
     server inside reports it with its next status. Inside, a proxy that begins anew, and comes to the API server there,
     is given the list of before. When all is over it hears of what has happened."""
-    for story in stories(model_of(registry(), *ZONE_CUT_OFF, duration="265s"), 2):
+    for story in stories(model_of(registry(FIRST_LEADS), *ZONE_CUT_OFF, duration="265s"), 2):
         gone, also_gone = story.without("api-1", 20.0), story.without("api-2", 20.0)
         assert set(gone) == set(also_gone) == {"web-2", "web-3"}
         assert all(20.0 + 40.0 < at < 20.0 + 55.0 + 1.1 for at in gone.values())
@@ -213,7 +214,7 @@ def test_mutant_whose_api_servers_share_their_store(monkeypatch: pytest.MonkeyPa
         then(RaftResult("ok", results[self.host]))
 
     monkeypatch.setattr(RaftMember, "propose", propose)
-    story = Story(model_of(registry(), *ZONE_CUT_OFF, duration="100s"))
+    story = Story(model_of(registry(FIRST_LEADS), *ZONE_CUT_OFF, duration="100s"))
     assert story.without("api-2", 20.0)["web-1"] < 62.0
 
 
@@ -234,7 +235,7 @@ def test_an_api_server_without_its_peers_sends_kubelets_away_and_keeps_its_watch
     """It had led. Kubelets reach all three, and write at the others; proxies that watch it hear nothing wrong."""
     cut = f"{{at: {AT_S}s, partition: [{{node: control-1}}, [{{node: control-2}}, {{node: control-3}}]], for: 160s}}"
     left = 0
-    for story in stories(model_of(registry(), cut, "{at: 60s, crash: api-1}", duration="120s"), 4):
+    for story in stories(model_of(registry(FIRST_LEADS), cut, "{at: 60s, crash: api-1}", duration="120s"), 4):
         [taken] = story.times("controls")
         assert 44.0 < taken < 48.0
         assert set(story.log.loc[story.log["event"] == "unhealthy", "subject"]) == {"api-1"}, "no node is lost"
@@ -271,7 +272,7 @@ def test_one_api_server_is_a_cluster_of_one() -> None:
 
 def test_faults_target_the_current_leader() -> None:
     story = Story(model_of(registry(), "{at: 50s, crash: {leader: registry}}", duration="70s"))
-    assert ("down", "kubernetes-1") in story.events("truth")
+    assert story.events("truth") == [("down", story.run.logged("elected")[0].subject)]
     assert len(story.times("elected")) == 2, "the first one before the beginning"
 
 

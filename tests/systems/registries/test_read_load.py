@@ -42,10 +42,14 @@ def test_each_kind_of_read_loads_its_members(kind: str, endpoint: str, expected:
 
 
 def test_reads_follow_a_new_leader() -> None:
-    run = run_of("consul", "raft_multiplier: 1", "get", 50, "run.duration=20s", "failures.x={crash: kv-1, at: 1s}")
-    elected = run.logged("elected")[-1]
+    run = run_of(
+        "consul", "raft_multiplier: 1", "get", 50, "run.duration=20s", "failures.x={crash: {leader: kv}, at: 1s}"
+    )
+    first, *_, elected = run.logged("elected")
     served = run.scope("instance", elected.subject).cohort.outcomes["ok"]
-    assert elected.subject != "kv-1" and served == pytest.approx(50 * (20 - 1), abs=2)  # they wait for the election
+    assert elected.subject != first.subject and served == pytest.approx(
+        50 * (20 - 1), abs=2
+    )  # they wait for the election
 
 
 @pytest.mark.parametrize("kind, settings", [("etcd", ""), ("consul", "raft_multiplier: 1")])

@@ -44,14 +44,14 @@ def with_registry(kind, settings=""):
 
 
 PROTOCOLS = {
-    "raft": (with_store("{etcd: {nodes: data}}", "{call: db.put}, {call: db.get}"), *RAFT),
-    "lease": (with_store("{etcd: {nodes: data}}", LOCK, LEDGER), *RAFT, rules.tokens_increase),
+    "raft": (with_store("{etcd: {nodes: data, leader: data-1}}", "{call: db.put}, {call: db.get}"), *RAFT),
+    "lease": (with_store("{etcd: {nodes: data, leader: data-1}}", LOCK, LEDGER), *RAFT, rules.tokens_increase),
     "redlock": (with_store("{redlock: {nodes: data}}", LOCK, LEDGER), rules.tokens_increase),
-    "registry": (with_registry("etcd"), *RAFT),
+    "registry": (with_registry("etcd", ", leader: data-1"), *RAFT),
     "gossip": (with_registry("consul"), *RAFT[1:]),
     "dns": (with_registry("dns", ", ttl: 2s, health: {haproxy: {interval: 1s}}"),),
     "eureka": (with_registry("eureka", EUREKA),),
-    "kubernetes": (with_registry("kubernetes"), *RAFT),
+    "kubernetes": (with_registry("kubernetes", ", leader: data-1"), *RAFT),
     "wal": (with_store("{postgres: {replicas: 2, nodes: data}}", "{call: db.write}"),),
     "sentinel": (
         with_store("{redis: {nodes: data, replicas: 2, down_after: 2s}}", "{call: db.set}"),
