@@ -78,6 +78,7 @@ class Cluster(FaultInjector):
         """Functions that are called when the run has ended, to log their totals."""
         self._published: dict[tuple[str, str], tuple[str, ...]] = {}
         self._left_out: dict[tuple[str, str], frozenset[str]] = {}
+        self._publish_listeners: dict[tuple[str, str], Callable[[], None]] = {}
 
     @cached_property
     def _failure_notes(self) -> FailureNotes:
@@ -188,7 +189,13 @@ class Cluster(FaultInjector):
         if not members and self._ignores_empty_list(client, service):
             return
         self._published[client, service] = tuple(members)
+        if listener := self._publish_listeners.get((client, service)):
+            listener()
         self._update_view(client, service)
+
+    def _on_publish(self, client: str, service: str, listener: Callable[[], None]) -> None:
+        """Call a client's health checker whenever it gets a list of a service's instances, before it uses the list."""
+        self._publish_listeners[client, service] = listener
 
     def _ignores_empty_list(self, client: str, service: str) -> bool:
         """Return whether a client keeps its last instances (`ignore_empty`). A process that starts remembers none."""

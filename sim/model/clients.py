@@ -303,12 +303,15 @@ class HealthCheck(Settings):
     `srv_getinter` and `process_chk_conn` in its check.c). nginx Plus: `interval`, `fails`, `passes` of `health_check`,
     and `proxy_connect_timeout` and `proxy_read_timeout` (ngx_http_upstream_hc_module, ngx_http_proxy_module). Amazon
     Route 53: request interval, failure threshold, 4 s for a connection (Developer Guide, Values that you specify when
-    you create or update health checks); here it is one checker, not a majority of many."""
+    you create or update health checks); here it is one checker, not a majority of many. Envoy has rules of its own
+    (`sim.systems.registries._envoy_checks`), and no defaults for its main settings; these are the defaults of Envoy
+    Gateway (`ActiveHealthCheck` in api/v1alpha1, at 0082053d)."""
 
     versions: ClassVar = {
         "haproxy@2.6": {},
         "nginx-plus@r31": {"interval_s": 5.0, "fall": 1, "rise": 1, "timeout_s": 60.0},
         "route53@2024": {"interval_s": 30.0, "fall": 3, "rise": 3, "timeout_s": 4.0},
+        "envoy": {"interval_s": 3.0, "fall": 3, "rise": 1, "timeout_s": 1.0, "panic": 0.5},
     }
 
     system: str
@@ -324,7 +327,13 @@ class HealthCheck(Settings):
         left_out="`interval`",
     )
     down_interval_s: float = setting(
-        "duration", "the interval while a server is marked down", None, above=0, example="5s", left_out="`interval`"
+        "duration",
+        "the interval while a server is marked down",
+        None,
+        above=0,
+        example="5s",
+        left_out="`interval`",
+        also=("unhealthy interval",),
     )
     timeout_s: float = setting(
         "duration",
@@ -336,12 +345,51 @@ class HealthCheck(Settings):
         tuning=PROBE_TIMEOUT,
     )
     fall: int = setting(
-        "integer", "consecutive failures that mark a server down", 3, at_least=1, tuning=FAILURE_THRESHOLD
+        "integer",
+        "consecutive failures that mark a server down",
+        3,
+        at_least=1,
+        tuning=FAILURE_THRESHOLD,
+        also=("unhealthy threshold",),
     )
-    rise: int = setting("integer", "consecutive successes that mark a server up", 2, at_least=1)
+    rise: int = setting(
+        "integer", "consecutive successes that mark a server up", 2, at_least=1, also=("healthy threshold",)
+    )
     endpoint: str | None = setting(
         "name", "the endpoint to call; without it, a probe only opens a connection", None, example="health"
     )
+    unhealthy_edge_interval_s: float | None = setting(
+        "duration",
+        "the interval after a failure of a server that is still up",
+        None,
+        above=0,
+        example="1s",
+        left_out="`down_interval`",
+    )
+    healthy_edge_interval_s: float | None = setting(
+        "duration",
+        "the interval after a success of a server that is still down",
+        None,
+        above=0,
+        example="1s",
+        left_out="`interval`",
+    )
+    interval_jitter_s: float = setting(
+        "duration", "the longest random time that is added to an interval", 0.0, at_least=0, example="1s"
+    )
+    panic: float = setting(
+        "percentage",
+        "the share of healthy servers below which all servers get calls",
+        0.0,
+        at_least=0.0,
+        at_most=1.0,
+        example="50%",
+        also=("healthy panic threshold", "panic threshold"),
+    )
+
+    @property
+    def _is_envoy(self) -> bool:
+        return self.system == "envoy"
 
     def __post_init__(self) -> None:
         for name in ("fast_interval_s", "down_interval_s", "timeout_s"):

@@ -19,6 +19,7 @@ TRANSPORTS: dict[str, type[Transport]] = {"ideal": Ideal, "udp": Udp, **dict.fro
 """Transport classes by name, including the TCP presets of real clients."""
 HAS_VARIABLE_INTERVAL = ("haproxy@2.6",)
 """Names of the health check presets that probe at different intervals while a server is changing state or is down."""
+_ENVOY_KEYS = ("unhealthy_edge_interval", "healthy_edge_interval", "interval_jitter", "panic")
 
 
 def _read_transport(name: str, given: Mapping[str, Any]) -> Transport:
@@ -44,13 +45,23 @@ def _read_health_check(name: str, given: Mapping[str, Any]) -> HealthCheck:
     if name not in HealthCheck.versions:
         raise MistakeError(unknown("system that probes", name, HealthCheck.versions))
     values = read_parameters(HealthCheck.parameters, given, None)
-    for key in ("fast_interval", "down_interval"):
-        if name not in HAS_VARIABLE_INTERVAL and key in given:
+    for key in given:
+        if problem := _why_system_lacks(name, key):
             with inside(key):
-                raise MistakeError(
-                    f"got {show(given[key])}, but {name} has a single probe interval; write interval: 2s"
-                )
+                raise MistakeError(f"got {show(given[key])}, but {name} {problem}")
     return HealthCheck.made(name, values, system=name)
+
+
+def _why_system_lacks(name: str, key: str) -> str:
+    """Return why a key does not apply to the health checks of a system, with advice; empty if it applies."""
+    if name == "envoy":
+        advice = "write unhealthy_edge_interval or healthy_edge_interval"
+        return f"has one such interval for each direction; {advice}" if key == "fast_interval" else ""
+    if key in _ENVOY_KEYS:
+        return "has no such setting; remove it, or select envoy"
+    if key in ("fast_interval", "down_interval") and name not in HAS_VARIABLE_INTERVAL:
+        return "has a single probe interval; write interval: 2s"
+    return ""
 
 
 def _health_schema() -> Schema:

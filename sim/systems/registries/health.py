@@ -35,6 +35,7 @@ class HealthChecks(Component):
         )
 
     def start(self, cluster: Cluster) -> None:
+        from sim.systems.registries._envoy_checks import EnvoyHealthChecker
         from sim.systems.registries.probing import BalancerHealthChecker
 
         model = cluster.env.tables.model
@@ -46,5 +47,6 @@ class HealthChecks(Component):
                 group for source in sources for group in source.client_groups if watch.client == f"source:{source.name}"
             ]
             hosts = [*(client.name for client in clients), *(group.name for group in groups)]
-            checkers += [BalancerHealthChecker(cluster, host, watch) for host in hosts]
+            checker = EnvoyHealthChecker if watch.check._is_envoy else BalancerHealthChecker
+            checkers += [checker(cluster, host, watch) for host in hosts]
         cluster.components[self.name] = checkers

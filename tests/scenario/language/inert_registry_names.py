@@ -43,6 +43,13 @@ failures:
 """
 CHECK = "services.api.calls.db.health"
 RULES = f"{CHECK}.haproxy@2.6"
+BY_ENVOY = PROBED.replace("haproxy@2.6: {", "envoy: {rise: 2, ")
+ENVOY_KEYS = {
+    "unhealthy_edge_interval": "100ms",
+    "healthy_edge_interval": "100ms",
+    "interval_jitter": "1s",
+    "panic": "90%",
+}
 STOPPED = """\
 scenario: s
 run: {duration: 4s, warmup: 0s, drain: 1s, window: 500ms}
@@ -84,5 +91,6 @@ CASES: dict[str, Case] = {
     "HealthCheck.timeout": case(PROBED, f"{RULES}.timeout", "100ms", "1s"),
     "HealthCheck.fall": case(PROBED, f"{RULES}.fall", "1", "2"),
     "HealthCheck.rise": case(PROBED, f"{RULES}.rise", "1", "4"),
+    **{f"HealthCheck.{key}": case(BY_ENVOY, f"{CHECK}.envoy.{key}", value) for key, value in ENVOY_KEYS.items()},
     "HealthCheck.endpoint": case(PROBED, f"{RULES}.endpoint", "live", "null"),
 }  # fmt: skip

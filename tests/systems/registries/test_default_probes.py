@@ -25,7 +25,9 @@ CHECKS = {f"registry {kind}": {"registry": kind} for kind in REGISTRIES}
 CHECKS |= {f"{kind} probe": {f"services.report.{kind}_probe": "{}"} for kind in ("liveness", "startup")}
 CHECKS |= {"own readiness probe": {"registry": "kubernetes", "services.report.readiness_probe": "{period: 1s}"}}
 CHECKS |= {f"caller's {name}": {"services.web.calls.report.health": name} for name in HealthCheck.versions}
-CHECKS |= {f"dns with {name}": {"registry": f"{{dns: {{health: {name}}}}}"} for name in HealthCheck.versions}
+CHECKS |= {
+    f"dns with {name}": {"registry": f"{{dns: {{health: {name}}}}}"} for name in HealthCheck.versions if name != "envoy"
+}
 CHECKS["startup probe"]["failures.x"] = "{at: 10500ms, restart: report-1, for: 1s}"
 PROBING = ["registry kubernetes", "registry consul", "liveness probe"]
 

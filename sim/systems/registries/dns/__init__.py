@@ -17,13 +17,15 @@ name itself and musl gives up.
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, ClassVar, Literal
+from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
 from sim.core._tuning import INTERVAL
 from sim.core.parameters import choice_setting, setting, words
 from sim.model import HealthCheck, Probe, Service
 from sim.model._auxiliaries import AuxiliaryService
+from sim.model.forms.base import InputProblem
 from sim.systems.registries.dns.constants import DOTS, FOR_EVER_S, SEARCH_DOMAINS
 from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope
 
@@ -95,6 +97,12 @@ class Dns(Registry):
     def retry_interval_s(self) -> float:
         """Interval between a client's attempts, in seconds."""
         return self.timeout_s / (self.attempts if self.resolver == "musl" else 1)
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
+        yield from super().contradictions(given)
+        if self.health is not None and self.health._is_envoy:
+            text = "got envoy, whose checks belong to a caller; write health: envoy in a call policy, or route53 here"
+            yield InputProblem(("health",), text)
 
     def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
         return (AuxiliaryService(self.name, "resolver" if self.cache == "shared" else "cache"),)
