@@ -49,11 +49,14 @@ def broadcast(
     mirror: Literal['none'] | MirrorForm | None = None,
     balance_by: Literal['connection', 'request'] | None = None,
     timeout: Literal['none'] | Duration | None = None,
+    read_timeout: Literal['none'] | Duration | None = None,
+    total_timeout: Literal['none'] | Duration | None = None,
     deadline: Literal['none'] | Duration | None = None,
     on_timeout: Literal['abandon', 'cancel'] | None = None,
     retry: Retry | None = None,
     transport: Transport | None = None,
     bandwidth: str | None = None,
+    max_response_size: Literal['none'] | Number | str | None = None,
     health: Health | None = None,
     filters: Filters | None = None,
     need: Literal['all'] | Integer | str | Number | None = None,
@@ -80,11 +83,14 @@ def broadcast(
         mirror: copies of calls go to another endpoint too; in YAML e.g. `{to: next_api, share: 10%}`
         balance_by: a server is picked for each `request`, or each `connection`; in YAML e.g. `connection`
         timeout: the timeout of each attempt; in YAML e.g. `250ms`
+        read_timeout: an attempt that has its connection times out when none of its bytes has moved for this long; in YAML e.g. `60s`
+        total_timeout: the time limit of all attempts together; nested calls do not learn it; in YAML e.g. `15s`
         deadline: the time limit of the whole call, including all nested calls; in YAML e.g. `1s`
         on_timeout: what happens to a call after its timeout or deadline; in YAML e.g. `cancel`
         retry: repeats attempts that failed; in YAML e.g. `{attempts: 3}`
         transport: how messages travel; in YAML e.g. `tcp`
         bandwidth: the highest rate of each call; in `traffic`, the bandwidth of each client; in YAML e.g. `5Mbps`
+        max_response_size: a larger response fails the attempt with `error`; in YAML e.g. `4MiB`
         health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
         filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
         need: the replies without which the step fails: a number or a share; in YAML e.g. `90%`
@@ -150,11 +156,14 @@ def call(
     mirror: Literal['none'] | MirrorForm | None = None,
     balance_by: Literal['connection', 'request'] | None = None,
     timeout: Literal['none'] | Duration | None = None,
+    read_timeout: Literal['none'] | Duration | None = None,
+    total_timeout: Literal['none'] | Duration | None = None,
     deadline: Literal['none'] | Duration | None = None,
     on_timeout: Literal['abandon', 'cancel'] | None = None,
     retry: Retry | None = None,
     transport: Transport | None = None,
     bandwidth: str | None = None,
+    max_response_size: Literal['none'] | Number | str | None = None,
     health: Health | None = None,
     filters: Filters | None = None,
     optional: bool | str | None = None,
@@ -181,11 +190,14 @@ def call(
         mirror: copies of calls go to another endpoint too; in YAML e.g. `{to: next_api, share: 10%}`
         balance_by: a server is picked for each `request`, or each `connection`; in YAML e.g. `connection`
         timeout: the timeout of each attempt; in YAML e.g. `250ms`
+        read_timeout: an attempt that has its connection times out when none of its bytes has moved for this long; in YAML e.g. `60s`
+        total_timeout: the time limit of all attempts together; nested calls do not learn it; in YAML e.g. `15s`
         deadline: the time limit of the whole call, including all nested calls; in YAML e.g. `1s`
         on_timeout: what happens to a call after its timeout or deadline; in YAML e.g. `cancel`
         retry: repeats attempts that failed; in YAML e.g. `{attempts: 3}`
         transport: how messages travel; in YAML e.g. `tcp`
         bandwidth: the highest rate of each call; in `traffic`, the bandwidth of each client; in YAML e.g. `5Mbps`
+        max_response_size: a larger response fails the attempt with `error`; in YAML e.g. `4MiB`
         health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
         filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
         optional: in YAML e.g. `true`
@@ -980,11 +992,14 @@ def scatter(
     mirror: Literal['none'] | MirrorForm | None = None,
     balance_by: Literal['connection', 'request'] | None = None,
     timeout: Literal['none'] | Duration | None = None,
+    read_timeout: Literal['none'] | Duration | None = None,
+    total_timeout: Literal['none'] | Duration | None = None,
     deadline: Literal['none'] | Duration | None = None,
     on_timeout: Literal['abandon', 'cancel'] | None = None,
     retry: Retry | None = None,
     transport: Transport | None = None,
     bandwidth: str | None = None,
+    max_response_size: Literal['none'] | Number | str | None = None,
     health: Health | None = None,
     filters: Filters | None = None,
     need: Literal['all'] | Integer | str | Number | None = None,
@@ -1014,11 +1029,14 @@ def scatter(
         mirror: copies of calls go to another endpoint too; in YAML e.g. `{to: next_api, share: 10%}`
         balance_by: a server is picked for each `request`, or each `connection`; in YAML e.g. `connection`
         timeout: the timeout of each attempt; in YAML e.g. `250ms`
+        read_timeout: an attempt that has its connection times out when none of its bytes has moved for this long; in YAML e.g. `60s`
+        total_timeout: the time limit of all attempts together; nested calls do not learn it; in YAML e.g. `15s`
         deadline: the time limit of the whole call, including all nested calls; in YAML e.g. `1s`
         on_timeout: what happens to a call after its timeout or deadline; in YAML e.g. `cancel`
         retry: repeats attempts that failed; in YAML e.g. `{attempts: 3}`
         transport: how messages travel; in YAML e.g. `tcp`
         bandwidth: the highest rate of each call; in `traffic`, the bandwidth of each client; in YAML e.g. `5Mbps`
+        max_response_size: a larger response fails the attempt with `error`; in YAML e.g. `4MiB`
         health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
         filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
         need: the replies without which the step fails: a number or a share; in YAML e.g. `90%`

@@ -177,8 +177,12 @@ class PeriodMetrics:
         """Return the entry of `sim.kernel.state.codes.CAUSES` behind most failed attempts to a service, or "" if none
         is."""
         into = [scope for scope in self.run.scopes if scope.kind in CALLS and scope.call.to.service == service]
-        failed = sum(call.attempts.get(outcome, 0) for call in into for outcome in set(CAUSES.values()))
-        return next((cause for cause in CAUSES if 2 * sum(call.causes.get(cause, 0) for call in into) > failed), "")
+        unanswered = set(CAUSES.values()) - {"error"}
+        for cause, ending in CAUSES.items():
+            failed = sum(call.attempts.get(outcome, 0) for call in into for outcome in unanswered | {ending})
+            if 2 * sum(call.causes.get(cause, 0) for call in into) > failed:
+                return cause
+        return ""
 
     def active_faults(self, least: float) -> list[FaultOutline]:
         """Return the faults that were active for more than the fraction `least` of the period, the longest first."""

@@ -85,7 +85,8 @@ class FailureCounter:
             own = by_service[service]
             outcome = self._outcome_before_exhaustion(own, ended)
             if outcome == "error":
-                found += self._errors(own, service, part, visited)
+                too_large = _size_errors(own, service, part)
+                found += too_large + self._errors(own, service, part - too_large.total(), visited)
             else:
                 found += Counter(dict(_divided(part, self._other_failures(own, service, outcome))))
         return found
@@ -158,6 +159,14 @@ class FailureCounter:
 
 def _count(calls: Sequence[Scope], outcome: str) -> int:
     return sum(failures_by_outcome(call).get(outcome, 0) for call in calls)
+
+
+def _size_errors(calls: Sequence[Scope], service: str, count: int) -> Counter[Origin]:
+    """Return those of `count` errors that arose because a message exceeded the limit of its receiver."""
+    causes = {cause: sum(call.causes.get(cause, 0) for call in calls) for cause in CAUSES if CAUSES[cause] == "error"}
+    attempts = max(sum(call.attempts.get("error", 0) for call in calls), sum(causes.values()), 1)
+    share = round(count * sum(causes.values()) / attempts)
+    return Counter(dict(_divided(share, {Origin(cause, service): failed for cause, failed in causes.items()})))
 
 
 def _measured_share(call: Scope) -> float:

@@ -26,6 +26,8 @@ CONNECTION_PROBLEMS = {
     "given_up": "are cut off when an unresponsive connection is abandoned",
     "no_address": "get no response to the DNS lookup of its name",
     "backing_off": "fail at once, because the caller is in its reconnect back-off",
+    "request_too_large": "are refused, because they exceed its max_request_size",
+    "response_too_large": "get responses that exceed the caller's max_response_size",
     "no_port": "fail, because the caller has no free local port",
     "backlog_full": "wait for a connection, because its accept queue is full",
     "slow_lookup": "wait for the DNS lookup of its name",

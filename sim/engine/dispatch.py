@@ -10,6 +10,7 @@ from sim.engine.arrivals import end_think_time, handle_arrival
 from sim.kernel.resources.pauses import defer_event, defer_if_paused, is_paused
 from sim.kernel.resources.timeouts import pop_expired_attempt
 from sim.kernel.rpc import call_completion, calls
+from sim.kernel.rpc._read_timeouts import extend_read_timer
 from sim.kernel.rpc.admission import deliver_request
 from sim.kernel.rpc.servers import handle_cancel
 from sim.kernel.state import _client_tables, codes
@@ -41,6 +42,8 @@ def time_out_attempt(S, row):
 @kernel(void, STATE, i8)
 def expire_attempt(S, row):
     """Handle the expiry of an attempt's timeout. A paused caller notices it when it resumes."""
+    if S.read_timeouts and extend_read_timer(S, row):
+        return
     if S.paused and is_paused(S, S.task[row].client_instance):
         S.task[row].timed = codes.EXPIRED_IN_PAUSE
         defer_event(S, codes.OVERDUE, row, 0)
@@ -51,7 +54,7 @@ def expire_attempt(S, row):
 @kernel(void, STATE, i8, inline=True)
 def expire_after_pause(S, row):
     """Time out an attempt that expired while its caller was paused, unless a deferred response has ended it."""
-    if S.task[row].call != NONE and S.task[row].timed == codes.EXPIRED_IN_PAUSE:
+    if S.task[row].call != NONE and S.task[row].timed == codes.EXPIRED_IN_PAUSE and not extend_read_timer(S, row):
         time_out_attempt(S, row)
 
 

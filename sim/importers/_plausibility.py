@@ -40,5 +40,5 @@ def fact_doubts(known: SystemFacts) -> Iterator[str]:
             yield from unit_doubts("memory in MiB", parse_size(memory.value["limit"]) / 2**20, memory.why)
     policies = [keys for part in known.parts.values() for keys in (part.calling, part.called, part.mesh_policy)]
     for keys in (*policies, *(link.keys for link in known.links)):
-        if (timeout := keys.get("timeout")) and timeout.value != "none":
+        for timeout in (keys[key] for key in ("timeout", "read_timeout") if key in keys and keys[key].value != "none"):
             yield from unit_doubts("timeout", parse_duration(timeout.value), timeout.why)

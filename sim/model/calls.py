@@ -16,6 +16,8 @@ RETRIED = FAILURES[:-1]
 Failure = Outcome | Literal["connect_timeout"]
 CONNECT_TIMEOUT: Failure = "connect_timeout"
 """Timeout of an attempt whose connection did not open in time, so that no server has seen it."""
+TIME_LIMIT_KEYS = ("timeout", "read_timeout", "total_timeout", "deadline")
+"""The keys of a call policy whose expiry is the outcome `timeout`."""
 Draw = Literal["attempt", "request"]
 
 
@@ -102,7 +104,8 @@ class Mirror:
 class CallPolicy:
     """Client-side policy of a call: balancing, timeouts, retries, transport and filters.
 
-    `timeout_s` limits each attempt, and `deadline_s` the whole call. If both are None, the caller waits forever.
+    `timeout_s` limits each attempt, and `read_timeout_s` each silence in it. `total_timeout_s` limits the whole call,
+    and `deadline_s` its nested calls too. If all are None, the caller waits forever.
     """
 
     balance: BalancerChoice
@@ -133,6 +136,33 @@ class CallPolicy:
     """The region whose instances make the call, if those in other regions do not."""
     _to_region: str = ""
     """The region whose instances get the deliveries of a broker, if those in other regions do not."""
+    read_timeout_s: float | None = None
+    """The time without any byte after which an attempt times out, once it has a connection."""
+    total_timeout_s: float | None = None
+    """The time limit of all attempts together. Unlike a deadline, it is not passed on to nested calls."""
+    max_response_bytes: float | None = None
+    """The size of the largest response that the caller accepts."""
+
+    @property
+    def _time_limits(self) -> dict[str, float]:
+        """The time limits that are set, in seconds, by their scenario keys."""
+        limits_s = self.timeout_s, self.read_timeout_s, self.total_timeout_s, self.deadline_s
+        return {key: limit_s for key, limit_s in zip(TIME_LIMIT_KEYS, limits_s, strict=True) if limit_s is not None}
+
+    @property
+    def _attempt_limit_s(self) -> float | None:
+        """How long an attempt waits for a server that sends nothing, apart from the limits of the whole call."""
+        return min(filter(None, (self.timeout_s, self.read_timeout_s)), default=None)
+
+    @property
+    def _call_limit_s(self) -> float | None:
+        """The time limit of all attempts together, apart from an inherited deadline."""
+        return min(filter(None, (self.total_timeout_s, self.deadline_s)), default=None)
+
+    @property
+    def _shortest_limit_s(self) -> float | None:
+        """How long the first attempt waits for a server that sends nothing."""
+        return min(self._time_limits.values(), default=None)
 
     @property
     def _mirrored_to(self) -> list[tuple[str, str]]:

@@ -179,6 +179,11 @@ class Consume(_Prefetching):
     )
     failed: Literal["requeue", "discard", "acknowledge"] = _failed_setting()
     retry: JobRetry | None = retry_setting()  # noqa: RUF009
+    queue_order: Literal["independent", "strict"] = choice_setting(
+        "`strict`: the queues with this value share one `prefetch`, and the first that is listed is emptied first",
+        "independent",
+        "strict",
+    )
 
 
 @dataclass(frozen=True, slots=True)

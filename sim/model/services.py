@@ -187,6 +187,8 @@ class Service:
     """The regions that each have their own autoscaler."""
     _is_stateful: bool = False
     """Whether its pods stay on a lost node, as those of a StatefulSet do."""
+    max_request_bytes: float | None = field(default=None, kw_only=True)
+    """The size of the largest request that it accepts."""
     _leader_candidates: tuple[str, ...] = field(default=(), kw_only=True)
     """The instances to which the scenario pins its elected leader at time 0; empty if any may lead."""
 

@@ -29,7 +29,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_a_message_is_confirmed_once_it_is_on_the_disk,
     ),
     "prefetch holds one message too many": (
-        Mutant(DELIVERIES, "add_ready_consumer", "consumer.room <= 0", "consumer.room < 0"),
+        Mutant(DELIVERIES, "_has_credit", "room > 0", "room >= 0"),
         stories.test_a_consumer_has_no_more_messages_than_its_prefetch,
     ),
     "an acknowledgement makes no room": (

@@ -204,7 +204,7 @@ def single_instances(account: Account) -> Iterator[Resource]:
 @mechanism("long timeout", "protection")
 def long_timeouts(account: Account) -> Iterator[Resource]:
     normal_s = account._patience_s / 4
-    for name, all_edges in account.edges_by_callee(lambda policy: (policy.timeout_s or math.inf) > 2 * normal_s):
+    for name, all_edges in account.edges_by_callee(lambda policy: (policy._attempt_limit_s or math.inf) > 2 * normal_s):
         edges = [edge for edge in all_edges if edge.section == "services"]
         is_optional = any((edge.client, name) in account.outline.dispensable for edge in edges)
         if is_optional:
@@ -213,7 +213,7 @@ def long_timeouts(account: Account) -> Iterator[Resource]:
         holds_workers = holds_workers and account.saturation(name) < SATURATED
         is_awaited = (account.runs[0].faults or is_optional) and account.share([name], "silent", "work", "queue")
         if edges and (is_awaited or holds_workers):
-            limit_s = edges[0].policy.timeout_s
+            limit_s = edges[0].policy._attempt_limit_s
             timeout = round_duration(normal_s)
             shorter = Relaxation(
                 f"a timeout of {timeout} for {name}",

@@ -156,6 +156,20 @@ def _unbuffered_transfers(account: Account) -> Iterator[Resource]:
             yield MeasuredResource((name,), [proxy], SATURATED * evidence, waiting_s=account.waiting_s([name], "queue"))
 
 
+@mechanism("message size limit", keys="call.max_response_size service.max_request_size")
+def _size_limits(account: Account) -> Iterator[Resource]:
+    for name, edges in account.edges_by_callee(lambda policy: True):
+        for cause, key, changes in (
+            ("request_too_large", "max_request_size", {f"services.{name}.max_request_size": "none"}),
+            ("response_too_large", "max_response_size", None),
+        ):
+            if refusing := [edge for edge in edges if account.attempts([edge], cause)]:
+                failed = account.attempts(refusing, cause)
+                lifted = Relaxation(f"no {key} for {name}", changes or account.calls.change(refusing, key, "none"))
+                priority = STRUCTURAL * account.significance(failed)
+                yield MeasuredResource((name,), [lifted], priority, f"{key} of {name}", rejections=failed)
+
+
 @mechanism("slow route convergence", "protection")
 def _route_convergence(account: Account) -> Iterator[Resource]:
     delay_s = account.model.network.convergence_s

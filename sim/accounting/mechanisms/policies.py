@@ -27,19 +27,25 @@ from sim.accounting.settings import Edge
 from sim.core.units import ascii_duration
 from sim.experiment._selection.machines import Machines
 from sim.model import CallPolicy
+from sim.model.calls import TIME_LIMIT_KEYS
 
 SKEWED = 1.25
 """The ratio of the busiest instance's requests or utilization to the mean from which the load counts as skewed."""
 
 
-@mechanism("short timeout", keys="call.timeout call.deadline store.read_timeout store.write_timeout")
+@mechanism(
+    "short timeout",
+    keys="call.timeout call.read_timeout call.total_timeout call.deadline store.read_timeout store.write_timeout",
+)
 def short_timeouts(account: Account) -> Iterator[Resource]:
     yield from _store_timeouts(account)
-    for key in ("timeout", "deadline"):
-        for name, all_edges in account.edges_by_callee(lambda policy: policy.timeout_s or policy.deadline_s):
+    for key in TIME_LIMIT_KEYS:
+        for name, all_edges in account.edges_by_callee(lambda policy: policy._time_limits):
             edges = [one for one in all_edges if getattr(one.policy, f"{key}_s") and account.attempts([one], "timeout")]
             if account.has_harmful_fault:  # users who wait out a fault are harmed all the same
                 edges = [edge for edge in edges if edge.section == "services"]
+            if key == "read_timeout":  # it cannot have fired if another limit is shorter
+                edges = [edge for edge in edges if edge.policy.read_timeout_s == edge.policy._shortest_limit_s]
             if not edges:
                 continue
             limit_s, expired = max(getattr(one.policy, f"{key}_s") for one in edges), account.attempts(edges, "timeout")

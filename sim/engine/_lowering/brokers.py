@@ -14,7 +14,7 @@ from sim.kernel.messaging.go_channels import GO_CHANNELS, handle_go_channel_oper
 from sim.kernel.state.codes import BY_LIBRARY, GOROUTINES, IN_PROCESS, NONE
 from sim.model import ChannelWorkerPool, Model, Service
 from sim.model.calls import JITTERS
-from sim.model.messaging import Consumption, _Prefetching
+from sim.model.messaging import Consume, Consumption, _Prefetching
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -57,6 +57,7 @@ def add_brokers(
             readers.setdefault(one.backlog(service.name), []).append((row, one))
     check_table_capacity("queue", len(places))
     numbers = {name: number for number, name in enumerate(places)}
+    ranks: dict[int, int] = {}
     for row, service in enumerate(model.services):
         if service.broker is None:
             continue
@@ -73,7 +74,11 @@ def add_brokers(
                 else:
                     into = deliveries[f"{consumed.broker}.{consumed.queue}"]
                     edges = [edge for edge in into if S.edge[edge].service == reader]
+                first = int(S.consumers)
                 _add_consumers(S, model.services[reader], consumed, number, edges)
+                if isinstance(consumed.how, Consume) and consumed.how.queue_order == "strict":
+                    rank = model.services[reader].consumes.index(consumed)
+                    ranks |= dict.fromkeys(range(first, int(S.consumers)), rank)
                 if service.broker.has_library or service.broker._delivers_in_process:
                     S.edge["route"][edges] = IN_PROCESS
         if service.broker.has_library:
@@ -84,7 +89,18 @@ def add_brokers(
         rules = service.broker._in_zones(tuple(zones[instance.node] for instance in service.instances))
         kept[service.name] = rules.lower(S, broker, rows, key)
     S.queue_count = len(places)
+    _link_sharers(S.consumer, ranks)
     return kept
+
+
+def _link_sharers(consumers: np.recarray, ranks: Mapping[int, int]) -> None:
+    """Link the consumers of each instance that share a prefetch. `ranks` has the position of each one's queue."""
+    by_instance: dict[int, list[int]] = {}
+    for c in sorted(ranks, key=ranks.__getitem__):
+        by_instance.setdefault(int(consumers[c].instance), []).append(c)
+    for sharers in (sharers for sharers in by_instance.values() if len(sharers) > 1):
+        consumers["first_sharer"][sharers] = 1 + sharers[0]
+        consumers["next_sharer"][sharers[:-1]] = [1 + c for c in sharers[1:]]
 
 
 def record_broker_event(cluster: Cluster, row: int, event: int, subject: int, detail: int) -> None:

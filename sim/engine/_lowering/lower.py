@@ -209,6 +209,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             for number, endpoint in enumerate(self._served_endpoints(service))
         }
         proxies = {service for (service, _), (_, endpoint) in endpoints.items() if endpoint._forwarded}
+        brokers = {service.name for service in self.model.services if service.broker is not None}
         for row, edge in enumerate(self.edges):
             to = S.edge[row]
             service = self.model.services[self.service_row[edge.service]]
@@ -243,6 +244,8 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
                 to.mirror, to.mirror_share = mirrors[0], edge.policy.mirror.share
                 to.mirror_routes = 1 + store_in_arena(S, np.array(mirrors)) if mirrors[1:] else 0
             self._fill_call_policy(to, edge.policy)
+            if edge.client not in brokers:  # a delivery is fetched by the broker's client library
+                to.max_request_bytes = service.max_request_bytes or 0.0
             if service.when_caller_leaves in WATCHING and not isinstance(edge.policy.transport, Udp):
                 to.is_watched = 1
                 to.recalls |= not edge.policy._leaves_silently
@@ -260,7 +263,10 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
     def _fill_call_policy(self, to: Any, policy: CallPolicy) -> None:
         to.timer = NONE
         to.deadline = inf if policy.deadline_s is None else policy.deadline_s
-        self.state.deadlines |= policy.deadline_s is not None
+        to.read_timeout, to.total_timeout = policy.read_timeout_s or 0.0, policy.total_timeout_s or 0.0
+        to.max_response_bytes = policy.max_response_bytes or 0.0
+        self.state.deadlines |= policy._call_limit_s is not None
+        self.state.read_timeouts |= policy.read_timeout_s is not None
         to.recalls, to.by_connection = policy.recalls, policy.by_connection
         to.in_transaction = policy.in_transaction
         if policy._table:

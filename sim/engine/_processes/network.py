@@ -28,6 +28,7 @@ from sim.engine.cluster import Cluster
 from sim.engine.daemons import BROKEN_AFTER_S
 from sim.kernel.state import codes
 from sim.kernel.state.tables import annex
+from sim.model import CallPolicy
 from sim.model.steps._process import RunProcess, StatementCall
 
 FIRST_MESSAGES = 300
@@ -86,9 +87,9 @@ class Routes:
             self._steps.setdefault(edge.service, {})[edge.endpoint + suffix] = entry
 
     def timeout_s(self, service: str, endpoint: str) -> float | None:
-        """Return the shorter of a call's timeout and deadline, or None."""
-        policy = self._tables.edges[self._tables._columns.step_a[self.find(service, endpoint)[0]]].policy
-        return min(filter(None, (policy.timeout_s, policy.deadline_s)), default=None)
+        """Return the shortest time limit of a call, or None."""
+        policy: CallPolicy = self._tables.edges[self._tables._columns.step_a[self.find(service, endpoint)[0]]].policy
+        return policy._shortest_limit_s
 
     def caches(self, service: str) -> bool:
         edges = (

@@ -9,6 +9,7 @@ from typing import Any
 
 from sim.core.names import CallName, Endpoint
 from sim.core.traffic.keys import KEYS
+from sim.engine.observed._time_limits import attempt_limit_s
 from sim.engine.observed.run import Run, Scope
 from sim.model._retry_servers import effective_retry_server
 
@@ -137,7 +138,7 @@ def _shared_cache_steps(part: Any) -> Iterator[Mapping[str, Any]]:
 def outline_retries(calls: ClientCalls) -> tuple[RetryOutline, ...]:
     """Return the calls that have more than one attempt."""
     found = (
-        RetryOutline(client, call["service"], call["policy"]["timeout_s"] or math.inf, _tries_each_once(call["policy"]))
+        RetryOutline(client, call["service"], attempt_limit_s(call["policy"]), _tries_each_once(call["policy"]))
         for _, client, _, call in calls
         if call["policy"]["retry"] and call["policy"]["retry"]["attempts"] > 1
     )

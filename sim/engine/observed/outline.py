@@ -17,6 +17,7 @@ from sim.core.equality import equal_nan
 from sim.core.names import BacklogName, Endpoint, _ShardName
 from sim.engine.observed._random_outages import RandomOutages
 from sim.engine.observed._regions import RegionOutline, outline_regions
+from sim.engine.observed._time_limits import attempt_limit_s, call_limit_s
 from sim.engine.observed.amplifiers import (
     CacheOutline,
     ClientCalls,
@@ -539,12 +540,10 @@ def max_client_wait_s(model: Mapping[str, Any]) -> float:
 
 
 def _longest_call_s(policy: Mapping[str, Any]) -> float:
-    timeout_s, retry = policy["timeout_s"], policy["retry"]
-    deadline_s = math.inf if policy["deadline_s"] is None else float(policy["deadline_s"])
-    if timeout_s is None:
-        return deadline_s
+    timeout_s, retry = attempt_limit_s(policy), policy["retry"]
+    deadline_s = call_limit_s(policy)
     if retry is None:
-        return min(deadline_s, float(timeout_s))
+        return min(deadline_s, timeout_s)
     waits = (min(retry["max_s"], retry["initial_s"] * retry["factor"] ** n) for n in range(retry["attempts"] - 1))
     return min(deadline_s, float(retry["attempts"] * timeout_s + sum(waits)))
 

@@ -13,10 +13,11 @@ from sim.importers.fitting._cpu.cpu_plan import CpuPlan
 from sim.importers.fitting._cpu.cpu_range import format_percentage
 from sim.importers.fitting._limits.capacities import ObservedCapacity, ObservedLimits
 from sim.importers.fitting._limits.policies import InferredPolicy
+from sim.importers.fitting._profiles import default_timeout
 from sim.importers.fitting._spans.traffic import TracedTraffic
 from sim.importers.fitting._writing.yaml_text import Path
 from sim.importers.known import Basis, Fact, SystemPart, UncertainRange
-from sim.scenario._profiles.catalog import written_client_keys
+from sim.model.calls import TIME_LIMIT_KEYS
 
 SMALLEST_STORE_POOL = 5
 """The fewest connections that a database is assumed to have."""
@@ -98,7 +99,7 @@ def with_timeouts_of_profiles(
         match assumption.path:
             case ("services", str(caller), "calls", str(callee)) if caller in services:
                 profile, policy = services[caller].keys.get("profile"), services[caller].calls.get(callee, {})
-                timeout = profile and "timeout" not in policy and written_client_keys(profile.value, {}).get("timeout")
+                timeout = profile and policy.keys().isdisjoint(TIME_LIMIT_KEYS) and default_timeout(profile.value)
                 if profile and timeout:
                     text = f"The default of {profile.value}, {timeout}, was assumed"
                     return replace(assumption, assumed=assumption.assumed.replace(_NO_TIMEOUT, text))

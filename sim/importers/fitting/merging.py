@@ -133,9 +133,14 @@ class SettingsMerger:
 
     def _merge_call_policies(self, service: SystemPart, configured: SystemPart) -> None:
         for callee, policy in service.calls.items():
-            for key, fact in self._call_policy_keys(configured, callee).items() if "." not in callee else ():
-                seen = policy[key].value if key in policy else "none"
-                if joint := self._reconcile_setting(service, callee, key, seen, fact):
+            keys = self._call_policy_keys(configured, callee) if "." not in callee else {}
+            for key, fact in keys.items():
+                # Traces show that attempts time out, but not by which kind of timeout.
+                seen_key = "timeout" if key == "read_timeout" and "timeout" not in keys else key
+                seen = policy[seen_key].value if seen_key in policy else "none"
+                if joint := self._reconcile_setting(service, callee, seen_key, seen, fact):
+                    if seen_key != key:
+                        policy.pop(seen_key, None)
                     self._set_scenario_value(
                         policy, ("services", service.name, "calls", callee, key), joint, seen != "none"
                     )

@@ -17,7 +17,7 @@ from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import distribution_data
 from sim.kernel.state.rows import allocate_row, crash_count, free_row
 from sim.kernel.state.tables import STATE, annex
-from sim.kernel.transport import _routes, _tracing, packets
+from sim.kernel.transport import _progress, _routes, _tracing, packets
 
 OUT, BACK = 0, 1
 JITTER_WORD = 1 << 32
@@ -156,6 +156,8 @@ def route_transfer(S, t):
     is_multiplexed = annex(S).envelope[transfer.packet].is_stream != 0 and S.transport[packet.transport].streams > 1
     if is_multiplexed and transfer.round_trip > 0.0:
         share_connection_window(S, t)
+    if not is_retransmission(S, transfer.packet):
+        _progress.note_bytes(S, transfer.packet, True)
     transfers.apply_window(S, t)
 
 
@@ -193,6 +195,7 @@ def end_transfer(S, t):
         windows.leave_path(S, transfer.path, min(window, transfers.steady_window(S, t)), timeout_s)
     if packet.task != NONE and annex(S).task_transfer[packet.task] == t + 1:
         annex(S).task_transfer[packet.task] = 0
+        _progress.end_flow(S, packet.task)
     if annex(S).envelope[transfer.packet].is_stream:
         flow = annex(S).connection[packet.connection].flow[direction_of(S, transfer.packet)]
         window = transfers.final_window(S, t, sent_bytes) / transfers.segment_bytes(S, t)
@@ -207,10 +210,21 @@ def end_transfer(S, t):
 
 
 @kernel(void, STATE, i8)
+def _note_first_come_flow(S, p):
+    """Count a large message that the transmitter of a `first_come` link sends in one piece as a continuous flow."""
+    packet = S.packet[p]
+    if S.read_timeouts == 0 or annex(S).envelope[p].has_first_come == 0 or packet.connection != NONE:
+        return
+    if packet.bytes > _routes.first_window_bytes(S, packet.transport) and not is_receiver_gone(S, p):
+        _progress.note_bytes(S, p, True)
+
+
+@kernel(void, STATE, i8)
 def complete_transfer(S, t):
     p, earliest_s = annex(S).transfer[t].packet, annex(S).transfer[t].earliest
     is_paced = annex(S).envelope[p].max_rate < annex(S).transfer[t].capacity
     passed_s = end_transfer(S, t)
+    _note_first_come_flow(S, p)
     kind = _path_codes.CALL_BANDWIDTH if is_paced and passed_s == earliest_s else _path_codes.BANDWIDTH
     _tracing.trace_wait(S, p, kind)
     # The last window of a stream waits in the buffers as packets.
@@ -376,6 +390,7 @@ def send(S, p):
         first_bytes = 0.0
     if packet.bytes > 0.0:
         usage.charge_message(S, envelope.owner, packet.bytes, first_bytes)
+    _note_first_come_flow(S, p)
     if is_shared(S, p):
         return pass_resources(S, p, first_bytes)
     resources.enqueue_on_path(S, packet.bytes, False)  # for the gauge of a pair of zones beside a `first_come` trunk

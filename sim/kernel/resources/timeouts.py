@@ -6,7 +6,7 @@ removed: when it fires, it is rescheduled for the new head. It keeps the order w
 deadlines expire in the order in which they were set.
 
 Call deadlines can be inherited, so they are in no particular order. An attempt whose call deadline comes before its
-timeout gets a removable entry in the processors' `armed` heap instead.
+timeout gets a removable entry in the processors' `armed` heap instead. So does an attempt with a read timeout.
 """
 
 from __future__ import annotations
@@ -80,14 +80,19 @@ def pop_expired_attempt(S, timer):
     return row
 
 
+@kernel(void, STATE, i8, f8)
+def start_timer_at(S, row, due_s):
+    """Schedule attempt `row` to time out at a time of its own. `stop_deadline_timer` undoes this."""
+    S.task[row].timed = BOUND
+    S.armed_length += 1
+    order = pack_event_order(LATE, S.sequence, EXPIRE)
+    sift_heap_entry(S, S.armed_length - 1, np.float64(due_s).view(np.int64), order, ATTEMPTS + row)
+
+
 @kernel(void, STATE, i8)
 def start_deadline_timer(S, row):
     """Schedule attempt `row` to time out at its call's deadline."""
-    task = S.task[row]
-    task.timed = BOUND
-    S.armed_length += 1
-    order = pack_event_order(LATE, S.sequence, EXPIRE)
-    sift_heap_entry(S, S.armed_length - 1, np.float64(task.due).view(np.int64), order, ATTEMPTS + row)
+    start_timer_at(S, row, S.call[S.task[row].call].due)
 
 
 @kernel(void, STATE, i8)

@@ -20,6 +20,7 @@ from sim.kernel.resources.processors import (
     update_speed,
 )
 from sim.kernel.rpc import tied_requests
+from sim.kernel.rpc._size_limits import refuses_message
 from sim.kernel.rpc.responses import drop_response, send_response
 from sim.kernel.state import _client_tables, codes, traces
 from sim.kernel.state.codes import DATA, NONE, OK
@@ -245,6 +246,16 @@ def _has_no_connection_slot(S, row):
     return call_by_address(S.clients_unit, address_of(S), row, np.uint64(0), 0, 0.0, _client_tables.ARRIVED) != 0
 
 
+@kernel(b1, STATE, i8, inline=True)
+def _fails_on_arrival(S, row):
+    """Return whether a request is too large for its server, or meets the fault `errors`."""
+    task = S.task[row]
+    if S.edge[task.edge].max_request_bytes > 0.0 and refuses_message(S, row, codes._REQUEST_TOO_LARGE):
+        return True
+    error_share = S.instance[task.instance].error_share
+    return error_share != 0.0 and uniform(derive(task.fresh, _ERROR_SALT), 0) < error_share
+
+
 @kernel(void, STATE, i8, inline=True)
 def deliver_request(S, row):
     """Handle a request that arrives at its instance, or whose delay by a limit is over."""
@@ -264,7 +275,7 @@ def deliver_request(S, row):
     elif S.ties and tied_requests.has_started_elsewhere(S, row):
         count_unserved_request(S, row, codes.CANCELLED)
         send_response(S, row, codes.CANCELLED)
-    elif instance.error_share != 0.0 and uniform(derive(task.fresh, _ERROR_SALT), 0) < instance.error_share:
+    elif _fails_on_arrival(S, row):
         count_unserved_request(S, row, codes.ERROR)
         send_response(S, row, codes.ERROR)
     elif S.edge[task.edge].in_transaction:

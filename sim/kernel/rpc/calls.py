@@ -15,7 +15,7 @@ from sim.core.compiled.jit import f8, i8, kernel, u8, void
 from sim.core.compiled.keys import MIRROR, step_key
 from sim.kernel.metrics.measure import count_offered_request
 from sim.kernel.resources.timeouts import apply_clock_drift, start_deadline_timer, start_timer, timeout_list_for_attempt
-from sim.kernel.rpc import _same_server, _shards, caches, filters, functions, tied_requests
+from sim.kernel.rpc import _read_timeouts, _same_server, _shards, caches, filters, functions, tied_requests
 from sim.kernel.rpc.call_completion import (  # noqa: F401 (re-exported)
     SPOOL_LIMIT,
     cancel_attempts,
@@ -65,6 +65,14 @@ def deliver_in_process(S, row):
         S.sequence += 1  # reserve a sequence number for the timer
 
 
+@kernel(f8, STATE, i8)
+def _propagated_deadline(S, call_row):
+    """Return the deadline that a call passes on: the earlier of its own and the one inherited from its caller."""
+    call = S.call[call_row]
+    own = call.started + apply_clock_drift(S, call.client, S.edge[call.edge].deadline)
+    return own if call.task == NONE else min(own, S.task[call.task].due)
+
+
 @kernel(void, STATE, i8, i8, u8, inline=True)
 def send_attempt(S, call_row, endpoint, attempt_key):
     """Send an attempt to an endpoint."""
@@ -103,7 +111,7 @@ def send_attempt(S, call_row, endpoint, attempt_key):
     task.source = call.source
     task.index = call.index
     task.key = call.key
-    task.due = call.due
+    task.due = _propagated_deadline(S, call_row) if S.deadlines and edge.total_timeout else call.due
     task.visit = _ZERO
     task.fresh = attempt_key
     task.kept = derive(call.kept, _ZERO)
@@ -126,6 +134,8 @@ def send_attempt(S, call_row, endpoint, attempt_key):
         filters.notify_send(S, row, NONE)
     if edge.hooks & filters.AVOIDS:
         filters.mark_server_tried(S, call_row, endpoint)
+    if S.read_timeouts:
+        _read_timeouts.reset_progress(S, row)
     if edge.route != codes.BY_NETWORK:
         deliver_in_process(S, row)
     elif S.transport_unit:
@@ -133,7 +143,9 @@ def send_attempt(S, call_row, endpoint, attempt_key):
         S.sequence += 1  # for the timer: the transport may have created no event, or several
     else:
         schedule(S, S.now + attempt_latency(S, row, 0), DATA, codes.DELIVER, row, task.generation)
-    if edge.timer != NONE:
+    if S.read_timeouts and edge.read_timeout:
+        _read_timeouts.start_read_timer(S, row)
+    elif edge.timer != NONE:
         task.deadline = S.now + apply_clock_drift(S, task.client_instance, edge.timeout)
         if task.deadline <= call.due:
             start_timer(S, timeout_list_for_attempt(S, call.edge, row), row)
@@ -249,10 +261,10 @@ def start_attempt(S, call_row):
 
 @kernel(f8, STATE, i8)
 def call_deadline(S, call_row):
-    """Return the deadline of a call that starts now: the earlier of its own and the one inherited from its caller."""
-    call = S.call[call_row]
-    own = S.now + apply_clock_drift(S, call.client, S.edge[call.edge].deadline)
-    return own if call.task == NONE else min(own, S.task[call.task].due)
+    """Return the time at which a call that starts now is given up: by a deadline, or by its total timeout."""
+    call, due_s = S.call[call_row], _propagated_deadline(S, call_row)
+    total_s = S.edge[call.edge].total_timeout
+    return min(due_s, S.now + apply_clock_drift(S, call.client, total_s)) if total_s else due_s
 
 
 @kernel(i8, STATE, i8, inline=True)

@@ -10,6 +10,7 @@ import numpy as np
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.metrics import _meters
 from sim.kernel.resources.timeouts import apply_clock_drift
+from sim.kernel.rpc._read_timeouts import longest_silence_s
 from sim.kernel.rpc.filters import first_filter_cell
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
@@ -47,9 +48,7 @@ def cold_start_wait(S, call_row):
     held, call.held = call.held, 0
     if S.listing[S.channel[call.channel].listing].count > 0 or (call.attempt == 0 and call.endpoint != NONE):
         return 0.0
-    left = (
-        service.holds_for if edge.timer == NONE else min(service.holds_for, edge.timeout)
-    ) - held * COLD_START_POLL_S
+    left = min(service.holds_for, longest_silence_s(S, call.edge)) - held * COLD_START_POLL_S
     if left < MIN_WAIT_S:
         return -1.0 - codes.TIMEOUT
     wait_s = min(COLD_START_POLL_S, left)

@@ -8,8 +8,11 @@ With `per: region`, only the instances in the caller's nearest region count, unl
 
 from __future__ import annotations
 
+import numpy as np
+
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.core.compiled.row_types import row
+from sim.kernel.rpc._read_timeouts import longest_silence_s
 from sim.kernel.rpc.channels import reset_channel
 from sim.kernel.rpc.client_queues import leave_client_queue, schedule_attempt
 from sim.kernel.state import codes
@@ -63,7 +66,8 @@ def wait_for_cold_start(S, call_row, ordinal):
     slot = function_slots(S, edge.service)[ordinal]
     if edge.client_queue != NONE:
         leave_client_queue(S, call_row)
-    schedule_attempt(S, call_row, MAX_START_WAIT_S if edge.timer == NONE else edge.timeout)
+    timeout_s = longest_silence_s(S, call.edge)
+    schedule_attempt(S, call_row, timeout_s if timeout_s < np.inf else MAX_START_WAIT_S)
     call.held = ordinal + 1
     slot.state, slot.task, slot.call, slot.call_generation = ON, NONE, call_row, call.generation
     signal_control_plane(S, codes.SIGNAL_COLD_START, S.service[edge.service].first_instance + ordinal, 0, 0, 0)

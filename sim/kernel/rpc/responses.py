@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.rpc._size_limits import refuses_message
 from sim.kernel.rpc.latency import attempt_latency
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
@@ -19,6 +20,9 @@ def send_response(S, row, outcome):
     if task.call == NONE:
         free_task(S, row)
         return
+    is_limited = outcome == codes.OK and S.edge[task.edge].max_response_bytes > 0.0
+    if is_limited and refuses_message(S, row, codes._RESPONSE_TOO_LARGE):
+        outcome = codes.ERROR
     task.state = codes.REPLYING
     task.result = outcome
     if S.edge[task.edge].route != codes.BY_NETWORK:

@@ -11,7 +11,7 @@ def _values(zero: str = "", none: str = "") -> dict[str, int]:
 
 USUAL_IN_STATE = _values(
     "draining drifts deadlines ties carries_versions reshards effects_unit clients_unit tracer is_observed paused "
-    "transport_unit links_unit recalled reports queues has_payloads answer_counters"
+    "transport_unit links_unit recalled reports queues has_payloads answer_counters read_timeouts"
 )
 USUAL_IN_TABLES = {
     "call": _values("copies retrying waits_at path", "ticket pinned"),

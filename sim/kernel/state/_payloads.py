@@ -85,15 +85,22 @@ def return_from_branch(S, row, succeeded):
 
 
 @kernel(i8, STATE, i8)
+def attempt_before_proxy(S, row):
+    """Return the attempt that a proxy has forwarded as this one, or -1 if its caller is no proxy."""
+    if not annex(S).edge_messages[S.task[row].edge].is_forwarded or S.task[row].call == NONE:
+        return NONE
+    handler = S.call[S.task[row].call].task
+    while handler != NONE and S.task[handler].edge == NONE:  # a branch
+        handler = S.task[handler].parent
+    return handler
+
+
+@kernel(i8, STATE, i8)
 def attempt_before_proxies(S, row):
     """Return the attempt that proxies have forwarded as this one, or this one if its caller is no proxy."""
-    while annex(S).edge_messages[S.task[row].edge].is_forwarded and S.task[row].call != NONE:
-        handler = S.call[S.task[row].call].task
-        while handler != NONE and S.task[handler].edge == NONE:  # a branch
-            handler = S.task[handler].parent
-        if handler == NONE:
-            break
-        row = handler
+    earlier = attempt_before_proxy(S, row)
+    while earlier != NONE:
+        row, earlier = earlier, attempt_before_proxy(S, earlier)
     return row
 
 

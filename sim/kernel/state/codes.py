@@ -73,6 +73,7 @@ _PARCEL = 13
 
 CLOSED_IDLE, TOO_MANY, NO_SESSION, DEAD_END, GIVEN_UP, NO_ADDRESS, SLOW_LOOKUP, NO_PORT, BACKLOG_FULL = range(9)
 _BACKING_OFF = 9
+_REQUEST_TOO_LARGE, _RESPONSE_TOO_LARGE = 10, 11
 CAUSES = {
     "closed_idle": "reset",  # the server had just closed the idle connection
     "too_many": "refused",  # the server had reached its connection limit
@@ -84,6 +85,8 @@ CAUSES = {
     "no_port": "refused",  # the client had no free local port
     "backlog_full": "timeout",  # the server's accept queue was full
     "backing_off": "refused",  # the server was up, but the client had not yet dialled it again
+    "request_too_large": "error",  # the request exceeded the server's `max_request_size`
+    "response_too_large": "error",  # the response exceeded the client's `max_response_size`
 }
 """Connection-level causes of failed attempts, in code order, each with the outcome that the caller sees."""
 
@@ -204,8 +207,8 @@ TAKEN, REJECTED = 1, 2
 """A follower's responses to appended entries."""
 
 UNTIMED, TIMED, EXPIRED_IN_PAUSE, BOUND = range(4)
-"""Timeout states of an attempt: no timer; in a timer list; expired while its caller is paused; bound to its call's
-deadline, which comes before its timeout."""
+"""Timeout states of an attempt: no timer; in a timer list; expired while its caller is paused; bound to a time of
+its own, which is its call's deadline or its read timeout."""
 
 DUE, DONE, OUTBOX, SPOOL, FULL, SLICE, LIMIT, BROKEN, RECALLED = range(9)
 """Reasons why the kernel returned: the target time is reached; all cohort requests have ended; signals wait for the

@@ -64,6 +64,8 @@ CONSUMER = row(
     ("acks_failures", "i4"),  # 1: a message that it gives up does not go to the dead letters
     ("on_stop", "i4"),  # `sim.kernel.messaging._stopping.FINISH` …
     ("stopping", "i4"),  # 1 + the crash count of the last process that got SIGTERM and gives messages back
+    ("first_sharer", "i4"),  # 1 + the first of its instance's consumers that share their prefetch; 0: it has its own
+    ("next_sharer", "i4"),  # 1 + the one whose queue is served after its own; 0: none
     ("stop_timeout", "f8"),  # s from SIGTERM until it interrupts its jobs; 0: never
     ("stop_due", "f8"),  # s, when that is
     ("backoff_spread", "f8"),  # s; retry n waits up to n times this longer

@@ -100,7 +100,7 @@ CALL = row(
     ("kept", "u8"),
     ("tried", "u8"),  # a bit for each of the first 64 servers that its retries avoid
     ("started", "f8"),  # s; a request's intended time
-    ("due", "f8"),  # s, its deadline, or that of the call on whose behalf it is made; inf: none
+    ("due", "f8"),  # s, the earliest of its total timeout, its deadline and that of its caller; inf: none
     ("version", "i8"),  # of the data in its response (`sim.kernel.rpc.versions`); 0: none
 )
 
@@ -116,6 +116,13 @@ _PAYLOAD = row(
     ("version", "i8"),  # that a task has read in Cassandra
 )
 """The data of a task or a call (`sim.kernel.state._payloads`)."""
+
+_PROGRESS = row(
+    ("moved", "f8"),  # s, when one of its bytes last moved, or when it got its connection
+    ("carrier", "i4"),  # 1 + the attempt whose continuous flow carries its bytes now; 0: none
+    ("carrier_generation", "i4"),
+)
+"""What the read timeout of an attempt depends on (`sim.kernel.transport._progress`)."""
 
 _TRIED_SERVER = row(("endpoint", "i4"), ("next", "i4"))
 
@@ -174,6 +181,10 @@ EDGE = row(
     ("response_bytes", "f8"),
     ("timeout", "f8"),  # s
     ("deadline", "f8"),  # s, of calls; inf: none
+    ("read_timeout", "f8"),  # s of silence; 0: none
+    ("total_timeout", "f8"),  # s, of calls, but not passed on to nested ones; 0: none
+    ("max_request_bytes", "f8"),  # that the server accepts; 0: unlimited
+    ("max_response_bytes", "f8"),  # that the client accepts; 0: unlimited
     ("slo", "f8"),  # s; latency up to which an ok request is good
     ("started", "i8"),  # attempts
     ("unsent", "i8"),  # those of them that have not left their client: it has refused them, or has had no connection

@@ -33,6 +33,7 @@ from sim.kernel.state.queue_tables import _DELIVERY, BROKER, CONSUMER, MESSAGE, 
 from sim.kernel.state.request_tables import (  # noqa: F401 (re-exported)
     _NAMED_KEY,
     _PAYLOAD,
+    _PROGRESS,
     _TRIED_SERVER,
     ARMED,
     BRANCH,
@@ -105,6 +106,7 @@ STATE_FIELDS = (
     ("record_share", "f8"),  # 0 none … 1 all
     ("drifts", "i8"),  # 1: some clock drifts
     ("deadlines", "i8"),  # 1: some calls have one
+    ("read_timeouts", "i8"),  # 1: some calls have one
     ("ties", "i8"),  # 1: some calls send tied copies
     ("carries_versions", "i8"),  # 1: responses carry versions, because caches may hold the data of a checked store
     ("reshards", "i8"),  # 1: keys have begun to move between shards
@@ -353,6 +355,7 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "task_paced": ("f8", TASKS),  # s, when its rate limit has let the packets of its message pass that TCP has sent
     "path_window": (_link_tables.PATH_WINDOW, 1 << 16),
     "edge_messages": (_link_tables.EDGE_MESSAGES, TABLES["edge"][1]),
+    "progress": (_PROGRESS, TASKS),
     "disk_job": (_link_tables.DISK_JOB, TASKS),
 }
 """Tables in a second record directly after the state, because NumPy limits a record to 2 GiB: `annex(S).connection`."""

@@ -6,6 +6,7 @@ import numpy as np
 
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.metrics import _meters
+from sim.kernel.rpc._read_timeouts import reset_progress
 from sim.kernel.state import _path_codes, codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.lists import doubly_linked_list
@@ -37,6 +38,8 @@ def bind_attempt(S, c, row):
         S.pool[S.pool[pool_row].keeper].idle -= 1
     if task.state == codes.DIALLING:
         S.edge[task.edge].unsent -= 1
+    if S.read_timeouts:
+        reset_progress(S, row)
     task.state = codes.FLYING
     trace_event(S, _path_codes.TASK_WAITS, row, _path_codes.NETWORK)
     task.connection = c

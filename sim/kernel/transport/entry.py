@@ -25,6 +25,7 @@ from sim.kernel.state.rows import crash_count, schedule_disconnect
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import (
     _backoff,
+    _progress,
     _routes,
     _tracing,
     connection_state,
@@ -166,6 +167,8 @@ def receive_packet(S, p):
     """Dispatch a packet that has reached its receiver, possibly with some segments lost."""
     packet = S.packet[p]
     task, generation = packet.task, packet.task_generation
+    if S.read_timeouts:
+        _progress.note_arrival(S, p)
     if packet.kind == codes._PARCEL:
         packets._finish_parcel(S, p, True)
     elif packet.kind == codes.PEER_PACKET:
@@ -216,6 +219,7 @@ def handle_retransmission_timer(S, p):
     elif S.task[packet.task].call == NONE or packets.has_sender_crashed(S, p):
         packets.discard_packet(S, p)
     else:
+        _progress.end_flow(S, packet.task)
         packet.tries += 1
         packets.send_packet(S, p)
 

@@ -148,6 +148,9 @@ Duration = Annotated[float, *parameter_field(Parameter("duration", above=0.0))]
 DurationOrZero = Annotated[float, *parameter_field(DURATION_OR_ZERO)]
 TimeoutField = Annotated[float | None, *parameter_field(Parameter("duration", above=0.0, words={"none": None}))]
 Size = Annotated[float, *parameter_field(Parameter("size", at_least=1.0, at_most=LARGEST_NUMBER))]
+SizeLimit = Annotated[
+    float | None, *parameter_field(Parameter("size", at_least=1.0, at_most=LARGEST_NUMBER, words={"none": None}))
+]
 BitRate = Annotated[float, *parameter_field(Parameter("bit_rate", at_least=1.0, at_most=LARGEST_NUMBER))]
 Load = Annotated[float, *parameter_field(Parameter("percentage", above=0.0, at_most=MOST_LOAD))]
 Probability = Annotated[float, *parameter_field(PROBABILITY)]

@@ -34,6 +34,7 @@ from sim.model.forms.fields import (
     BitRate,
     Probability,
     Reference,
+    SizeLimit,
     TimeoutField,
     choice_field,
     custom_parser_metadata,
@@ -313,6 +314,12 @@ class CallPolicyForm(create_model("StagesForm", __base__=Form, **{stage: _stage_
         "a server is picked for each `request`, or each `connection`", "connection", left_out="`request`"
     )
     timeout: TimeoutField = declare_optional("the timeout of each attempt", "250ms")
+    read_timeout: TimeoutField = declare_optional(
+        "an attempt that has its connection times out when none of its bytes has moved for this long", "60s"
+    )
+    total_timeout: TimeoutField = declare_optional(
+        "the time limit of all attempts together; nested calls do not learn it", "15s"
+    )
     deadline: TimeoutField = declare_optional("the time limit of the whole call, including all nested calls", "1s")
     on_timeout: Annotated[str | None, *choice_field("abandon", "cancel")] = declare_optional(
         "what happens to a call after its timeout or deadline",
@@ -323,6 +330,9 @@ class CallPolicyForm(create_model("StagesForm", __base__=Form, **{stage: _stage_
     transport: TransportField | None = declare_optional("how messages travel", "tcp", left_out="the network's")
     bandwidth: BitRate | None = declare_optional(
         "the highest rate of each call; in `traffic`, the bandwidth of each client", "5Mbps", left_out="unlimited"
+    )
+    max_response_size: SizeLimit = declare_optional(
+        "a larger response fails the attempt with `error`", "4MiB", left_out="unlimited"
     )
     health: HealthField = declare_optional("how the caller probes the instances that it calls", "haproxy@2.6")
     filters: FiltersField = declare_optional("your own filters, the outermost first", "[my_filter]")

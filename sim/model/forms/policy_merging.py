@@ -126,6 +126,9 @@ def _build_policy(kept: dict[str, Any]) -> CallPolicy:
         recalls=kept.get("on_timeout") == "cancel",
         _leaves_silently=kept.get("on_timeout") == "abandon",
         bandwidth_bps=kept.get("bandwidth"),
+        read_timeout_s=kept.get("read_timeout"),
+        total_timeout_s=kept.get("total_timeout"),
+        max_response_bytes=kept.get("max_response_size"),
     )
 
 

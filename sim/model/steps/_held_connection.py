@@ -30,7 +30,7 @@ def session_policy(write: CallPolicy) -> CallPolicy:
 
 def connection_timeout_s(write: CallPolicy) -> float | None:
     """Return how long a transaction waits for its connection, given the policy of the caller's writes."""
-    return min((limit_s for limit_s in (write.timeout_s, write.deadline_s) if limit_s is not None), default=None)
+    return write._shortest_limit_s
 
 
 @dataclass(frozen=True, slots=True)

@@ -151,6 +151,7 @@ class SystemMethods(ABC):
         consume: Mapping[Any, ServiceConsumeEntryDict] | None = None,
         request: MessageSize | None = None,
         response: MessageSize | None = None,
+        max_request_size: Literal['none'] | Number | str | None = None,
         forwards_sizes: bool | str | None = None,
         bandwidth: str | None = None,
         buffering: bool | str | None = None,
@@ -217,6 +218,7 @@ class SystemMethods(ABC):
             consume: queues whose messages it handles; in YAML e.g. `{jobs.mail: {prefetch: 20}}`
             request: size of requests, or a distribution; in YAML e.g. `2kB`
             response: size of responses, or a distribution; in YAML e.g. `10kB`
+            max_request_size: a larger request fails with `error`, before its handler runs; in YAML e.g. `4MiB`
             forwards_sizes: it is a proxy: unless it sets `request` or `response`, these are those of the endpoint that it calls; in YAML e.g. `True`
             bandwidth: the rate at which each instance can send, and at which it can receive; in YAML e.g. `1Gbps`
             buffering: `false`: a worker is held while its client uploads the request and downloads the response; in YAML e.g. `False`
@@ -271,11 +273,14 @@ class SystemMethods(ABC):
         mirror: Literal['none'] | MirrorForm | None = None,
         balance_by: Literal['connection', 'request'] | None = None,
         timeout: Literal['none'] | Duration | None = None,
+        read_timeout: Literal['none'] | Duration | None = None,
+        total_timeout: Literal['none'] | Duration | None = None,
         deadline: Literal['none'] | Duration | None = None,
         on_timeout: Literal['abandon', 'cancel'] | None = None,
         retry: Retry | None = None,
         transport: Transport | None = None,
         bandwidth: str | None = None,
+        max_response_size: Literal['none'] | Number | str | None = None,
         health: Health | None = None,
         filters: Filters | None = None,
         profile: Literal['caddy', 'cdn', 'celery', 'envoy', 'go-net-http', 'grpc-go', 'grpc-python', 'gunicorn', 'gunicorn-gthread', 'haproxy', 'nginx', 'object-store', 'sidekiq', 'uvicorn'] | str | None = None,
@@ -309,11 +314,14 @@ class SystemMethods(ABC):
             mirror: copies of calls go to another endpoint too; in YAML e.g. `{to: next_api, share: 10%}`
             balance_by: a server is picked for each `request`, or each `connection`; in YAML e.g. `connection`
             timeout: the timeout of each attempt; in YAML e.g. `250ms`
+            read_timeout: an attempt that has its connection times out when none of its bytes has moved for this long; in YAML e.g. `60s`
+            total_timeout: the time limit of all attempts together; nested calls do not learn it; in YAML e.g. `15s`
             deadline: the time limit of the whole call, including all nested calls; in YAML e.g. `1s`
             on_timeout: what happens to a call after its timeout or deadline; in YAML e.g. `cancel`
             retry: repeats attempts that failed; in YAML e.g. `{attempts: 3}`
             transport: how messages travel; in YAML e.g. `tcp`
             bandwidth: the highest rate of each call; in `traffic`, the bandwidth of each client; in YAML e.g. `5Mbps`
+            max_response_size: a larger response fails the attempt with `error`; in YAML e.g. `4MiB`
             health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
             filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
             profile: the client library whose call policy applies, unless other keys override it; in YAML e.g. `grpc-go`

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
@@ -10,6 +11,7 @@ from sim.core.words import listed
 from sim.model import BalancerChoice, CallPolicy, HealthCheck, Ideal, Mirror, PluginChoice, Service, Source, Transport
 from sim.model._default_health import HEALTH
 from sim.model.balancing import POLICIES
+from sim.model.calls import TIME_LIMIT_KEYS
 from sim.model.forms import CallPolicyForm, MistakesError, merge_policies
 from sim.model.forms.base import Location
 from sim.model.forms.policy import DEFAULT_BALANCE
@@ -17,7 +19,7 @@ from sim.model.forms.policy_merging import IgnoredPolicyKey
 from sim.model.steps.step import EndpointName, Step, calls_in
 from sim.scenario._calls.endpoints import EndpointDirectory
 from sim.scenario._profiles.catalog import client_layers
-from sim.scenario._sections.call_layers import DEFAULTS_KEY, LayeredCall, PolicyBlock
+from sim.scenario._sections.call_layers import DEFAULTS_KEY, PROFILE_LABEL, LayeredCall, PolicyBlock
 from sim.scenario._sections.profiles import ProfileForm
 from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
 from sim.scenario._sections.traffic import TrafficForm
@@ -73,7 +75,7 @@ class CallPolicyResolver:
         names = (EVERY_CALLEE, *(key for callee in callees for key in (callee, f"{callee}.{endpoint}")))
         of_profile = client_layers(caller.profile, self.profiles) if service in self.services else []
         blocks = [
-            *(PolicyBlock("profile", "", layer, is_wide=True) for layer in of_profile),
+            *(PolicyBlock(PROFILE_LABEL, "", layer, is_wide=True) for layer in of_profile),
             PolicyBlock(DEFAULTS_KEY, DEFAULTS_KEY, self.defaults, is_wide=True),
             *(
                 PolicyBlock(f"calls.{key}", f"services.{name}.calls.{key}", caller.calls.get(key), key == EVERY_CALLEE)
@@ -109,7 +111,7 @@ class CallPolicyResolver:
         """Return the call policy of a traffic source, which does not inherit from `defaults.calls` or any service."""
         of_profile = client_layers(form.profile, self.profiles) if isinstance(form, TrafficForm) else []
         self._layers |= {(("traffic", name), callee): [form, *reversed(of_profile)] for callee in callees}
-        blocks = [PolicyBlock("profile", "", layer, is_wide=True) for layer in of_profile]
+        blocks = [PolicyBlock(PROFILE_LABEL, "", layer, is_wide=True) for layer in of_profile]
         blocks.append(PolicyBlock("traffic", f"traffic.{name}", form))
         policy, ignored = self._merge_blocks(blocks, dict.fromkeys(service for service, _ in callees))
         self.resolved += [LayeredCall(("traffic", name), callee, policy, blocks, ignored) for callee in callees]
@@ -134,6 +136,7 @@ class CallPolicyResolver:
         except MistakesError as error:
             self.findings.add_error(_last_layer_with(str(error.found[0].location[0]), layers), error)
             return CallPolicy(BalancerChoice(DEFAULT_BALANCE)), []
+        policy = _without_replaced_limits(policy, blocks)
         policy = replace(policy, mirror=self._resolve_mirror(policy, layers))
         self._check_cache(policy, layers)
         for service in services:
@@ -198,6 +201,8 @@ class CallPolicyResolver:
                 for key in SERVER_SELECTION_KEYS
                 if key in layer.model_fields_set
             ]
+            # The caller gets no bytes from such a library, only its result.
+            policy = replace(policy, timeout_s=policy._attempt_limit_s, read_timeout_s=None)
         policy = replace(policy, balance=self._repeat_weights_for_all_instances(policy.balance, service))
         if mismatch := self._length_mismatch(policy.balance, service):
             name, given, expected = mismatch
@@ -233,7 +238,13 @@ class CallPolicyResolver:
             self.findings.add_error(layer, error, "mirror", "to")
             return None
         balance = BalancerChoice(self.balances.get(place[0], DEFAULT_BALANCE))
-        plain = CallPolicy(balance, policy.timeout_s, transport=policy.transport)
+        plain = CallPolicy(
+            balance,
+            policy.timeout_s,
+            transport=policy.transport,
+            read_timeout_s=policy.read_timeout_s,
+            total_timeout_s=policy.total_timeout_s,
+        )
         return Mirror(*place, layer.mirror.share, plain, shards)
 
     def _check_cache(self, policy: CallPolicy, layers: Sequence[CallPolicyForm]) -> None:
@@ -289,6 +300,24 @@ def shared_caches(policy: CallPolicy) -> list[str]:
 def without_cache(filters: Mapping[str, tuple[PluginChoice, ...]]) -> dict[str, tuple[PluginChoice, ...]]:
     """Return the filters of a call policy without its caches."""
     return {stage: uses for stage, uses in filters.items() if stage != "cache"}
+
+
+def _without_replaced_limits(policy: CallPolicy, blocks: Sequence[PolicyBlock]) -> CallPolicy:
+    """Let a `timeout` replace the time limits of the profile that it overrides, so that none of them undercuts it.
+
+    A longer `total_timeout` stays, because it still limits the retries.
+    """
+    deciding = {key: rank for rank, block in enumerate(blocks) for key in TIME_LIMIT_KEYS if block.has(key)}
+    overridden = {
+        key
+        for key, rank in deciding.items()
+        if blocks[rank].label == PROFILE_LABEL and rank < deciding.get("timeout", 0)
+    }
+    if "read_timeout" in overridden:
+        policy = replace(policy, read_timeout_s=None)
+    if "total_timeout" in overridden and (policy.total_timeout_s or 0.0) <= (policy.timeout_s or math.inf):
+        policy = replace(policy, total_timeout_s=None)
+    return policy
 
 
 def _last_layer_with(key: str, layers: Sequence[CallPolicyForm]) -> CallPolicyForm:

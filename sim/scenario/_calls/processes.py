@@ -98,7 +98,14 @@ def _with_statement_calls(calls: Sequence[Call], stores: Mapping[str, Any]) -> t
         if not (store and store.has_transactions and store._holds_data):
             continue
         if call.endpoint in ("read", "write"):
-            own = CallPolicy(policy.balance, policy.timeout_s, deadline_s=policy.deadline_s, in_transaction=True)
+            own = CallPolicy(
+                policy.balance,
+                policy.timeout_s,
+                deadline_s=policy.deadline_s,
+                in_transaction=True,
+                read_timeout_s=policy.read_timeout_s,
+                total_timeout_s=policy.total_timeout_s,
+            )
             added.append(StatementCall(*call.callee, own))
         if call.endpoint == "write":
             added.append(StatementCall(call.service, TRANSACTION_ENDPOINT, session_policy(policy)))

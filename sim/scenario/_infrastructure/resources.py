@@ -123,7 +123,7 @@ def check_clocks(form: ScenarioForm, services: Sequence[Service], placement: Pla
         if any(isinstance(step, Behaviour) for step in walk_steps(service.steps)):
             reading.update(groups)
         policies = [call.policy for call in calls_in(service.steps)]
-        if any(p.timeout_s is not None or p.deadline_s is not None or p.retry is not None for p in policies):
+        if any(p._time_limits or p.retry is not None for p in policies):
             timed.update(groups)
     for group, pool in form.nodes.items():
         if pool.clock is not None and pool.clock.drift:

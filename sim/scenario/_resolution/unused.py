@@ -248,7 +248,7 @@ def _check_timeouts(
     """Warn about `on_timeout` where no call has a timeout or deadline, about retries on connect timeouts where calls
     open no connections, and about `retry_after` where no server sends that header."""
     policies = [policy for _, _, policy in iter_calls_with_policies(services, sources)]
-    ends = any(policy.timeout_s is not None or policy.deadline_s is not None for policy in policies)
+    ends = any(policy._time_limits for policy in policies)
     dials = any(isinstance(policy.transport, Tcp) for policy in policies)
     places: list[tuple[tuple[str, ...], CallPolicyForm]] = [(("defaults", "calls"), form.defaults.calls)]
     places += [(("traffic", name), traffic) for name, traffic in form.traffic.items()]

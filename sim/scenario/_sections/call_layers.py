@@ -12,6 +12,7 @@ from sim.model.forms.policy_merging import IgnoredPolicyKey
 from sim.model.steps.step import EndpointName
 
 DEFAULTS_KEY = "defaults.calls"
+PROFILE_LABEL = "profile"
 
 
 class PolicyLayer(NamedTuple):

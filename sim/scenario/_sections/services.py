@@ -35,6 +35,7 @@ from sim.model.forms.fields import (
     Identifier,
     Probability,
     Size,
+    SizeLimit,
     TimeoutField,
     choice_field,
     count_field,
@@ -226,6 +227,9 @@ class ServiceForm(Form):
     )
     request: MessageSize | None = declare_optional("size of requests, or a distribution", "2kB", left_out="`1kB`")
     response: MessageSize | None = declare_optional("size of responses, or a distribution", "10kB", left_out="`1kB`")
+    max_request_size: SizeLimit = declare_optional(
+        "a larger request fails with `error`, before its handler runs", "4MiB", left_out="unlimited"
+    )
     forwards_sizes: Flag = declare_optional(
         "it is a proxy: unless it sets `request` or `response`, these are those of the endpoint that it calls",
         True,

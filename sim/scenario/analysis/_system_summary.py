@@ -154,7 +154,7 @@ class CallLimits:
     """The policy's `retry.server`; empty without retries. With `once`, `attempts` is at most the number of servers."""
     is_hedged: bool
     origins: dict[str, str]
-    """Where `timeout`, `deadline`, `attempts`, `backoff` and `on` were set, such as `defaults.calls, by --set`."""
+    """Where the time limits, `attempts`, `backoff` and `on` were set, such as `defaults.calls, by --set`."""
     attempts_with_callers: int
     """The product of `attempts` along the chain of calls that leads here, for the chain where it is largest. Retry
     budgets, deadlines and loops are not counted."""
@@ -162,6 +162,8 @@ class CallLimits:
     """The mean duration of an attempt without contention."""
     callee_timeout_s: float | None
     """The longest timeout or deadline of the callee's own calls; None if none of them has one."""
+    read_timeout_s: float | None = None
+    total_timeout_s: float | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -310,18 +310,27 @@ def _queue_sentence(queue: QueueSummary) -> str:
 
 
 def _is_unlimited(call: CallLimits) -> bool:
-    return not (call.timeout_s or call.deadline_s or call.backoff_s or call.is_hedged or call.origins)
+    return not (call.timeout_s or _other_limits_s(call) or call.backoff_s or call.is_hedged or call.origins)
 
 
 def _with_origin(text: str, origin: str | None) -> str:
     return f"{text} ({origin})" if origin else text
 
 
+def _other_limits_s(call: CallLimits) -> dict[str, float]:
+    """Return the time limits of a call other than `timeout`, by their keys."""
+    limits_s = {"read_timeout": call.read_timeout_s, "total_timeout": call.total_timeout_s, "deadline": call.deadline_s}
+    return {key: limit_s for key, limit_s in limits_s.items() if limit_s is not None}
+
+
 def _timeout_text(call: CallLimits) -> str:
     timeout = _with_origin("none" if call.timeout_s is None else duration(call.timeout_s), call.origins.get("timeout"))
-    if call.deadline_s is None:
-        return timeout
-    return f"{timeout}, {_with_origin(f'deadline {duration(call.deadline_s)}', call.origins.get('deadline'))}"
+    others = [
+        _with_origin(f"{key} {duration(limit_s)}", call.origins.get(key))
+        for key, limit_s in _other_limits_s(call).items()
+    ]
+    is_replaced = call.timeout_s is None and (call.read_timeout_s or call.total_timeout_s)
+    return ", ".join(others if is_replaced else [timeout, *others])
 
 
 def _retry_text(

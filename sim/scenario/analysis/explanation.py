@@ -109,6 +109,10 @@ class CallLoad:
     """The steady-state hit ratio of the caller's cache."""
     bandwidth_bps: float | None = None
     """The highest rate of each call, or the bandwidth of each client of a traffic source."""
+    read_timeout_s: float | None = None
+    """The longest silence of an attempt."""
+    total_timeout_s: float | None = None
+    """The time limit of all attempts together."""
 
 
 @dataclass(frozen=True, slots=True)

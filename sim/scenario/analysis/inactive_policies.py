@@ -54,6 +54,8 @@ def _inactive_call_policies(edge: AnalysedCallEdge, servers: int, each_per_s: fl
     if policy.timeout_s is not None and policy.deadline_s is not None and policy.deadline_s < policy.timeout_s:
         timeout, deadline = format_configured_duration(policy.timeout_s), format_configured_duration(policy.deadline_s)
         yield f"the timeout of {timeout} never fires: the deadline of {deadline} ends the call first"
+    elif policy.timeout_s is not None and policy.timeout_s > (policy.total_timeout_s or policy.timeout_s):
+        yield f"the timeout of {format_configured_duration(policy.timeout_s)} never fires: total_timeout is shorter"
 
 
 def _overridden_hedge_keys(policy: CallPolicy) -> Iterator[str]:
@@ -71,9 +73,8 @@ def _overridden_hedge_keys(policy: CallPolicy) -> Iterator[str]:
 
 def _why_hedge_is_too_late(policy: CallPolicy, after_s: float) -> str:
     """Return why no request lasts until the hedge delay, or "" if some may."""
-    limits = {"timeout": policy.timeout_s, "deadline": policy.deadline_s}
-    for name, limit_s in limits.items():
-        if limit_s is not None and after_s >= limit_s:
+    for name, limit_s in policy._time_limits.items():
+        if name != "read_timeout" and after_s >= limit_s:
             sooner = format_configured_duration(limit_s / 4)
             return f"the {name} of {format_configured_duration(limit_s)} ends them first; write e.g. after: {sooner}"
     return ""

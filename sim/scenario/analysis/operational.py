@@ -301,6 +301,8 @@ class OperationalAnalysis:
             attempts_per_s=_weighted_load(self.traffic.attempts_per_request(number), self.rates),
             attempt_s=float(callers @ self.times.attempt_latency(locations, edge.callee, edge.policy).mean),
             timeout_s=edge.policy.timeout_s,
+            total_timeout_s=edge.policy.total_timeout_s,
+            read_timeout_s=edge.policy.read_timeout_s,
             hits=_hit_ratio_of(edge, self.hits),
             bandwidth_bps=edge.policy.bandwidth_bps,
         )

@@ -166,13 +166,13 @@ def _slow_without_contention(found: Explanation) -> Iterator[str]:
                 f"without contention, "
                 f"above the objective of {format_configured_duration(source.slo_latency_s)}."
             )
-    slow = [c for c in found.calls if c.timeout_s is not None and c.attempt_s > c.timeout_s and c.calls_per_s > 0.0]
-    for call in slow[:MAX_OF_A_KIND]:
-        assert call.timeout_s is not None
+    limits = ((call, call.timeout_s or call.total_timeout_s) for call in found.calls if call.calls_per_s > 0.0)
+    slow = [(call, limit_s) for call, limit_s in limits if limit_s is not None and call.attempt_s > limit_s]
+    for call, limit_s in slow[:MAX_OF_A_KIND]:
         yield (
             f"{call.caller} → {call.callee}: an attempt takes {format_configured_duration(call.attempt_s)} on "
             f"average without "
-            f"contention, longer than its timeout of {format_configured_duration(call.timeout_s)}."
+            f"contention, longer than its timeout of {format_configured_duration(limit_s)}."
         )
 
 
@@ -207,7 +207,7 @@ def _deadlock_risks(found: Explanation) -> Iterator[str]:
             left += [callee for callee in callees.get(name, ()) if callee not in reached]
         service = Endpoint.parse(call.caller).service
         inner = sorted(name for name in reached if Endpoint.parse(name).service == service)
-        if service in workers and inner and call.timeout_s is None:
+        if service in workers and inner and not (call.timeout_s or call.read_timeout_s or call.total_timeout_s):
             many = f"{workers[service]:,.0f}"
             yield (
                 f"{service}: a request holds one of its {many} workers while it waits for another one ({call.caller} → "

@@ -21,7 +21,14 @@ from sim.scenario.analysis import words
 from sim.scenario.analysis._system_text import print_system
 
 if TYPE_CHECKING:
-    from sim.scenario.analysis.explanation import Explanation, FaultSummary, InstancePlacement, LinkSummary, StationLoad
+    from sim.scenario.analysis.explanation import (
+        CallLoad,
+        Explanation,
+        FaultSummary,
+        InstancePlacement,
+        LinkSummary,
+        StationLoad,
+    )
 
 
 WIDTH = 120
@@ -154,10 +161,15 @@ def _call_table(found: Explanation) -> TextTable:
         "calls": lambda call: words.format_rate(call.calls_per_s),
         "attempts": (lambda call: words.format_rate(call.attempts_per_s)) if repeats else None,
         "uncontended attempt": lambda call: format_configured_duration(call.attempt_s),
-        "timeout": lambda call: "–" if call.timeout_s is None else format_configured_duration(call.timeout_s),
+        "timeout": _timeout_text,
         "bandwidth": (lambda call: _bandwidth_text(call.bandwidth_bps)) if has_bandwidths else None,
     }
     return TextTable.of("Calls", found.calls, columns, names=3 + has_filters, most=ROWS_SHOWN, more="more calls")
+
+
+def _timeout_text(call: CallLoad) -> str:
+    limits_s = {"": call.timeout_s, " of silence": call.read_timeout_s, " in total": call.total_timeout_s}
+    return ", ".join(format_configured_duration(limit_s) + kind for kind, limit_s in limits_s.items() if limit_s) or "–"
 
 
 def _placement_table(found: Explanation) -> TextTable:

@@ -82,7 +82,9 @@ def calls_outside_lock(account: Account, holder: Holder) -> Iterator[Relaxation]
 
 def shorter_timeout(account: Account, holder: Holder) -> Iterator[Relaxation]:
     timeout_s = PATIENCE_SHARE * account._patience_s
-    edges = [edge for edge in _held_calls(account, holder) if (edge.policy.timeout_s or math.inf) > 2 * timeout_s]
+    edges = [
+        edge for edge in _held_calls(account, holder) if (edge.policy._attempt_limit_s or math.inf) > 2 * timeout_s
+    ]
     if edges and account.has_harmful_fault:  # without a fault, it would only turn ordinary calls into failures
         timeout = round_duration(timeout_s)
         yield Relaxation(f"a timeout of {timeout} for {calls(edges)}", account.calls.change(edges, "timeout", timeout))

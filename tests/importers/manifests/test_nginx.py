@@ -73,11 +73,11 @@ def test_nginx_tries_each_address_once(
 
 
 def test_the_innermost_timeout_and_the_balancing_method_reach_a_valid_scenario(tmp_path: Path) -> None:
-    assert policy(write(tmp_path)) == {"timeout": "5s"}
+    assert policy(write(tmp_path)) == {"read_timeout": "5s"}
     assert simulated_policy(tmp_path).balance.policy == "nginx_round_robin"
     write(tmp_path, "least_conn; server web:80 max_fails=0; keepalive 8;", "proxy_read_timeout 2;", replicas=2)
     found = policy(tmp_path)
-    assert (found["balance"], found["timeout"]) == ({"nginx_least_conn": {"max_fails": 0}}, "2s")
+    assert (found["balance"], found["read_timeout"]) == ({"nginx_least_conn": {"max_fails": 0}}, "2s")
     fitted = sim.fit(tmp_path)
     assert "nginx_least_conn" in fitted.text and "profile: nginx" in fitted.text and "hunter2" not in fitted.text
     assert any("keepalive at" in note for note in fitted.notes)
@@ -98,7 +98,7 @@ def test_the_configuration_is_found_however_it_is_mounted_or_named(mount: str, t
     (other := tmp_path / "other.txt").write_text(
         "server { proxy_read_timeout 1s; location / { proxy_pass http://web; } }"
     )
-    assert policy(tmp_path / "compose.yaml", other)["timeout"] == "1s"
+    assert policy(tmp_path / "compose.yaml", other)["read_timeout"] == "1s"
 
 
 def test_a_missing_or_broken_configuration_is_reported(tmp_path: Path) -> None:
@@ -120,7 +120,7 @@ def test_a_config_map_is_read_to_its_end(tmp_path: Path) -> None:
     config = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: routes}\ndata:\n  nginx.conf: |\n"
     documents = workload.format("proxy", pod), workload.format("web", "{containers: [{image: shop/web}]}")
     (file := tmp_path / "app.yaml").write_text("\n---\n".join([*documents, config + textwrap.indent(text, "    ")]))
-    assert policy(file) == {"timeout": "5s", "retry": "none"}  # a Service has one address
+    assert policy(file) == {"read_timeout": "5s", "retry": "none"}  # a Service has one address
 
 
 CACHE = "proxy_cache pages; proxy_cache_valid 404 5s; proxy_cache_valid 200 302 1m; proxy_cache_valid any 1h;"

@@ -28,7 +28,7 @@ def fitted(folder: Path, configuration: tuple[str, str]) -> tuple[dict, str]:
 def test_an_unreadable_value_of_nginx_is_named_and_leaves_the_default(tmp_path: Path, name: str, value: str) -> None:
     policy, notes = fitted(tmp_path, nginx(f"proxy_{name} {value};"))
     assert f"so defaults were assumed: proxy_{name} at nginx.conf:4" in notes
-    assert policy == ({"timeout": "60s"} if name == "read_timeout" else {})
+    assert policy == ({"read_timeout": "60s"} if name == "read_timeout" else {})
 
 
 @pytest.mark.parametrize("option", ["max_fails", "fail_timeout"])
@@ -108,7 +108,7 @@ def test_a_backend_inherits_from_the_defaults_that_it_names(
     tmp_path: Path, source: str, timeout: object, connects: bool
 ) -> None:
     policy, notes = fitted(tmp_path, ("haproxy.cfg", f"{DEFAULTS}backend app {source}\n  server a web:80\n"))
-    assert (policy.get("timeout"), "transport" in policy) == (timeout, connects) and "from at" not in notes
+    assert (policy.get("read_timeout"), "transport" in policy) == (timeout, connects) and "from at" not in notes
 
 
 @pytest.mark.parametrize(
@@ -124,7 +124,7 @@ def test_a_backend_inherits_from_the_defaults_that_it_names(
 def test_one_branch_of_a_conditional_block_is_read(tmp_path: Path, condition: str, timeout: str) -> None:
     lines = f".if {condition}", "timeout server 1s", ".else", "timeout server 9s", ".endif"
     policy, notes = fitted(tmp_path, haproxy(*lines))
-    assert policy["timeout"] == timeout and ".if at haproxy.cfg:9" in notes
+    assert policy["read_timeout"] == timeout and ".if at haproxy.cfg:9" in notes
     assert f"timeout server at haproxy.cfg:{10 if timeout == '9s' else 12}" in notes
 
 

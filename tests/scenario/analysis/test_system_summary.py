@@ -151,7 +151,6 @@ DEFAULTS = {"defaults": {"calls": {"timeout": "1s"}}}
     [
         (chain(), None, None),
         (chain(**DEFAULTS), 1.0, "defaults.calls"),
-        (chain({"profile": "nginx"}), 60.0, "profile nginx"),
         (chain({"profile": "mine"}, profiles={"mine": {"client": {"timeout": "7s"}}}), 7.0, "profile mine"),
         (chain({"calls": {"default": {"timeout": "2s"}}}, **DEFAULTS), 2.0, "calls.default"),
         (chain({"calls": {"db": {"timeout": "none"}}}, **DEFAULTS), None, "calls.db"),
@@ -162,6 +161,12 @@ DEFAULTS = {"defaults": {"calls": {"timeout": "1s"}}}
 def test_a_timeout_names_its_origin(document: dict[str, Any], timeout_s: float | None, origin: str | None) -> None:
     call = call_to("db.main", system_of(sim.load(document)))
     assert (call.timeout_s, call.origins.get("timeout")) == (timeout_s, origin)
+
+
+@pytest.mark.parametrize("profile, key, limit_s", [("nginx", "read_timeout", 60.0), ("envoy", "total_timeout", 15.0)])
+def test_a_limit_of_a_profile_names_its_origin(profile: str, key: str, limit_s: float) -> None:
+    call = call_to("db.main", system_of(sim.load(chain({"profile": profile}))))
+    assert (call.timeout_s, getattr(call, f"{key}_s"), call.origins[key]) == (None, limit_s, f"profile {profile}")
 
 
 def test_each_part_of_a_retry_has_its_own_origin() -> None:

@@ -129,6 +129,7 @@ NETWORK = {
     ),
     "PoolForm.bandwidth": case(SYSTEM, "nodes.far.bandwidth", "2Mbps", "5Mbps"),
     "ServiceForm.bandwidth": case(SYSTEM, "services.db.bandwidth", "2Mbps", "5Mbps"),
+    "ServiceForm.max_request_size": case(SYSTEM, "services.db.max_request_size", "500B"),
     "ServiceForm.buffering": case(
         SYSTEM, "services.api.buffering", "false", also="services.api.response=30kB;traffic.users.bandwidth=10Mbps"
     ),

@@ -52,6 +52,15 @@ failures:
   deploy: {at: 1s, restart: worker-1, graceful: true, for: 100ms}
   crash: {at: 3s, crash: worker-2, for: 100ms}
 """
+TWO_QUEUES = """\
+scenario: s
+run: {duration: 4s, warmup: 0s, drain: 1s, window: 500ms}
+stores: {bus: {rabbitmq: {queues: {jobs: {}, bulk: {}}}}}
+services: {worker: {io: 100ms, consume: {bus.jobs: {prefetch: 2}, bus.bulk: {prefetch: 2, queue_order: strict}}}}
+traffic:
+  users: {to: bus.jobs, arrivals: poisson(15/s)}
+  imports: {to: bus.bulk, arrivals: poisson(15/s)}
+"""
 STOP_KEYS = {
     "prefetch_per_worker": ("1",),
     "ack": ("before",),
@@ -61,6 +70,7 @@ STOP_KEYS = {
 CONSUMER, WORKERS = "services.worker.consume.bus.jobs", "services.api.workers.writers"
 BACKOFF = {"initial": "200ms", "factor": "4", "max": "60ms", "jitter": "none", "power": "2", "spread": "100ms"}
 CASES: dict[str, Case] = {
+    "Consume.queue_order": case(TWO_QUEUES, f"{CONSUMER}.queue_order", "strict"),
     **{f"{kind}.batch": case(text, f"{CONSUMER}.batch", "{size: 3, wait: 50ms}") for kind, text in PLAIN.items()},
     **{f"{kind}.retry": case(PLAIN[kind], f"{CONSUMER}.retry", "{attempts: 2}") for kind in ("Consume", "SqsConsumer")},
     **{f"JobBackoff.{key}": case(RETRYING, f"{CONSUMER}.retry.backoff.{key}", value) for key, value in BACKOFF.items()},

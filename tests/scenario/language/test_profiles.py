@@ -87,7 +87,7 @@ def test_null_removes_a_key_of_the_profile():
 
 def test_a_variant_that_changes_the_profile_keeps_nothing_of_the_old_one():
     scenario = load(more="variants: {a: {}, b: {services: {proxy: {profile: HAProxy}}}}")
-    assert (policy(scenario, "a").timeout_s, policy(scenario, "b").timeout_s) == (60.0, None)
+    assert (policy(scenario, "a").read_timeout_s, policy(scenario, "b").read_timeout_s) == (60.0, None)
     assert service(scenario, "proxy", "b").accepting.keep_alive_s is None
 
 
@@ -105,7 +105,7 @@ def test_shards_and_new_versions_keep_the_profile():
     rollout = "rollouts: {next: {at: 10s, service: proxy, change: {cpu: 1ms}}}"
     scenario = load({"services.web.shards": 2}, rollout)
     assert {one.when_caller_leaves for one in scenario.resolve("baseline").services} == {"stop", "continue"}
-    assert {call.policy.timeout_s for call in calls_in(service(scenario, "proxy").version.steps)} == {60.0}
+    assert {call.policy.read_timeout_s for call in calls_in(service(scenario, "proxy").version.steps)} == {60.0}
 
 
 def test_own_profiles_come_from_an_included_file_and_build_on_others(tmp_path):

@@ -406,6 +406,11 @@ def short_timeout(at: Site) -> None:
     at.policy(**{at.dice.choice(["timeout", "deadline"]): "20ms"})
 
 
+@plant("message size limit")
+def message_size_limit(at: Site) -> None:
+    at.policy(max_response_size="500B")
+
+
 @plant("retry storm", "fault", is_local=False)
 def retry_storm(at: Site) -> None:
     at.serve(concurrency=threads(2), io=at.time(1.2))

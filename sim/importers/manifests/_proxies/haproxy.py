@@ -151,7 +151,10 @@ class _Backend:
         return Fact(value, f"{lines[-1].where} {name}") if lines[-1].name == name else None
 
     def _policy(self) -> Keys:
-        keys = {"balance": self.setting("balance", _BALANCERS.get), "timeout": self.setting("timeout server", _time)}
+        keys = {
+            "balance": self.setting("balance", _BALANCERS.get),
+            "read_timeout": self.setting("timeout server", _time),
+        }
         if connect := self.setting("timeout connect", _time):
             keys["transport"] = Fact({"haproxy@2.8": {"connect_timeout": connect.value}}, connect.why)
         keys["retry"] = self._retry(connect)

@@ -47,7 +47,7 @@ def call_policy(directive: Directive, settings: Settings, upstream: Directive, a
     module = directive.name.removesuffix("_pass")
     keys = {
         "balance": _balancing_policy(upstream),
-        "timeout": _read_timeout(settings.get(f"{module}_read_timeout")),
+        "read_timeout": _read_timeout(settings.get(f"{module}_read_timeout")),
         "retry": _retry(module, settings, addresses, directive.where),
         "transport": _transport(module, settings, upstream),
     }

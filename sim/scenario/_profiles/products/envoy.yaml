@@ -1,6 +1,7 @@
 description: >-
   Envoy with an HTTP/1.1 cluster, and without Istio's settings. It has no retries, health checks or outlier detection
-  until they are configured: write `retry: envoy` and `eject: envoy`.
+  until they are configured: write `retry: envoy`, `health: envoy` and `eject: envoy`. Write `total_timeout` for the
+  route's `timeout`, and `timeout` for `per_try_timeout`.
 version: Envoy at 073db228, with the API of January 2026
 evidence: documentation
 sources:
@@ -13,7 +14,7 @@ service:
   keep_alive: 1h  # idle_timeout
 client:
   balance: envoy_round_robin
-  # The route's timeout. It covers all attempts in Envoy, and each in dsim; with retries, add `deadline: 15s`.
-  timeout: 15s
+  total_timeout: 15s  # the route's timeout, for all attempts and the whole response
+  read_timeout: 5min  # stream_idle_timeout
   limit: envoy  # circuit breakers: 1,024 connections, pending requests and requests, and 3 retries at once
   transport: {tcp: {connect_timeout: 5s, idle_timeout: 1h}}

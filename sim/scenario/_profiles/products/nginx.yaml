@@ -1,4 +1,7 @@
-description: nginx as a reverse proxy, with `proxy_pass` to an `upstream` block.
+description: >-
+  nginx as a reverse proxy, with `proxy_pass` to an `upstream` block. Write `read_timeout` for `proxy_read_timeout`.
+  Since 1.29.7, nginx keeps its connections to upstreams alive by default: write `max_idle` in the `transport`. The real
+  nginx finishes a cacheable request after its caller has left; here it always stops.
 version: nginx 1.22.1
 evidence: measured
 sources:
@@ -12,7 +15,7 @@ service:
   backlog: 511  # of listen, on Linux
 client:
   balance: nginx_round_robin  # with max_fails=1 and fail_timeout=10s
-  timeout: 60s  # proxy_read_timeout
+  read_timeout: 60s  # proxy_read_timeout and proxy_send_timeout
   retry: nginx  # proxy_next_upstream error timeout. dsim also repeats a POST, which nginx does not.
   transport: nginx  # a new connection for each request, and proxy_connect_timeout 60s
 accepts:

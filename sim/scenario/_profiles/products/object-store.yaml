@@ -1,4 +1,7 @@
-description: An object store with the endpoints `get` and `put`, and no limit on requests. Give it `region` and `stored`.
+description: >-
+  An object store with the endpoints `get` and `put`, and no limit on requests. Give it `region` and `stored`. An object
+  of any size takes the same time unless you give a `bandwidth`. A download that is aborted is not billed, prices have no
+  volume tiers, and a billed GB has 10⁹ bytes, whereas that of S3 has 2³⁰.
 version: Amazon S3 Standard
 evidence: documentation
 sources:

@@ -41,7 +41,7 @@ def describe_calls(variant: Variant) -> list[CallLimits]:
         if edge.client in variant.services and variant.services[edge.client].broker:
             continue  # a delivery, which `describe_queues` covers
         own_calls = (one.policy for one in analysis.handlers[edge.callee].edges)
-        own_limits_s = [limit for policy in own_calls for limit in (policy.timeout_s, policy.deadline_s) if limit]
+        own_limits_s = [limit for policy in own_calls for limit in _effective_limits_s(policy)]
         limits = CallLimits(
             caller=variant.written_caller(edge),
             callee=variant.written_endpoint(edge.callee),
@@ -56,6 +56,8 @@ def describe_calls(variant: Variant) -> list[CallLimits]:
             attempts_with_callers=with_callers,
             attempt_s=variant.loads.calls[number].attempt_s,
             callee_timeout_s=max(own_limits_s, default=None),
+            read_timeout_s=edge.policy.read_timeout_s,
+            total_timeout_s=edge.policy.total_timeout_s,
         )
         found.setdefault((limits.caller, limits.callee, _limits_of(edge.policy)), limits)  # shards are alike
     return list(found.values())
@@ -68,14 +70,23 @@ def _written_policies(variant: Variant) -> defaultdict[tuple[str, EndpointName],
         (section, name), origins = call.caller, policy_origins(call)
         client = f"source {name}" if section == "traffic" else str(name)
         found[client, call.callee].append((call.policy, origins))
-        for copy in call.policy.mirror._parts if call.policy.mirror else ():  # a copy keeps only the timeout
-            kept = {key: origin for key, origin in origins.items() if key == "timeout"}
+        for copy in call.policy.mirror._parts if call.policy.mirror else ():  # a copy keeps only the timeouts
+            kept = {
+                key: origin for key, origin in origins.items() if key in copy.policy._time_limits or key == "timeout"
+            }
             found[client, (copy.service, copy.endpoint)].append((copy.policy, kept))
     return found
 
 
 def _limits_of(policy: CallPolicy) -> tuple[object, ...]:
-    return policy.timeout_s, policy.deadline_s, repr(policy.retry)
+    return *policy._time_limits.items(), repr(policy.retry)
+
+
+def _effective_limits_s(policy: CallPolicy) -> list[float]:
+    """Return the limits of an attempt and of the whole call, for a server that sends nothing."""
+    attempt_s = policy._attempt_limit_s
+    is_cut_short = attempt_s is not None and attempt_s > (policy.total_timeout_s or attempt_s)
+    return [limit_s for limit_s in (None if is_cut_short else attempt_s, policy._call_limit_s) if limit_s]
 
 
 def _origins(policy: CallPolicy, candidates: Sequence[WrittenPolicy]) -> dict[str, str]:

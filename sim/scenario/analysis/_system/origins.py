@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from sim.model.calls import TIME_LIMIT_KEYS
 from sim.model.forms.base import Location
 from sim.model.forms.policy import BACKOFF, RETRY, is_name_with_settings
 from sim.scenario._sections.call_layers import LayeredCall
@@ -17,13 +18,13 @@ RETRY_PARTS = {"attempts": ("attempts",), "backoff": tuple(BACKOFF), "on": ("on"
 
 
 def policy_origins(call: LayeredCall) -> dict[str, str]:
-    """Return the origins of `timeout`, `deadline`, `attempts`, `backoff` and `on`.
+    """Return the origins of the time limits, `attempts`, `backoff` and `on`.
 
     A key that no layer has is left out, except the defaults of a retry. A layer that writes `none` counts too.
     """
     origins = {}
     for label, form in call.layers:
-        for key in ("timeout", "deadline"):
+        for key in TIME_LIMIT_KEYS:
             if key in form.model_fields_set:
                 origins[key] = origin_of(form.given, (key,), label)
         if "retry" not in form.model_fields_set:

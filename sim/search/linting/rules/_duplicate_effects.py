@@ -70,13 +70,13 @@ def _repetitions(system: LintedSystem, service: str, endpoints: set[Endpoint]) -
         elif call.policy.filters.get("hedge"):
             yield f"{call.caller} hedges its calls to {call.callee}", _stall(system, call)
         elif call.attempts > 1:
-            times_out = call.policy.timeout_s and call.policy.retry and "timeout" in call.policy.retry.on
+            times_out = call.policy._attempt_limit_s and call.policy.retry and "timeout" in call.policy.retry.on
             trial = _stall(system, call) if times_out else _crashes(system, call.callee)
             yield f"{call.caller} retries its calls to {call.callee}", trial
 
 
 def _stall(system: LintedSystem, call: LintedCall) -> LintTrial:
-    stall = Disturbance("stall", call.callee, min(max(2.0 * (call.policy.timeout_s or 0.0), 2.0), 45.0))
+    stall = Disturbance("stall", call.callee, min(max(2.0 * (call.policy._attempt_limit_s or 0.0), 2.0), 45.0))
     return disturbance_trial(system, stall, Urgency.ROUTINE, length_s=LENGTH_S)
 
 

@@ -78,8 +78,8 @@ def _repeating_layers(system: LintedSystem, chain: Chain, call: LintedCall) -> C
     )
     if not call.handler or broken.share > usual.share:
         return chain
-    longest_s = call.attempts * (call.policy.timeout_s or math.inf)
-    outlasted = [end for end, edge in enumerate(chain, 1) if 0.0 < (edge.policy.timeout_s or 0.0) <= longest_s]
+    longest_s = call.attempts * (call.policy._attempt_limit_s or math.inf)
+    outlasted = [end for end, edge in enumerate(chain, 1) if 0.0 < (edge.policy._attempt_limit_s or 0.0) <= longest_s]
     return chain[: max(outlasted, default=0)]
 
 

@@ -28,8 +28,8 @@ from sim.kernel.state.rows import is_instance_up
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport.packets import is_reachable
 from sim.systems.stores.rabbitmq.deliveries import (
+    _offer_credit,
     _start_ack_timer,
-    add_ready_consumer,
     detach_from_consumer,
     dispatch_messages,
 )
@@ -167,7 +167,7 @@ def subscribe(S, c, dial):
     close_connection(S, c)
     consumer.subscribed = 1
     consumer.room = consumer.prefetch
-    add_ready_consumer(S, c)
+    _offer_credit(S, c)
     dispatch_messages(S, consumer.queue)
 
 

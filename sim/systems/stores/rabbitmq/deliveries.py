@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.core.compiled.jit import i8, kernel, void
+from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.messaging import _repeats
 from sim.kernel.messaging._deliveries import is_redelivery, new_delivery
 from sim.kernel.messaging.queues import schedule_broker_timer
@@ -92,11 +92,23 @@ def detach_from_consumer(S, m):
 # Consumers ----------------------------------------------------------------------------------------------------------
 
 
+@kernel(b1, STATE, i8)
+def _has_credit(S, c):
+    """Return whether a consumer may get another message. What the consumers that share its prefetch hold counts too."""
+    room, other = S.consumer[c].room, S.consumer[c].first_sharer - 1
+    while other != NONE:
+        sharer = S.consumer[other]
+        if other != c and sharer.subscribed:
+            room -= sharer.prefetch - sharer.room
+        other = sharer.next_sharer - 1
+    return room > 0
+
+
 @kernel(void, STATE, i8)
 def add_ready_consumer(S, c):
     """Add a consumer with prefetch credit to its queue's round-robin list."""
     consumer = S.consumer[c]
-    if consumer.listed or consumer.room <= 0 or consumer.subscribed == 0:
+    if consumer.listed or consumer.subscribed == 0 or not _has_credit(S, c):
         return
     consumer.listed = 1
     append_idle(S.queue[consumer.queue], S.consumer, c)
@@ -109,7 +121,7 @@ def next_consumer(S, q):
     while queue.idle_head != NONE:
         c = take_idle(queue, S.consumer)
         S.consumer[c].listed = 0
-        if S.consumer[c].subscribed:
+        if S.consumer[c].subscribed and (S.consumer[c].first_sharer == 0 or _has_credit(S, c)):
             return c
     return NONE
 
@@ -157,3 +169,15 @@ def dispatch_messages(S, q):
             return
         deliver_message(S, take_next_message(S, q), c)
         add_ready_consumer(S, c)
+
+
+@kernel(void, STATE, i8)
+def _offer_credit(S, c):
+    """Let a consumer take messages again. If queues share its credit (`queue_order: strict`), they get it in order."""
+    other = S.consumer[c].first_sharer - 1
+    if other == NONE:
+        add_ready_consumer(S, c)
+    while other != NONE:
+        add_ready_consumer(S, other)
+        dispatch_messages(S, S.consumer[other].queue)
+        other = S.consumer[other].next_sharer - 1

@@ -22,7 +22,7 @@ from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE, annex
 from sim.systems.stores.rabbitmq.deliveries import (
     _count_delayed,
-    add_ready_consumer,
+    _offer_credit,
     append_ready,
     append_returned,
     count_waiting,
@@ -149,7 +149,7 @@ def apply_command(S, m):
     else:
         requeue(S, m)
     if c != NONE:
-        add_ready_consumer(S, c)
+        _offer_credit(S, c)
     dispatch_messages(S, q)
     if S.queue[q].dead_letters != NONE:
         dispatch_messages(S, S.queue[q].dead_letters)

@@ -1,0 +1,72 @@
+"""The read timeout: an attempt times out when none of its bytes has moved for that long.
+
+The transport notes when they move (`sim.kernel.transport._progress`), and does not touch the timer. The attempt has one
+entry in the heap of deadlines, for the earliest of its limits. When that fires, it is set again if bytes have moved
+since. The wait for a connection is no silence: the transport's connect timeout limits it.
+"""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.jit import b1, f8, i8, kernel, void
+from sim.kernel.resources.timeouts import apply_clock_drift, start_timer_at
+from sim.kernel.state import codes
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.tables import STATE, annex
+
+
+@kernel(f8, STATE, i8)
+def longest_silence_s(S, edge_row):
+    """Return how long an attempt on a call edge waits if no byte arrives; inf if it has no timeout."""
+    edge = S.edge[edge_row]
+    timeout_s = np.inf if edge.timer == NONE else edge.timeout
+    return min(timeout_s, edge.read_timeout) if edge.read_timeout else timeout_s
+
+
+@kernel(b1, STATE, i8)
+def is_flowing(S, row):
+    """Return whether a continuous flow carries bytes of an attempt, or of the attempt that forwards it."""
+    progress = annex(S).progress[row]
+    if progress.carrier == 0:
+        return False
+    carrier = S.task[progress.carrier - 1]
+    return carrier.generation == progress.carrier_generation and carrier.call != NONE and carrier.state != codes.SILENT
+
+
+@kernel(f8, STATE, i8)
+def expiry_time(S, row):
+    """Return the time at which an attempt times out if no further byte moves."""
+    task = S.task[row]
+    is_silent = task.state != codes.DIALLING and not is_flowing(S, row)
+    silent_since = annex(S).progress[row].moved if is_silent else S.now
+    read_timeout_s = apply_clock_drift(S, task.client_instance, S.edge[task.edge].read_timeout)
+    return min(min(task.deadline, S.call[task.call].due), silent_since + read_timeout_s)
+
+
+@kernel(void, STATE, i8)
+def reset_progress(S, row):
+    """Begin the silence of an attempt that is about to be sent."""
+    progress = annex(S).progress[row]
+    progress.moved, progress.carrier = S.now, 0
+
+
+@kernel(void, STATE, i8)
+def start_read_timer(S, row):
+    """Start the one timer of an attempt that has a read timeout."""
+    task, edge = S.task[row], S.edge[S.task[row].edge]
+    task.deadline = np.inf if edge.timer == NONE else S.now + apply_clock_drift(S, task.client_instance, edge.timeout)
+    start_timer_at(S, row, expiry_time(S, row))
+
+
+@kernel(b1, STATE, i8)
+def extend_read_timer(S, row):
+    """Set the timer of an attempt again if it has fired although bytes have moved. Return whether it was set."""
+    if S.edge[S.task[row].edge].read_timeout == 0.0:
+        return False
+    due_s = expiry_time(S, row)
+    if due_s <= S.now:
+        return False
+    S.sequence += 1
+    start_timer_at(S, row, due_s)
+    return True
