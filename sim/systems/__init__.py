@@ -8,5 +8,6 @@ has its client and its data; `_data` has only what all stores share.
 
 Users' code runs through `_python` (their classes), `_workloads` (clients and checks) and `_maelstrom` (programs in
 other languages). `_sharding` routes keys to shards, `_read_models` counts stale reads, and `_speed_variation` varies
-the speed of instances. `_compiled_units` lists the built-in compiled code.
+the speed of instances. `_initial_leaders` draws the leaders at time 0. `_compiled_units` lists the built-in compiled
+code.
 """

@@ -16,6 +16,8 @@ from sim.engine._control.timers import PeriodicTimer
 from sim.engine.daemons import Daemon
 from sim.model import Model
 from sim.scenario import load_text
+from sim.search.disturbances import KINDS
+from sim.search.system import LintedSystem
 from sim.systems.base import REGISTRIES, STORES
 from sim.systems.registries.kubernetes.api import ControllerManager
 from sim.systems.stores.kafka import Kafka
@@ -234,3 +236,24 @@ def test_explain_says_whether_the_leader_is_drawn() -> None:
 
     assert "each replication draws the leader from etcd-1" in explained("etcd")
     assert "at the start, the leader is etcd-2" in explained("{etcd: {leader: etcd-2}}")
+
+
+@pytest.mark.parametrize(
+    "registry, target", [("etcd", "{leader: etcd}"), ("{etcd: {leader: etcd-2}}", "{instance: etcd-2}")]
+)
+def test_the_fault_search_crashes_the_leader_of_a_raft_group(registry: str, target: str) -> None:
+    system = LintedSystem(load_text(SYSTEM, "s.yaml", {"registry": registry}), "baseline", "s.yaml")
+    fault = KINDS["crash"].spec(system, "etcd", 1.0)
+    assert fault == f"crash: {target}"
+    assert model({"registry": registry, "failures.found": f"{{at: 100ms, {fault}}}"}).faults
+
+
+def test_the_time_of_a_commit_is_the_mean_over_the_possible_leaders() -> None:
+    def commit_s(keys: str) -> float:
+        changes = {"registry": f"{{etcd: {{nodes: control{keys}}}}}", "network.across_zones.latency": "15ms"}
+        parts = sim.explain(load_text(SYSTEM, "s.yaml", changes)).system.parts
+        return next(part.commit_s for part in parts if part.name == "etcd")
+
+    pinned_s = [commit_s(f", leader: control-{number}") for number in (1, 2, 3)]
+    assert max(pinned_s) == pytest.approx(0.030)  # the member that is alone in its zone
+    assert commit_s("") == pytest.approx(sum(pinned_s) / 3)

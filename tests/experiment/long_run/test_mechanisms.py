@@ -335,3 +335,16 @@ def test_an_autoscaler_has_grown_into_the_load_of_each_excerpt():
     day = "traffic.users.arrivals={diurnal: {mean: 40/s, amplitude: 85%, period: 24h, phase: 75%}}"
     found = budget(ONE_SERVER, api, scaler, day, "failures.dies={slow: api-1, factor: 0.9, mtbf: 30d, mttr: 1min}")
     assert found.availability.value > 0.9999
+
+
+@pytest.mark.parametrize("target, seed", [("db-*", 1), ("db-2", 1), ("db-2", 2), ("db-2", 3)])
+def test_the_crash_of_a_drawn_leader_is_never_missed(target, seed):
+    """One crash a month hits the leader. Its election takes 0.9 to 2 s, of which two attempts outlast up to 0.6 s."""
+    system = """
+scenario: s
+run: {duration: 5min}
+stores: {db: etcd}
+traffic: {users: {to: db.put, arrivals: poisson(20/s), timeout: 300ms, retry: {attempts: 2, server: another}}}
+"""
+    found = budget(system, f"run.seed={seed}", f"failures.dies={{crash: {target}, mtbf: 30d, mttr: 1min}}")
+    assert 0.3 < found.errors.value * MONTH_S < 2.0

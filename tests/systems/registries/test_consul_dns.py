@@ -9,7 +9,7 @@ import sim
 from sim.core.errors import DsimError
 from sim.engine._control import quiescence
 from sim.scenario import load_text
-from sim.systems.registries.consul._dns.lookups import ConsulDnsListener
+from sim.systems.registries.consul._dns.lookups import ConsulDnsListener, DnsInterface
 from tests.systems.registries.story import Story, model_of, stories
 
 AT_S = 60.0
@@ -124,3 +124,9 @@ def test_an_answer_limit_above_that_of_consul_is_refused() -> None:
 def test_the_keys_of_blocking_queries_are_reported_as_idle() -> None:
     (note,) = load_text(OUTSIDE, "s.yaml", {"registry.consul.consistency": "stale"}).notes
     assert note.reason == "with dns, callers send no blocking queries"
+
+
+def test_mutant_whose_callers_miss_changes_of_the_catalog(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(DnsInterface, "resume_lookups", lambda interface: None)
+    with pytest.raises(AssertionError):
+        test_callers_learn_of_an_unhealthy_instance_when_their_answer_expires("", 1.0)

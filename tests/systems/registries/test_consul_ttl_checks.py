@@ -8,7 +8,7 @@ import pytest
 from sim.core.errors import DsimError
 from sim.engine._control import quiescence
 from sim.scenario import load_text
-from sim.systems.registries.consul._ttl_checks import TtlReporter
+from sim.systems.registries.consul._ttl_checks import TtlCheckAgent, TtlReporter
 from tests.systems.registries.story import SYSTEM, Story, model_of, stories
 
 AT_S = 60.0
@@ -101,3 +101,10 @@ def test_keys_without_effect_are_reported(keys: str, reason: str) -> None:
 def test_a_ttl_must_outlast_the_interval_of_the_reports() -> None:
     with pytest.raises(DsimError, match=r"check_ttl: got 5 ?s; must be above check_heartbeat"):
         model_of("{consul: {check_ttl: 5s, check_heartbeat: 5s}}")
+
+
+def test_mutant_whose_agent_waits_for_twice_the_ttl(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Consul doubles the TTL of a session, but not that of a check."""
+    monkeypatch.setattr(TtlCheckAgent, "ttl_s", 30.0)
+    with pytest.raises((AssertionError, KeyError)):
+        test_a_silent_instance_is_dropped_one_ttl_after_its_last_report("crash", AT_S, "", 10.0)
