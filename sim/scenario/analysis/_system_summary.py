@@ -36,7 +36,7 @@ class PartSummary:
     """The number of instances in each zone. Those that were not placed are in the zone `default`."""
     nodes: tuple[str, ...]
     primaries: dict[str, str]
-    """The zone of each instance that is a primary or the leader at the start of every replication."""
+    """The zone of each instance that is a primary or the leader at the start, or is in `leader_candidates`."""
     primary_role: Literal["primary", "leader"]
     """What these are called: a Raft group has a leader."""
     settings: dict[str, str]

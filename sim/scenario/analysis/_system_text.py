@@ -180,7 +180,7 @@ def _role_facts(part: PartSummary) -> Iterator[str]:
     if part.leader_candidates:
         leaders = "the leaders" if part.copies > 1 else "the leader"
         yield f"each replication draws {leaders} from {compact_name_list(list(part.leader_candidates))}"
-    if not part.primaries:
+    if part.leader_candidates or not part.primaries:
         return
 
     def in_zones(counts: Mapping[str, int]) -> str:

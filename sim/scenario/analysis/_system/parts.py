@@ -84,11 +84,11 @@ def _endpoints_with_uncounted_calls(model: Model) -> set[EndpointName]:
 
 
 def _primaries(service: Service, directory: Directory | None) -> Sequence[Instance]:
-    """Return the instances that are primaries or lead at the start of every replication."""
+    """Return the instances that are primaries, or that may lead, at the start."""
     if service.replicas:
         return service.instances[: -service.replicas]
     if isinstance(service.log, ReplicatedLog) and len(service.instances) > 1:
-        return [one for one in service.instances if (one.name,) == service._initial_leaders]
+        return [one for one in service.instances if one.name in service._initial_leaders]
     has_leader = directory is not None and getattr(directory.settings, "has_leader", False)
     return service.instances[:1] if has_leader and service.log and len(service.instances) > 1 else ()
 
