@@ -45,6 +45,7 @@ def broadcast(
     locality: Locality | None = None,
     stick: Stick | None = None,
     limit: Limit | None = None,
+    profile: str | None = None,
     balance: Balance | None = None,
     mirror: Literal['none'] | MirrorForm | None = None,
     balance_by: Literal['connection', 'request'] | None = None,
@@ -79,6 +80,7 @@ def broadcast(
         locality: prefers instances that are near; in YAML e.g. `prefer_close`
         stick: routes requests with the same `key` to the same instance; in YAML e.g. `haproxy`
         limit: limits the caller's concurrency or request rate; in YAML e.g. `{fixed: {concurrent: 50}}`
+        profile: the client library whose call policy applies, unless other keys override it; in YAML e.g. `grpc-go`
         balance: which instance gets the next request; in YAML e.g. `power_of_two`
         mirror: copies of calls go to another endpoint too; in YAML e.g. `{to: next_api, share: 10%}`
         balance_by: a server is picked for each `request`, or each `connection`; in YAML e.g. `connection`
@@ -152,6 +154,7 @@ def call(
     locality: Locality | None = None,
     stick: Stick | None = None,
     limit: Limit | None = None,
+    profile: str | None = None,
     balance: Balance | None = None,
     mirror: Literal['none'] | MirrorForm | None = None,
     balance_by: Literal['connection', 'request'] | None = None,
@@ -186,6 +189,7 @@ def call(
         locality: prefers instances that are near; in YAML e.g. `prefer_close`
         stick: routes requests with the same `key` to the same instance; in YAML e.g. `haproxy`
         limit: limits the caller's concurrency or request rate; in YAML e.g. `{fixed: {concurrent: 50}}`
+        profile: the client library whose call policy applies, unless other keys override it; in YAML e.g. `grpc-go`
         balance: which instance gets the next request; in YAML e.g. `power_of_two`
         mirror: copies of calls go to another endpoint too; in YAML e.g. `{to: next_api, share: 10%}`
         balance_by: a server is picked for each `request`, or each `connection`; in YAML e.g. `connection`
@@ -988,6 +992,7 @@ def scatter(
     locality: Locality | None = None,
     stick: Stick | None = None,
     limit: Limit | None = None,
+    profile: str | None = None,
     balance: Balance | None = None,
     mirror: Literal['none'] | MirrorForm | None = None,
     balance_by: Literal['connection', 'request'] | None = None,
@@ -1025,6 +1030,7 @@ def scatter(
         locality: prefers instances that are near; in YAML e.g. `prefer_close`
         stick: routes requests with the same `key` to the same instance; in YAML e.g. `haproxy`
         limit: limits the caller's concurrency or request rate; in YAML e.g. `{fixed: {concurrent: 50}}`
+        profile: the client library whose call policy applies, unless other keys override it; in YAML e.g. `grpc-go`
         balance: which instance gets the next request; in YAML e.g. `power_of_two`
         mirror: copies of calls go to another endpoint too; in YAML e.g. `{to: next_api, share: 10%}`
         balance_by: a server is picked for each `request`, or each `connection`; in YAML e.g. `connection`

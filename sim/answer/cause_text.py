@@ -28,6 +28,7 @@ CONNECTION_PROBLEMS = {
     "backing_off": "fail at once, because the caller is in its reconnect back-off",
     "request_too_large": "are refused, because they exceed its max_request_size",
     "response_too_large": "get responses that exceed the caller's max_response_size",
+    "no_route": "fail with No route to host, because its machine is dead",
     "no_port": "fail, because the caller has no free local port",
     "backlog_full": "wait for a connection, because its accept queue is full",
     "slow_lookup": "wait for the DNS lookup of its name",

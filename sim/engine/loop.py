@@ -277,6 +277,8 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
         if S.instance[row].weighed:
             check_memory_limits(S, row)
     elif act == CRASH_NODE:
+        if S.node[row].down == 0:
+            annex(S).neighbour[row].down_since = S.now
         S.node[row].down += 1
         instance = S.node[row].first_instance
         while instance != NONE:

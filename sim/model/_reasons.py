@@ -88,6 +88,7 @@ OUTCOME_PHRASES = {
     "backing_off": "failed during the back-off before reconnecting to {}",
     "request_too_large": "refused by {}: the request exceeded its max_request_size",
     "response_too_large": "got a response from {} that exceeded max_response_size",
+    "no_route": "found no route to a dead host of {}",
     "no_port": "found no free local port to connect to {}",
     "backlog_full": "timed out connecting to {}: its accept queue was full",
     "slow_lookup": "timed out waiting for the DNS lookup of {}",

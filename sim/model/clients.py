@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar
@@ -18,6 +19,8 @@ LOCAL_PORTS = 28232
 """The size of Linux's default `ip_local_port_range`, 32768 to 60999."""
 SEGMENT_BYTES = 1460.0
 """The payload of a TCP segment on Ethernet, which is the smallest window that lets a message pass."""
+_FOR_EVER_S = 365 * 86400.0
+_MAX_DOUBLINGS = 30
 
 
 @dataclass(frozen=True)
@@ -52,7 +55,7 @@ class Tcp(Settings):
 
     Connecting takes one round trip, and TLS 1.3 adds another (RFC 8446, section 2, without resumption). A lost segment
     is retransmitted after a timeout based on the smoothed RTT, which doubles each time. The defaults are those of
-    tcp(7), RFC 6298 and RFC 6928. The versions have the defaults of real clients:
+    Linux 7.3, tcp(7), RFC 6298 and RFC 6928. The versions have the defaults of real clients:
 
     - Go: `http.DefaultTransport` keeps two idle connections per host for 90 s, has a 30 s dial timeout, and uses
       HTTP/1.1 without TLS. Its `KeepAlive: 30s` sets both keep-alive times up to Go 1.22. Since 1.23 it sets only the
@@ -66,6 +69,8 @@ class Tcp(Settings):
     - HAProxy: `http-reuse safe`, `pool-purge-delay 5s`, `timeout connect` unset.
     - nginx: `proxy_connect_timeout 60s`, no `keepalive` to upstreams. It asks the server to close each connection, so
       its own ports are taken not to enter TIME_WAIT, which lasts 60 s on Linux (`TCP_TIMEWAIT_LEN`).
+    - redis-py: `_defaults.py` has the connect timeout and the keep-alive times. Connections stay open for ever.
+    - SQLAlchemy: `QueuePool` keeps five connections for ever, and psycopg 3.3 gives a dial 130 s.
 
     The ping timeout is 15 s in Go's HTTP/2 client (x/net 0.20) and 20 s in gRPC's, which also uses it as the socket's
     `TCP_USER_TIMEOUT` (`newHTTP2Client`).
@@ -85,7 +90,7 @@ class Tcp(Settings):
             "keep_alive_s": 30.0,
             "keep_alive_every_s": 15.0,
         },
-        "go-database-sql@1.23": {"max_idle": 2, "idle_timeout_s": 365 * 86400.0, "waits_for_own_dial": True},
+        "go-database-sql@1.23": {"max_idle": 2, "idle_timeout_s": _FOR_EVER_S, "waits_for_own_dial": True},
         "grpc-go@1.60": {
             "streams": None,
             "max_connections": 1,
@@ -99,6 +104,20 @@ class Tcp(Settings):
         },
         "haproxy@2.8": {"idle_timeout_s": 5.0},
         "nginx@1.24": {"max_idle": 0, "idle_timeout_s": 60.0, "connect_timeout_s": 60.0, "time_wait_s": 0.0},
+        "redis-py@8.2": {
+            "idle_timeout_s": _FOR_EVER_S,
+            "connect_timeout_s": 5.0,
+            "keep_alive_s": 30.0,
+            "keep_alive_every_s": 5.0,
+            "keep_alive_probes": 3,
+            "waits_for_own_dial": True,
+        },
+        "sqlalchemy@2.1": {
+            "max_idle": 5,
+            "idle_timeout_s": _FOR_EVER_S,
+            "connect_timeout_s": 130.0,
+            "waits_for_own_dial": True,
+        },
     }
 
     streams: int | None = setting("integer", "concurrent requests per connection", 1, at_least=1, words=NEVER)
@@ -126,7 +145,9 @@ class Tcp(Settings):
     rto_initial_s: float = setting("duration", "the initial retransmission timeout of a handshake", 1.0, above=0)
     rto_max_s: float = setting("duration", "the maximum retransmission timeout", 120.0, above=0)
     retries: int = setting("integer", "the maximum retransmissions of a segment", 15, at_least=0)
-    dial_retries: int = setting("integer", "the maximum retransmissions of a handshake", 6, at_least=0)
+    dial_retries: int = setting(
+        "integer", "a dial lasts as long as this many retransmissions with doubling timeouts would", 6, at_least=0
+    )
     keep_alive_s: float | None = setting(
         "duration", "idle time before the first keep-alive probe", None, above=0, words=NEVER, example="15s"
     )
@@ -223,11 +244,34 @@ class Tcp(Settings):
     max_reconnect_backoff_s: float = setting(
         "duration", "the longest wait between dials, before jitter", 120.0, at_least=0.001, also=("max delay",)
     )
+    syn_linear_timeouts: int = setting(
+        "integer",
+        "retransmissions of a SYN after which the timeout does not double; 0 before Linux 6.5",
+        4,
+        at_least=0,
+        at_most=127,
+        also=("tcp syn linear timeouts",),
+    )
+    tail_loss_probe: bool = setting("flag", "the first retransmission of data does not double the timeout", True)
 
     @property
     def _dials_per_request(self) -> bool:
         """Whether a request that dials waits for that very connection."""
         return self.streams == 1 and (self.max_idle == 0 or (self.waits_for_own_dial and not self.min_connections))
+
+    @property
+    def _syn_retransmissions(self) -> int:
+        """How often a SYN is repeated. Linux adds the linear timeouts to `dial_retries`, but also ends a dial at the
+        time that it would end without them (`tcp_write_timeout`)."""
+        retries, linear = min(self.dial_retries, _MAX_DOUBLINGS), self.syn_linear_timeouts
+
+        def timeout_s(doublings: int) -> float:
+            return min(self.rto_initial_s * 2.0 ** max(doublings, 0), self.rto_max_s)
+
+        limit_s = math.fsum(timeout_s(count) for count in range(retries + 1))
+        timeouts_s = [timeout_s(count - linear) for count in range(retries + linear + 1)]
+        repeated = sum(math.fsum(timeouts_s[: count + 1]) < limit_s for count in range(retries + linear))
+        return repeated + self.dial_retries - retries
 
     @property
     def unacknowledged_s(self) -> float | None:

@@ -76,3 +76,5 @@ class Network:
     """The time after a link has failed or recovered until the routes change."""
     sites: dict[str, Site] = field(default_factory=dict)
     """All vertices of a graph, or the zones and racks that have a location. They do not affect a run."""
+    subnet: str | None = None
+    """The hosts that share a subnet, and so find a dead neighbour by ARP: those of each `zone`, or `all`."""

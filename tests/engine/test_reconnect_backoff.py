@@ -71,9 +71,9 @@ def test_the_client_redials_without_any_call() -> None:
 
 
 def test_a_dial_to_a_dead_host_may_take_as_long_as_the_next_wait() -> None:
-    """The first dial lasts 10 s, and so does the wait. The second is retransmitted after 1 and 3 s, and succeeds."""
+    """The first dial lasts 10 s, and so does the wait. The second is retransmitted after 1, 2 and 3 s, and succeeds."""
     policy = "transport: {grpc-go: {reconnect_backoff: 10s, connect_timeout: 500ms}}"
-    run = run_of(policy, "io: 1ms", "40s", more="failures: {x: {crash: api-host-1, at: 0s, for: 22s}}")
+    run = run_of(policy, "io: 1ms", "40s", more="failures: {x: {crash: api-host-1, at: 0s, for: 22.5s}}")
     assert failed(run) / 10 == pytest.approx(23.0, abs=0.15)
 
 
@@ -85,7 +85,7 @@ def test_every_balancer_skips_a_server_in_backoff(balance: str) -> None:
 
 def test_round_robin_takes_a_server_back_once_it_is_connected() -> None:
     run = after_crashes(f"{SLOW}, balance: round_robin", ("api-1", 1, 1), servers=2, duration="20s")
-    assert failed(run) == 1 and served(run) == pytest.approx([50, 150], abs=2)
+    assert failed(run) == 0 and served(run) == pytest.approx([50, 150], abs=2)
 
 
 def test_pick_first_tries_all_addresses_again_when_it_loses_its_server() -> None:

@@ -15,11 +15,12 @@ from sim.core.names import CallerName, Endpoint
 from sim.engine._tables.columns import Columns
 from sim.engine._tables.devices import check_table_capacity
 from sim.engine._tables.network import LinkTables
+from sim.engine._tables.subnets import add_subnets
 from sim.kernel._links.entry import LINKS_UNIT, handle_link_operation
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import set_array
 from sim.kernel.state.metric_tables import SIGNAL
-from sim.kernel.state.tables import NODES
+from sim.kernel.state.tables import NODES, annex
 from sim.kernel.transport.entry import TRANSPORT_UNIT, handle_transport_operation
 from sim.model import CallPolicy, ClientGroup, Model, Service
 from sim.model.cache_protection import CacheProtection
@@ -228,6 +229,7 @@ class KernelTables:
         """Send all later messages over simulated network links, instead of only delaying them by a latency. Return the
         link tables."""
         wires = LinkTables(self.state, self.model, self.sites, self.distributions)
+        add_subnets(annex(self.state)["neighbour"], self.model, self.replication, self.location_rows)
         self.update_distributions()
         self.state.instances += len(wires.stations)
         self.state.transport_unit = TRANSPORT_UNIT.address(handle_transport_operation)

@@ -32,7 +32,14 @@ from sim.kernel.rpc.call_completion import (  # noqa: F401 (re-exported)
     send_cancellation,
     start_thinking,
 )
-from sim.kernel.rpc.channels import _ZERO, notify_response, notify_view_change, pick_server, reset_channel  # noqa: F401 (re-exported)
+from sim.kernel.rpc.channels import (  # noqa: F401 (re-exported)
+    _ZERO,
+    _pick_ready_server,
+    notify_response,
+    notify_view_change,
+    pick_server,
+    reset_channel,
+)
 from sim.kernel.rpc.client_queues import (
     cold_start_wait,
     count_attempt_sent,
@@ -174,6 +181,8 @@ def choose_server(S, call_row, attempt_key):
         pinned = call_by_address(S.clients_unit, address_of(S), call_row, _ZERO, 0, 0.0, _client_tables.FIND_SERVER)
         if pinned != _client_tables.UNPINNED:
             return pinned
+    if S.channel[call.channel].connects_ahead:
+        return _pick_ready_server(S, call_row, attempt_key)
     endpoint = NONE
     if S.edge[call.edge].by_connection:
         endpoint = call_by_address(S.transport_unit, address_of(S), call_row, _ZERO, NONE, 0.0, codes.FIND_CONNECTED)

@@ -10,8 +10,9 @@ from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import i8, kernel, u8, void
 from sim.core.compiled.keys import BALANCE, CANDIDATES
 from sim.kernel.rpc import filters
-from sim.kernel.state.codes import _CANCEL_BACKOFFS, NONE
+from sim.kernel.state.codes import _CANCEL_BACKOFFS, _CONNECT_AHEAD, NONE
 from sim.kernel.state.hooks import call_compiled_unit
+from sim.kernel.state.rows import crash_count
 from sim.kernel.state.tables import STATE
 
 _ZERO = np.uint64(0)
@@ -63,6 +64,24 @@ def _ready_candidates(S, call_row, seed):
     return filters.filter_candidates(S, call_row, channel.listing, seed) if has_filters else channel.listing
 
 
+@kernel(i8, STATE, i8, i8)
+def _connected_candidates(S, call_row, listing_row):
+    """Return the list of a call's candidates without those that are still connecting, or all if none is left."""
+    channel, deaths = S.channel[S.call[call_row].channel], crash_count(S, S.call[call_row].client)
+    start, count, kept = S.listing[listing_row].start, S.listing[listing_row].count, 0
+    for index in range(start, start + count):
+        pool = S.pool[channel.pools + S.member[index]]
+        if not 0 < pool.dialling == pool.open or pool.failed_dials > 0 or pool.client_deaths != deaths:
+            S.member[filters.SCRATCH_START + kept] = S.member[index]
+            kept += 1
+    channel.is_connecting = kept < count
+    if not 0 < kept < count:
+        return listing_row
+    ready = S.listing[filters.SCRATCH]
+    ready.start, ready.count, ready.mark, ready.identity = filters.SCRATCH_START, kept, _ZERO, _ZERO
+    return filters.SCRATCH
+
+
 @kernel(i8, STATE, i8, u8, inline=True)
 def pick_server(S, call_row, attempt_key):
     """Return the server that the caller's balancer picks, as an ordinal in its service, or -1 if there is none."""
@@ -73,6 +92,8 @@ def pick_server(S, call_row, attempt_key):
         left = _ready_candidates(S, call_row, derive(attempt_key, CANDIDATES))
     elif S.edge[call.edge].hooks & filters.HIDES:
         left = filters.filter_candidates(S, call_row, whole, derive(attempt_key, CANDIDATES))
+    if channel.is_connecting:
+        left = _connected_candidates(S, call_row, left)
     known = S.listing[left]
     if channel.client == 0 and known.count > 0:
         reset_channel(S, call.channel)
@@ -101,6 +122,19 @@ def pick_server(S, call_row, attempt_key):
         S.unchecked = 0
         return NONE
     return picked
+
+
+@kernel(i8, STATE, i8, u8)
+def _pick_ready_server(S, call_row, attempt_key):
+    """Return the server that a gRPC client picks: one with an open connection, if there is any."""
+    endpoint = pick_server(S, call_row, attempt_key)
+    for _ in range(S.listing[S.channel[S.call[call_row].channel].listing].count):  # each turn rules a server out
+        if endpoint == NONE:
+            break
+        if not call_by_address(S.transport_unit, address_of(S), call_row, attempt_key, endpoint, 0.0, _CONNECT_AHEAD):
+            break
+        endpoint = pick_server(S, call_row, attempt_key)
+    return endpoint
 
 
 @kernel(void, STATE, i8, i8, inline=True)

@@ -15,7 +15,7 @@ USUAL_IN_STATE = _values(
 )
 USUAL_IN_TABLES = {
     "call": _values("copies retrying waits_at path", "ticket pinned"),
-    "channel": _values("failed_pools"),
+    "channel": _values("failed_pools connects_ahead is_connecting"),
     "edge": _values("by_connection in_transaction", "cache client_queue mirror") | {"route": BY_NETWORK},
     "instance": _values("scheduled cold_requests slowest ranked down closed weighed", "limit"),
     "node": _values("down"),

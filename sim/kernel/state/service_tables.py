@@ -165,6 +165,8 @@ CHANNEL = row(
     ("ready_pool", "i4"),  # with `uses_one_server`: the pool that connected last, until a dial of it fails; -1
     ("skips_failed", "i1"),  # 1: its balancer does not see the servers of failed pools
     ("uses_one_server", "i1"),  # 1: pick_first
+    ("connects_ahead", "i1"),  # 1: it dials in the background, and prefers servers that are connected (gRPC)
+    ("is_connecting", "i1"),  # 1: such a dial may be pending
     ("is_weighted", "i1"),  # 1: its balancer has configured weights
     ("used_at", "f8"),  # s, when an attempt last asked for a connection
 )

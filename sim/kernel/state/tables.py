@@ -71,6 +71,7 @@ from sim.kernel.state.transport_tables import (
     IMPAIRMENT,
     LINK,
     LISTENER,
+    NEIGHBOUR,
     PACKET,
     POOL,
     RESOLVER,
@@ -322,6 +323,7 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "effect_totals": (EFFECT_TOTALS, MAX_EFFECTS),
     "edge_effects": ("i8", 1 << 16),  # bit mask of the effects that a request along each edge can have
     "resolver": (RESOLVER, 1 << 18),
+    "neighbour": (NEIGHBOUR, NODES + SOURCES),  # by location
     "waiter": (WAITER, 1 << 20),
     "tried_server": (_TRIED_SERVER, 1 << 21),
     "flow": (FLOW, TABLES["edge"][1]),

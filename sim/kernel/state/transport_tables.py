@@ -42,6 +42,8 @@ TRANSPORT = row(
     ("resend_most", "f8"),  # s
     ("tries", "i4"),  # retransmissions of a segment before the connection is given up
     ("dials", "i4"),  # of a handshake
+    ("linear_dials", "i4"),  # those of them after which the timeout does not double
+    ("probes_tail", "i4"),  # 1: the first retransmission is a tail loss probe
     ("probes", "i4"),  # keep-alive probes without an answer before a connection is given up; 0: none are sent
     ("probe_after", "f8"),  # s of silence
     ("probe_every", "f8"),  # s
@@ -125,6 +127,13 @@ POOL = row(
     ("stalled_until", "f8"),  # s
     ("dials", "i8"),  # so far
     ("filled", "f8"),  # s, before which no connections are opened in advance again
+    ("resolving_until", "f8"),  # s, when the current round of ARP requests for its server's dead host fails
+)
+
+NEIGHBOUR = row(  # a node or a client group, as ARP sees it
+    ("subnet", "i4"),  # 0: none
+    ("reachable_s", "f8"),  # how long it trusts the address of a neighbour that has fallen silent
+    ("down_since", "f8"),  # s, when the node last crashed
 )
 
 FLOW = row(
@@ -141,6 +150,9 @@ FLOW = row(
     ("smooth", "f8"),  # s, smoothed round trip; 0: not measured yet
     ("deviation", "f8"),  # s
     ("resend", "f8"),  # s, RTO
+    ("arrived", "f8"),  # s, when its last packet reached the receiver
+    ("ack_delay", "f8"),  # s that the receiver holds an acknowledgement back, to send it with its reply
+    ("has_probed", "i4"),  # 1: it has sent a tail loss probe since the last acknowledgement
     ("first", "i4"),  # packets sent and not delivered, in order
     ("last", "i4"),
     ("backlog_head", "i4"),  # messages (packet rows) not sent yet
@@ -183,7 +195,7 @@ CONNECTION = row(
     ("dismissed", "f8"),  # s, when it is too old for its server; inf
     ("pinged", "f8"),  # s, when the unanswered ping was sent; inf
     ("read", "f8"),  # s, when the client's process last got something from the server's
-    ("alarm", "f8"),  # s, next check of these times; inf
+    ("alarm", "f8"),  # s, next check of these times, or of ARP while it is being opened; inf
     ("key", "u8"),
     ("idle_since", "f8"),  # s
     ("heard", "f8"),  # s, when the client last got something from the server

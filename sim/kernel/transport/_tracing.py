@@ -164,15 +164,15 @@ def trace_dial_continues(S, c):
 
 @kernel(void, STATE, i8, i8, f8)
 def trace_stalled_dial(S, p, kind, until_s):
-    """Record that a handshake waits for its retransmission. Attempts that share the connections of a pool all wait for
-    it, since the pool dials no other one in its place."""
+    """Record that a handshake waits for its retransmission. If a pool dials no other connection in its place, because
+    it multiplexes or is at its limit, all its attempts wait for it."""
     c, S.packet[p].wait = S.packet[p].connection, kind
     connection = annex(S).connection[c]
     if connection.state != codes.OPENING:
         return
     trace_dial(S, c, kind)
-    if not S.transport[connection.transport].own_dial:
-        pool = S.pool[connection.pool]
+    pool, rules = S.pool[connection.pool], S.transport[connection.transport]
+    if not rules.own_dial and (rules.streams > 1 or 0 <= rules.most_open <= pool.open):
         row = NONE if wait_of_pool(S, connection.pool) == kind else pool.waiting_head
         pool.stalled_by, pool.stalled_until = kind, max(pool.stalled_until, until_s)
         while row != NONE:

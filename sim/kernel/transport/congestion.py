@@ -8,6 +8,10 @@ from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.state.tables import STATE, annex
 
 MIN_WINDOW = 2.0
+_TIMER_SLACK_S = 0.008
+"""Linux rounds the round trip up to a tick of its timers, and fires one tick late. A tick is 4 ms at HZ=250."""
+_DELAYED_ACK_S = 0.04
+"""How long Linux holds an acknowledgement back in the hope of a reply (`TCP_DELACK_MIN`)."""
 
 
 @kernel(void, STATE, i8, i8, f8)
@@ -24,19 +28,31 @@ def update_rtt(S, c, direction, round_trip):
         flow.deviation += (abs(flow.smooth - round_trip) - flow.deviation) / 4.0
         flow.smooth += (round_trip - flow.smooth) / 8.0
     spare = max(4.0 * flow.deviation, rules.resend_least)
-    flow.resend = min(flow.smooth + spare, rules.resend_most)
+    flow.resend = min(flow.smooth + spare + _TIMER_SLACK_S, rules.resend_most)
+
+
+@kernel(void, STATE, i8, i8)
+def _learn_ack_delay(S, c, direction):
+    """Note that the receiver of a direction replies now. A quick reply carries the acknowledgement, so its time counts
+    in the round trips that the sender measures. HTTP/2 answers at once with frames of its own."""
+    connection = annex(S).connection[c]
+    flow = connection.flow[direction]
+    waited_s = S.now - flow.arrived
+    flow.ack_delay = waited_s if waited_s < _DELAYED_ACK_S and S.transport[connection.transport].streams == 1 else 0.0
 
 
 @kernel(void, STATE, i8, i8, f8)
 def grow_window(S, c, direction, bytes_):
-    """Grow the congestion window after an acknowledgement, but only if the sender is limited by it."""
+    """Grow the congestion window after an acknowledgement, but only if the sender is limited by it. As in Linux, a
+    segment counts in full however few bytes it has."""
     connection = annex(S).connection[c]
     flow, segment = connection.flow[direction], S.transport[connection.transport].segment
-    acknowledged = bytes_ / segment
+    acknowledged = max(bytes_ / segment, 1.0)
+    is_full = flow.flight + segment > np.floor(flow.window) * segment
     if flow.window < flow.threshold:
-        if 2.0 * flow.flight >= flow.window * segment:
+        if is_full or 2.0 * flow.flight >= flow.window * segment:
             flow.window = min(flow.window + acknowledged, max(flow.threshold, flow.window))
-    elif flow.flight + segment > np.floor(flow.window) * segment:
+    elif is_full:
         flow.window += acknowledged / flow.window
 
 

@@ -9,6 +9,7 @@ from sim.kernel.metrics import _meters
 from sim.kernel.rpc._read_timeouts import reset_progress
 from sim.kernel.state import _path_codes, codes
 from sim.kernel.state.codes import NONE
+from sim.kernel.state.events import schedule
 from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.rows import schedule_disconnect
 from sim.kernel.state.tables import STATE, annex
@@ -144,25 +145,32 @@ def abort_connection(S, c):
 
 @kernel(void, STATE, i8, i8)
 def time_out_packet(S, p, direction):
-    """Handle the retransmission timeout of a packet: resend it, or abort its connection."""
+    """Handle the retransmission timeout of a packet: resend it, or abort its connection.
+
+    A direction has one timer, that of its oldest missing packet. Later ones follow once that is acknowledged. The first
+    retransmission is a tail loss probe (RFC 8985, section 7), which halves the window and leaves the timeout as it is.
+    """
     packet = S.packet[p]
     c = packet.connection
     connection = annex(S).connection[c]
-    rules = S.transport[connection.transport]
+    flow, rules = connection.flow[direction], S.transport[connection.transport]
     if connection.state == codes.CLOSING or packets.has_sender_crashed(S, p):
         abandon_packet(S, p)
     elif S.now >= packets.user_timeout_at(S, p):
         connection.cause = codes.GIVEN_UP
         abort_connection(S, c)
         abandon_packet(S, p)
-    elif packet.tries >= rules.tries and packets.user_timeout_at(S, p) == np.inf:
+    elif not packet.here and flow.first != p:
+        schedule(S, S.now + flow.resend, codes.DATA, codes.RESEND, p, packet.generation)
+    elif packet.tries >= rules.tries + rules.probes_tail and packets.user_timeout_at(S, p) == np.inf:
         abort_connection(S, c)
         abandon_packet(S, p)
     else:
-        flow = connection.flow[direction]
-        if packet.sent >= flow.cut:
+        is_probe = rules.probes_tail and not flow.has_probed and packet.tries == 0
+        if packet.sent >= flow.cut and not is_probe:
             flow.resend = min(2.0 * flow.resend, rules.resend_most)
-        shrink_window(S, p, direction, 1.0)
+        flow.has_probed = 1
+        shrink_window(S, p, direction, 0.0 if is_probe else 1.0)
         if packet.here:
             packet.tries += 1
             packets.send_packet(S, p)

@@ -1,9 +1,9 @@
 """Connection pools: acquiring, reusing and releasing connections.
 
-A client keeps one pool per server. A request takes a connection with a free stream, or waits. New connections are
-dialled when those being opened are too few for the waiting requests, which are served in FIFO order (as in Go's
-net/http). A connection with one stream carries one request at a time (HTTP/1.1); with more it multiplexes (HTTP/2,
-gRPC). In Go's database/sql, a request that dials waits for that very connection (`DB.conn`).
+A client keeps one pool per server. A request takes a connection with a free stream, or waits in FIFO order. A
+connection with one stream carries one request at a time (HTTP/1.1), and each request that has to wait dials, whatever
+other dials are pending (Go 1.26, `Transport.getConn`). With more streams it multiplexes (HTTP/2, gRPC), and requests
+share a pending dial. In Go's database/sql, a request that dials waits for that very connection (`DB.conn`).
 
 Without idle connections, each request dials and closes its own, however many are waiting (nginx without `keepalive`;
 net/http with `DisableKeepAlives`). With per-connection balancing, all servers share one address: the connection limit
@@ -145,9 +145,8 @@ def connected_server(S, call_row):
         c = find_available_connection(S, channel.pools)
         if c != NONE:
             return annex(S).connection[c].server - first
-        has_to_wait = pool.dialling * streams > pool.waiting or not may_dial_connection(
-            S, channel.pools, channel.transport
-        )
+        shares_dial = streams > 1 and pool.dialling * streams > pool.waiting
+        has_to_wait = shares_dial or not may_dial_connection(S, channel.pools, channel.transport)
         return pool.server - first if has_to_wait or pool.failed_dials else NONE
     for endpoint in range(S.service[channel.service].instance_count):
         pool = S.pool[channel.pools + endpoint]
@@ -156,7 +155,7 @@ def connected_server(S, call_row):
         c = find_available_connection(S, channel.pools + endpoint)
         if c != NONE and annex(S).connection[c].idle_since > used:
             chosen, used = endpoint, annex(S).connection[c].idle_since
-        elif chosen == NONE and pool.dialling * streams > pool.waiting:
+        elif chosen == NONE and streams > 1 and pool.dialling * streams > pool.waiting:
             chosen = endpoint
     return chosen
 
@@ -166,7 +165,7 @@ def _fail_during_backoff(S, pool_row, row):
     """Fail an attempt without dialling. The back-off counts as the cause only if the server is up and reachable."""
     server, last_cause = S.task[row].instance, S.pool[pool_row].dial_cause
     cause = NONE
-    if last_cause in (codes.TOO_MANY, codes.NO_PORT):
+    if last_cause in (codes.TOO_MANY, codes.NO_PORT, codes._NO_ROUTE):
         cause = last_cause
     elif is_instance_up(S, server) and is_reachable(S, client_location(S, row), S.instance[server].node):
         cause = codes._BACKING_OFF
@@ -177,9 +176,9 @@ def _fail_during_backoff(S, pool_row, row):
 
 
 @kernel(void, STATE, i8, i8)
-def acquire_connection(S, pool_row, row):
-    """Get a connection for an attempt, or queue the attempt and dial. A restarted client begins with an empty pool."""
-    pool, deaths = S.pool[pool_row], crash_count(S, S.task[row].client_instance)
+def _empty_after_restart(S, pool_row, client):
+    """Let a client that has restarted since it last used a pool begin with an empty one."""
+    pool, deaths = S.pool[pool_row], crash_count(S, client)
     if pool.client_deaths != deaths:
         cancel_backoff(S, pool_row)
         while pool.first != NONE:
@@ -188,6 +187,13 @@ def acquire_connection(S, pool_row, row):
         pool.open = 0
         pool.dialling = 0
         pool.filled = 0.0
+
+
+@kernel(void, STATE, i8, i8)
+def acquire_connection(S, pool_row, row):
+    """Get a connection for an attempt, or queue the attempt and dial."""
+    pool = S.pool[pool_row]
+    _empty_after_restart(S, pool_row, S.task[row].client_instance)
     S.channel[pool.channel].used_at = S.now
     if pool.failed_dials:
         _fail_during_backoff(S, pool_row, row)
@@ -198,7 +204,8 @@ def acquire_connection(S, pool_row, row):
         use_connection(S, c, row)
     else:
         wait_for_connection(S, pool_row, row)
-        if pool.shared and pool.dialling * rules.streams < pool.waiting and may_dial_connection(S, pool_row, transport):
+        needs_dial = rules.streams == 1 or pool.dialling * rules.streams < pool.waiting
+        if needs_dial and may_dial_connection(S, pool_row, transport):
             dial_connection(
                 S, pool_row, next_attempt_to_dial_for(S, pool_row, transport), S.task[row].instance, S.task[row].fresh
             )

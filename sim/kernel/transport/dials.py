@@ -54,7 +54,7 @@ def fail_waiting_attempt(S, pool_row, row, outcome, cause):
     count_failure_cause(S, row, cause)
     remove_from_connection_queue(S, pool_row, row)
     task = S.task[row]
-    if outcome == codes.REFUSED and cause != codes.NO_PORT:  # its server has answered, as it does without connections
+    if outcome == codes.REFUSED and cause != codes.NO_PORT and cause != codes._NO_ROUTE:  # its server has answered
         S.edge[task.edge].unsent -= 1
     task.state = codes.REPLYING
     task.result = outcome
@@ -93,8 +93,9 @@ def _allocate_connection(S, pool_row, transport):
         flow.threshold = NEVER
         flow.flight = 0.0
         flow.cut = -1.0
-        flow.torn = 0
-        flow.smooth = flow.queued_s = flow.latency_s = 0.0
+        flow.torn = flow.has_probed = 0
+        flow.arrived = -NEVER
+        flow.smooth = flow.queued_s = flow.latency_s = flow.ack_delay = 0.0
         flow.resend = rules.resend_first
         flow.first = NONE
         flow.last = NONE

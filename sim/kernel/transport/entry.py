@@ -25,7 +25,9 @@ from sim.kernel.state.rows import crash_count, schedule_disconnect
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import (
     _backoff,
+    _neighbours,
     _progress,
+    _ready_servers,
     _routes,
     _tracing,
     connection_state,
@@ -226,8 +228,10 @@ def handle_retransmission_timer(S, p):
 
 @kernel(void, STATE, i8)
 def fire_connection_timer(S, c):
-    """Handle a connection's back-off, connect timeout or lifetime timer, unless the timer has been rescheduled."""
-    if annex(S).connection[c].state == codes.OPENING:
+    """Handle a connection's timer for ARP, connecting, back-off or its lifetime, unless that has been rescheduled."""
+    if annex(S).connection[c].state == codes.OPENING and S.now == annex(S).connection[c].alarm:
+        _neighbours.end_resolution(S, c)
+    elif annex(S).connection[c].state == codes.OPENING:
         _backoff.fail_dial(S, c, codes.CONNECT_TIMEOUT)
     elif annex(S).connection[c].state == codes._PLANNED:
         _backoff.redial(S, c)
@@ -284,7 +288,8 @@ def handle_transport_operation(address, row, key, value, unused, operation):
     """Handle a kernel operation or event of the transport model.
 
     For an event, `row` is a packet or connection and `value` its generation. For an operation, `row` is a task and
-    `value` an outcome. For STOPPING and DIED, `row` is an instance; for _CANCEL_BACKOFFS, a channel.
+    `value` an outcome. For STOPPING and DIED, `row` is an instance; for _CANCEL_BACKOFFS, a channel; for
+    _CONNECT_AHEAD, a call.
     """
     S = state_at(address)
     if operation == codes.HOP:
@@ -325,6 +330,8 @@ def handle_transport_operation(address, row, key, value, unused, operation):
         disconnect_attempt(S, row)
     elif operation == codes.FIND_CONNECTED:
         return connections.connected_server(S, row)
+    elif operation == codes._CONNECT_AHEAD:
+        return _ready_servers.connect_ahead(S, row, value, key)
     elif operation == codes.STOPPING:
         lifetimes.drain_connections(S, row)
     elif operation == codes.DIED:

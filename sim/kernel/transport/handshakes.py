@@ -17,7 +17,7 @@ from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.rows import crash_count, is_instance_up
 from sim.kernel.state.tables import STATE, annex
-from sim.kernel.transport import _tracing, lifetimes, listeners, packets
+from sim.kernel.transport import _neighbours, _tracing, lifetimes, listeners, packets
 from sim.kernel.transport._backoff import fail_dial, mark_ready
 from sim.kernel.transport._setup_work import end_setup_work, start_setup_work
 from sim.kernel.transport.congestion import update_rtt
@@ -94,7 +94,7 @@ def finish_handshake(S, c):
     if is_orphaned_connection(S, c):
         abort_dial(S, c)
         return
-    connection.state = codes.OPEN
+    connection.state, connection.alarm = codes.OPEN, np.inf
     connection.flow[OUT].busy = S.now
     connection.flow[BACK].busy = S.now
     connection.heard = S.now
@@ -138,6 +138,8 @@ def receive_handshake(S, p):
     c = packet.connection
     connection = annex(S).connection[c]
     if packets.is_host_down(S, packet.receiver):
+        if packet.kind == codes.SYN and connection.state == codes.OPENING and connection.rounds == 0:
+            _neighbours.await_resolution(S, c)
         packets.lose_packet(S, p)
     elif connection.state == codes.CLOSING:
         packets.free_packet(S, p)
@@ -147,9 +149,11 @@ def receive_handshake(S, p):
         fail_dial(S, c, codes.REFUSED)
         packets.free_packet(S, p)
     else:
-        if packet.tries == 0 and packet.known == 0 and connection.rounds == 0:
-            update_rtt(S, c, OUT, S.now - connection.flow[OUT].busy)
-            update_rtt(S, c, BACK, S.now - connection.flow[OUT].busy)
+        if connection.rounds == 0:
+            has_waited = packet.tries > 0 or packet.known > 0  # then timestamps measure the try that has passed
+            round_trip_s = 2.0 * (S.now - packet.sent) if has_waited else S.now - connection.flow[OUT].busy
+            update_rtt(S, c, OUT, round_trip_s)
+            update_rtt(S, c, BACK, round_trip_s)
         connection.rounds += 1
         work, caller = S.transport[connection.transport].connect_cpu, connection.caller
         if connection.rounds < S.transport[connection.transport].rounds:
@@ -168,7 +172,7 @@ def resend_handshake(S, p):
     """Handle the timer of a handshake or DNS packet: continue, retransmit, or fail the dial."""
     packet = S.packet[p]
     c = packet.connection
-    connection = annex(S).connection[c]
+    connection, rules = annex(S).connection[c], S.transport[packet.transport]
     if packet.wait == _path_codes.FULL_ACCEPT_QUEUE:
         _meters.change_level(S, S.listener[connection.server].meter, _meters.WAITING, -1)
     if connection.state == codes.CLOSING:
@@ -195,7 +199,7 @@ def resend_handshake(S, p):
             connection.cause = codes.NO_ADDRESS
             fail_dial(S, c, codes.UNAVAILABLE)
             packets.free_packet(S, p)
-    elif packet.tries >= S.transport[packet.transport].dials:
+    elif packet.tries >= (rules.tries + rules.probes_tail if connection.rounds else rules.dials):
         fail_dial(S, c, codes.CONNECT_TIMEOUT)
         packets.free_packet(S, p)
     else:

@@ -31,6 +31,7 @@ from sim.kernel.transport._routes import AT_ONCE, NO_ROUTE
 SENDS, RECEIVES = 1, 2
 HOP_SALT, LOSS_SALT, JITTER_SALT, FAULT_SALT = (np.uint64(n << 48) for n in (1, 2, 3, 4))
 _TRY_SHIFT = np.uint64(16)
+_MAX_DOUBLINGS = 30
 
 
 @kernel(i8, STATE, i8, i8, i8, i8, u8, i8)
@@ -214,18 +215,27 @@ def apply_impairments(S, p, key):
     return more
 
 
+@kernel(f8, f8, i8, f8, inline=True)
+def doubled_timeout(timeout_s, doublings, longest_s):
+    return min(timeout_s * 2.0 ** min(max(doublings, 0), _MAX_DOUBLINGS), longest_s)
+
+
 @kernel(f8, STATE, i8)
 def retransmission_timeout(S, p):
-    """Return the seconds after which a lost packet is retransmitted (RFC 6298)."""
-    packet = S.packet[p]
-    rules, doubled = S.transport[packet.transport], 2.0 ** min(packet.tries, 30)
-    if packet.kind == codes.SYN or packet.kind == codes.SYN_ACK:
-        return min(rules.resend_first * doubled, rules.resend_most)
-    if codes.GOAWAY <= packet.kind <= codes.PONG:
-        return min(annex(S).connection[packet.connection].flow[0].resend * doubled, rules.resend_most)
-    if rules.kind == codes.TCP:
-        return annex(S).connection[packet.connection].flow[0 if packet.kind == codes.REQUEST else 1].resend
-    return min(rules.resend_least * doubled, rules.resend_most)
+    """Return the seconds after which a lost packet is retransmitted (RFC 6298; Linux, `tcp_retransmit_timer`).
+
+    The later rounds of a handshake are those of TLS. They are data to TCP, as pings and GOAWAY are.
+    """
+    packet, rules = S.packet[p], S.transport[S.packet[p].transport]
+    if rules.kind != codes.TCP:
+        return doubled_timeout(rules.resend_least, packet.tries, rules.resend_most)
+    connection = annex(S).connection[packet.connection]
+    is_handshake = packet.kind == codes.SYN or packet.kind == codes.SYN_ACK
+    if is_handshake and connection.rounds == 0:
+        return doubled_timeout(rules.resend_first, packet.tries - rules.linear_dials, rules.resend_most)
+    if is_handshake or codes.GOAWAY <= packet.kind <= codes.PONG:
+        return doubled_timeout(connection.flow[0].resend, packet.tries - rules.probes_tail, rules.resend_most)
+    return connection.flow[0 if packet.kind == codes.REQUEST else 1].resend
 
 
 @kernel(f8, STATE, i8)

@@ -1,9 +1,9 @@
 """TCP data transfer in each direction of a connection: windows, ordering, acknowledgements and retransmission.
 
 A message is split into packets as the window allows, and each acknowledgement releases more. A long message therefore
-sends one window per round trip, with slow start and additive increase (RFC 5681). Fast retransmit, after three later
-segments, halves the window; a timeout reduces it to one segment (RFC 6298). Data is delivered in order, so a lost
-segment blocks later ones.
+sends one window per round trip, with slow start and additive increase (RFC 5681). Any segment that was sent later and
+arrives reveals a loss (RACK, RFC 8985). The fast retransmit halves the window; a timeout reduces it to one segment
+(RFC 6298). Data is delivered in order, so a lost segment blocks later ones.
 
 The model assumes perfect selective acknowledgements, that later acknowledgements cover lost ones, and no spurious
 timeouts.
@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.core.compiled.draws import derive
+from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.core.compiled.keys import NETWORK_BACK, NETWORK_OUT
 from sim.kernel.rpc.responses import drop_response
@@ -22,16 +22,16 @@ from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule
 from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE, annex
-from sim.kernel.transport import _routes, _tracing, packets
+from sim.kernel.transport import _routes, _tracing, congestion, packets
 from sim.kernel.transport.congestion import MIN_WINDOW, grow_window, shrink_window, update_rtt  # noqa: F401 (re-exported)
 
 OUT, BACK = 0, 1
-DUPLICATE_ACKS = 3
-"""Number of later segments that trigger a fast retransmit (RFC 5681, three duplicate acknowledgements)."""
+DUPLICATE_ACKS = 1
+"""Number of later segments that trigger a fast retransmit."""
 MAX_SEGMENTS = 8.0
 """Maximum segments per packet. As with segmentation offload, a window is sent in bursts with acknowledgements in
 between."""
-RESET_SALT = np.uint64(0x525354)
+RESET_SALT, _TAIL_SALT = np.uint64(0x525354), np.uint64(0x5441494C)
 append_sent, take_sent = fifo_list("first", "last", "next")
 append_message, take_message = fifo_list("backlog_head", "backlog_tail", "next")
 
@@ -198,6 +198,7 @@ def send_message(S, c, row, kind):
     flow = connection.flow[direction]
     if direction == BACK:
         connection.asked = 0
+    congestion._learn_ack_delay(S, c, BACK - direction)
     if flow.flight <= 0.0 and S.now - flow.busy > flow.resend:
         flow.window = min(flow.window, S.transport[connection.transport].initial)
     append_message(flow, S.packet, p)
@@ -234,31 +235,45 @@ def deliver_in_order(S, c, direction):
             packets.free_packet(S, p)
 
 
+@kernel(b1, STATE, i8)
+def _has_lost_only_its_tail(S, p):
+    """Draw whether the lost segments of a packet are its last ones. All choices of them are equally likely."""
+    packet, chance = S.packet[p], 1.0
+    for count in range(packet.lost):
+        chance *= (packet.lost - count) / (packet.segments - count)
+    return uniform(derive(packets.hop_random_key(S, p), _TAIL_SALT), 0) < chance
+
+
 @kernel(i8, STATE, i8)
 def count_later_segments(S, p):
-    """Return the number of segments received of a packet and later packets, stopping at DUPLICATE_ACKS."""
+    """Return how many segments reveal the loss in a packet that has arrived in part, stopping at DUPLICATE_ACKS.
+
+    These are its own, those of later packets, and those in the backlog, which its acknowledgement releases.
+    """
     packet = S.packet[p]
-    arrived = packet.segments - packet.lost
+    flow = annex(S).connection[packet.connection].flow[OUT if packet.kind == codes.REQUEST else BACK]
+    arrived = int(flow.backlog_head != NONE or not _has_lost_only_its_tail(S, p))
     later = packet.next
     while later != NONE and arrived < DUPLICATE_ACKS:
-        if S.packet[later].here:
-            arrived += S.packet[later].segments
+        arrived += S.packet[later].here and S.packet[later].sent >= packet.sent
         later = S.packet[later].next
     return arrived
 
 
 @kernel(void, STATE, i8, i8, f8)
 def trigger_fast_retransmit(S, c, p, back):
-    """Trigger a fast retransmit of earlier lost packets, which the arrival of packet `p` reveals."""
-    direction = OUT if S.packet[p].kind == codes.REQUEST else BACK
-    q = annex(S).connection[c].flow[direction].first
-    while q != NONE and q != p:
-        earlier = S.packet[q]
-        if earlier.waits and count_later_segments(S, q) >= DUPLICATE_ACKS:
-            earlier.waits = 0
-            earlier.generation += 1
-            schedule(S, S.now + back, DATA, codes.ACKED, q, earlier.generation)
-        q = earlier.next
+    """Trigger a fast retransmit of the lost packets that were sent before packet `p`, whose arrival reveals them."""
+    packet = S.packet[p]
+    q = annex(S).connection[c].flow[OUT if packet.kind == codes.REQUEST else BACK].first
+    while q != NONE and (q != p or packet.tries > 0):  # a retransmission is also later than the packets behind it
+        other = S.packet[q]
+        if q != p and other.waits and other.sent <= packet.sent:
+            other.waits = 0
+            if other.here:  # only its acknowledgement was lost, and this one echoes the later timestamp
+                other.sent = packet.sent
+            other.generation += 1
+            schedule(S, S.now + back, DATA, codes.ACKED, q, other.generation)
+        q = other.next
 
 
 @kernel(void, STATE, i8)
@@ -306,15 +321,17 @@ def receive_data_packet(S, p):
         annex(S).connection[c].read = S.now
     elif packet.here == 0:
         annex(S).connection[c].asked = 1
+    annex(S).connection[c].flow[OUT if packet.kind == codes.REQUEST else BACK].arrived = S.now
     if packet.lost > 0:
         _tracing.trace_loss(S, p, 0.0)
+    if back >= 0.0:
+        trigger_fast_retransmit(S, c, p, back)
     if packet.lost == 0 and packet.here == 0:
         _tracing.trace_arrival(S, p, OUT if packet.kind == codes.REQUEST else BACK)
         packet.here = 1
         if back < 0.0:
             packets.schedule_retransmission(S, p)
         else:
-            trigger_fast_retransmit(S, c, p, back)
             schedule(S, S.now + back, DATA, codes.ACKED, p, packet.generation)
         deliver_in_order(S, c, OUT if packet.kind == codes.REQUEST else BACK)
     elif back >= 0.0 and (packet.here or count_later_segments(S, p) >= DUPLICATE_ACKS):
@@ -347,8 +364,8 @@ def receive_ack(S, p):
     if packet.here:
         grow_window(S, c, direction, packet.bytes)
         flow.flight -= packet.bytes
-        if packet.tries == 0:
-            update_rtt(S, c, direction, S.now - packet.sent)
+        flow.has_probed = 0
+        update_rtt(S, c, direction, S.now - packet.sent + flow.ack_delay)  # timestamps also measure a retransmission
         packet.known = 1
         if packet.delivered:
             packets.free_packet(S, p)

@@ -123,7 +123,7 @@ class SystemMethods(ABC):
         name: str,
         handler: UserCode | None = None,
         *,
-        profile: Literal['caddy', 'cdn', 'celery', 'envoy', 'go-net-http', 'grpc-go', 'grpc-python', 'gunicorn', 'gunicorn-gthread', 'haproxy', 'nginx', 'object-store', 'sidekiq', 'uvicorn'] | str | None = None,
+        profile: Literal['caddy', 'cdn', 'celery', 'envoy', 'go-net-http', 'grpc-go', 'grpc-python', 'gunicorn', 'gunicorn-gthread', 'haproxy', 'nginx', 'object-store', 'redis-py', 'sidekiq', 'sqlalchemy', 'uvicorn'] | str | None = None,
         nodes: str | Sequence[str] | None = None,
         zone: str | None = None,
         instances: Integer | str | Mapping[Any, Integer | str] | None = None,
@@ -269,6 +269,7 @@ class SystemMethods(ABC):
         locality: Locality | None = None,
         stick: Stick | None = None,
         limit: Limit | None = None,
+        profile: Literal['caddy', 'cdn', 'celery', 'envoy', 'go-net-http', 'grpc-go', 'grpc-python', 'gunicorn', 'gunicorn-gthread', 'haproxy', 'nginx', 'object-store', 'redis-py', 'sidekiq', 'sqlalchemy', 'uvicorn'] | str | None = None,
         balance: Balance | None = None,
         mirror: Literal['none'] | MirrorForm | None = None,
         balance_by: Literal['connection', 'request'] | None = None,
@@ -283,7 +284,6 @@ class SystemMethods(ABC):
         max_response_size: Literal['none'] | Number | str | None = None,
         health: Health | None = None,
         filters: Filters | None = None,
-        profile: Literal['caddy', 'cdn', 'celery', 'envoy', 'go-net-http', 'grpc-go', 'grpc-python', 'gunicorn', 'gunicorn-gthread', 'haproxy', 'nginx', 'object-store', 'sidekiq', 'uvicorn'] | str | None = None,
         key: Keys | Literal['connection'] | None = None,
         keys: Mapping[Any, Keys] | None = None,
         fields: Mapping[Any, Distribution | Number | str | Mapping[Any, Any]] | None = None,
@@ -310,6 +310,7 @@ class SystemMethods(ABC):
             locality: prefers instances that are near; in YAML e.g. `prefer_close`
             stick: routes requests with the same `key` to the same instance; in YAML e.g. `haproxy`
             limit: limits the caller's concurrency or request rate; in YAML e.g. `{fixed: {concurrent: 50}}`
+            profile: the client library whose call policy applies, unless other keys override it; in YAML e.g. `grpc-go`
             balance: which instance gets the next request; in YAML e.g. `power_of_two`
             mirror: copies of calls go to another endpoint too; in YAML e.g. `{to: next_api, share: 10%}`
             balance_by: a server is picked for each `request`, or each `connection`; in YAML e.g. `connection`
@@ -324,7 +325,6 @@ class SystemMethods(ABC):
             max_response_size: a larger response fails the attempt with `error`; in YAML e.g. `4MiB`
             health: how the caller probes the instances that it calls; in YAML e.g. `haproxy@2.6`
             filters: your own filters, the outermost first; in YAML e.g. `[my_filter]`
-            profile: the client library whose call policy applies, unless other keys override it; in YAML e.g. `grpc-go`
             key: the distribution of request keys, for caches and hashing; with `over`, `connection` is the sending client; in YAML e.g. `zipf(100000)`
             keys: named keys of each request, which steps select with `by`; without `key`, the first is also that; in YAML e.g. `{user: uniform(100000), product: zipf(2000)}`
             fields: values that are drawn for each request, which a process gets as arguments; in YAML e.g. `{tokens: exponential(200)}`

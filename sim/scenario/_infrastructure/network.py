@@ -104,7 +104,7 @@ class ZoneSites(Sites):
             links |= geographic_links(network, areas, links, explicit, self.findings)
         links = with_named_trunks(self._with_shared_bandwidths(links | explicit, site_zones, explicit))
         same_node = network.same_node.latency if network.same_node else None
-        return Network(links, same_node, sites=self._located_sites(site_zones))
+        return Network(links, same_node, sites=self._located_sites(site_zones), subnet=network.subnet)
 
     def _with_shared_bandwidths(
         self, links: dict[tuple[str, str], Link], site_zones: dict[str, str], explicit: Collection[tuple[str, str]]

@@ -93,7 +93,8 @@ class GraphSites(Sites):
     def network(self) -> Network:
         same_node, sites = self.form.network.same_node, self.topology.sites(self.form.network.locations)
         convergence_s = self.form.network.convergence or 0.0
-        return Network(self.topology.links, same_node.latency if same_node else None, True, convergence_s, sites)
+        latency = same_node.latency if same_node else None
+        return Network(self.topology.links, latency, True, convergence_s, sites, self.form.network.subnet)
 
     def check(self, nodes: Iterable[Node], services: Iterable[Service], sources: Iterable[Source]) -> None:
         for sender, receiver in self.topology.links:

@@ -25,7 +25,6 @@ from sim.model.steps.io import Io
 from sim.model.steps.step import calls_in, walk_steps
 from sim.scenario._calls.calls import callees_in, iter_calls_with_policies
 from sim.scenario._infrastructure.placement import Placement
-from sim.scenario._profiles.catalog import client_layers
 from sim.scenario._resolution.custom_code import any_custom
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.services import CONNECTION_KEYS, EVERY_CALLEE
@@ -250,6 +249,9 @@ def _check_timeouts(
     policies = [policy for _, _, policy in iter_calls_with_policies(services, sources)]
     ends = any(policy._time_limits for policy in policies)
     dials = any(isinstance(policy.transport, Tcp) for policy in policies)
+    if form.network.subnet:
+        text = "no call opens a connection; remove it, or write transport: tcp"
+        findings.record_setting_effect(form, ("network", "subnet"), dials, text)
     places: list[tuple[tuple[str, ...], CallPolicyForm]] = [(("defaults", "calls"), form.defaults.calls)]
     places += [(("traffic", name), traffic) for name, traffic in form.traffic.items()]
     places += [
@@ -321,11 +323,6 @@ def _check_defaults(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str
     if form.defaults.calls.model_fields_set:
         text = "no service calls another, and traffic ignores these defaults; move them into traffic, or remove them"
         findings.record_setting_effect(form, ("defaults", "calls"), any(called.values()), text)
-    for name, source in form.traffic.items():
-        if source.profile:
-            has_policy = bool(client_layers(source.profile, form.profiles))
-            text = f"the profile {source.profile} has no call policy; remove it"
-            findings.record_setting_effect(form, ("traffic", name, "profile"), has_policy, text)
 
 
 def _check_nodes(form: ScenarioForm, placement: Placement, findings: Findings) -> None:

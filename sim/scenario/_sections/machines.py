@@ -20,6 +20,7 @@ from sim.model.forms.fields import (
     Identifier,
     PositiveNumber,
     Size,
+    choice_field,
     count_field,
     declare_optional,
     parameter_field,
@@ -145,6 +146,11 @@ class NetworkForm(Form):
     )
     topology: TopologyField | None = declare_optional(
         "a graph of links, instead of zones", "{star: {leaves: 6, latency: 0.1ms}}"
+    )
+    subnet: Annotated[str | None, *choice_field("zone", "all")] = declare_optional(
+        "the hosts of each `zone`, or `all` hosts, share a subnet, on which a dead machine gives No route to host",
+        "zone",
+        left_out="a dead machine stays silent",
     )
     convergence: DurationOrZero | None = declare_optional(
         "in a `topology`: the time until routes change after a link has failed or recovered",

@@ -39,6 +39,8 @@ TCP = {
     "rto_max": ("1s", "1100ms"),
     "retries": ("0", "1"),
     "dial_retries": ("0", "1"),
+    "syn_linear_timeouts": ("0", "1"),
+    "tail_loss_probe": ("false",),
     "keep_alive": ("100ms", "400ms"),
     "min_connections": ("2", "5"),
     "max_connection_age": ("100ms", "400ms"),
@@ -59,6 +61,7 @@ PROBING = {
 ALSO = {"rto_max": "defaults.calls.timeout=none;traffic.users.timeout=none;network.across_zones.loss=30%"}
 # The first probe matters if it finds a restarted host, which has lost a request that it had acknowledged.
 ALSO["keep_alive"] = LONGER.replace("host.for=4s", "host.for=20ms").replace("io=300ms", "io=1s")
+ALSO["syn_linear_timeouts"] = ALSO["rto_max"]
 PLACE = "network.transport"
 DIALLING = WIRED.replace("TRANSPORT", "{tcp: {max_idle: 0}}").rpartition("  host:")[0]
 RESOLVED = DIALLING + "  x: {at: 800ms, dns_outage: db, for: 1s}\n"
@@ -80,9 +83,20 @@ stores: {db: {postgres: {replicas: 0, read_cpu: 20ms, pgbouncer: {default_pool_s
 traffic: {users: {to: db.read, arrivals: poisson(40/s), transport: tcp}}
 """
 FORKING = POOLED.replace("pgbouncer: {default_pool_size: 2, query_wait_timeout: 200ms}", "accept_cpu: 200ms")
+UNPLUGGED = """\
+scenario: s
+run: {duration: 60s, warmup: 0s, drain: 5s, window: 10s}
+nodes: {app: {zones: [a]}}
+services: {api: {nodes: app, io: 1ms}}
+traffic: {users: {to: api, from: {zone: a}, arrivals: poisson(1/s), transport: tcp, timeout: 4s}}
+failures: {host: {at: 1s, crash: app-1}}
+"""
 POOLER = "stores.db.postgres.pgbouncer"
 TRANSPORT: dict[str, Case] = {
     **{f"ServiceForm.{key}": case(wired("tcp"), f"services.db.{key}", *values) for key, values in SERVER.items()},
+    "NetworkForm.subnet": case(UNPLUGGED, "network.subnet", "all"),
+    "CallPolicyForm.profile": case(wired("ideal"), "defaults.calls.profile", "grpc-go", "nginx"),
+    "CallForm.profile": case(wired("ideal"), "services.api.steps.1.profile", "grpc-go", "nginx"),
     "Tcp.time_wait": case(wired("{tcp: {max_idle: 0, local_ports: 9}}"), f"{PLACE}.tcp.time_wait", "1s"),
     "ServiceForm.backlog": case(
         wired("{tcp: {max_idle: 0}}"), "services.db.backlog", "1", also="services.db.accept_cpu=50ms"

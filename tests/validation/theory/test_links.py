@@ -187,17 +187,15 @@ def test_a_lost_datagram_loses_its_message() -> None:
 
 
 @pytest.mark.parametrize("arrivals, duration", [("{closed: {users: 1, think: 0s}}", 8000.0), ("poisson(100/s)", 600.0)])
-def test_a_lost_handshake_begins_anew_after_1_s_2_s_4_s(arrivals: str, duration: float) -> None:
-    """Its two packets, each by itself; then the request and its answer, which wait for 210 ms, 420 ms …, or for 1 s,
-    2 s … where the handshake gave no round trip to go by (RFC 6298, sections 2 and 3). Other requests, which dial at
-    the same time, do not help."""
+def test_a_lost_handshake_is_repeated_each_second(arrivals: str, duration: float) -> None:
+    """Its two packets, each by itself; then the request and its answer, which wait for 218 ms, 218 ms, 436 ms ….
+    Other requests, which dial at the same time, do not help."""
     loss = 0.05
     how = "{tcp: {max_idle: 0}}"
     run = link(f"latency: 5ms, loss: {loss:%}", how, arrivals, "1B", "1B", duration=duration, drain=NEVER)
     mean, _, error = lost_times(run, 0.02)
-    dialling, _ = moments(loss, 1.0)
-    clean = (1 - loss) ** 2
-    sending = clean * moments(loss, 0.01 + 0.2)[0] + (1 - clean) * moments(loss, 1.0)[0]
+    dialling = sum(loss ** (lost + 1) * 2 ** max(lost - 4, 0) for lost in range(20))
+    sending = sum(loss ** (lost + 1) * 0.218 * 2 ** max(lost - 1, 0) for lost in range(20))
     assert mean == pytest.approx(2 * dialling + 2 * sending, abs=4 * error)
 
 
@@ -250,7 +248,8 @@ def test_a_shared_connection_has_head_of_line_blocking() -> None:
     lossy, load = "latency: 5ms, loss: 2%", "poisson(10/s)"
     shared = link(lossy, "{tcp: {max_connections: 1, streams: 100}}", load, "100B", "100B", duration=900.0, drain=NEVER)
     apart = link(lossy, "{tcp: {max_idle: 50}}", load, "100B", "100B", duration=900.0, drain=NEVER)
-    assert mean_s(shared) - 0.01 > 1.3 * (mean_s(apart) - 0.01)
+    p95_s = [run.scope("source", "u").latency.quantile_s(0.95) for run in (shared, apart)]
+    assert p95_s[0] > 0.015 and p95_s[1] == pytest.approx(0.01, rel=0.02)  # 4 % lose a packet of their own
 
 
 def one_request(fault: str, transport: str, folder: Path, io: str = "0s") -> tuple[str, float]:

@@ -19,10 +19,22 @@ MUTANTS = {
         Mutant(
             "sim.kernel.transport.packets",
             "retransmission_timeout",
-            "rules.resend_first * doubled",
-            "rules.resend_first",
+            "packet.tries - rules.linear_dials",
+            "0",
         ),
         "tcp-dial-to-a-dead-host",
+    ),
+    "SYNs double from the first one": (
+        Mutant("sim.kernel.transport.packets", "retransmission_timeout", " - rules.linear_dials", ""),
+        "loss",
+    ),
+    "there is no tail loss probe": (
+        Mutant("sim.kernel.transport.connection_state", "time_out_packet", " and not is_probe", ""),
+        "partition-answers-late",
+    ),
+    "later segments reveal no loss": (
+        Mutant("sim.kernel.transport.streams", "trigger_fast_retransmit", "and other.waits", "and False"),
+        "tcp-a-lost-answer-holds-up-the-next",
     ),
     "RTO does not double": (
         Mutant("sim.kernel.transport.connection_state", "time_out_packet", "min(2.0 * ", "min(1.0 * "),
@@ -36,8 +48,8 @@ MUTANTS = {
         Mutant(
             "sim.kernel.transport.packets",
             "retransmission_timeout",
-            "rules.resend_least * doubled",
-            "rules.resend_least",
+            "rules.resend_least, packet.tries",
+            "rules.resend_least, 0",
         ),
         "partition-ideal",
     ),
@@ -123,7 +135,7 @@ MUTANTS = {
         "outage",
     ),
     "a client keeps the dials of its earlier life": (
-        Mutant("sim.kernel.transport.connections", "acquire_connection", "pool.client_deaths != deaths", "False"),
+        Mutant("sim.kernel.transport.connections", "_empty_after_restart", "pool.client_deaths != deaths", "False"),
         "crash-of-a-client",
     ),
     "probes are not given up": (

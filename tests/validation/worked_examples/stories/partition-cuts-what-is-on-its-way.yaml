@@ -1,7 +1,7 @@
 story: A cut takes what is on its way, too
 because: >
   The answer leaves at 2.11 and would be there at 2.12; the cut of [2.115, 2.2) takes it. It is sent again after the server's
-  RTO, 220 ms (see crash-of-a-host-and-an-idle-connection), at 2.33.
+  RTO, 228 ms (see crash-of-a-host-and-an-idle-connection), at 2.338.
 requests: [1, 2]
 scenario:
   failures: {f: {at: 2115ms, partition: [{zone: a}, {zone: b}], for: 85ms}}
@@ -15,4 +15,4 @@ trace: |
   2     users #1 asks api-1
   2.01  api-1 gets a request
   2.11  api-1 ends one: ok
-  2.34  users #1 has ok
+  2.348 users #1 has ok

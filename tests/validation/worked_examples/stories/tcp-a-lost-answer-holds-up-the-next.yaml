@@ -1,8 +1,8 @@
 story: Within a connection answers come in order
 because: >
   Two requests share a connection. #0's answer, of 1.13, is lost in the cut of [1.125, 1.135); #1's, of 1.14, is there at 1.15
-  and waits for it: a lost message tells by the later ones only where three segments are behind it. The server's RTO is 220
-  ms (the dial's 20 ms + 200 ms): it sends again at 1.35, and both are handed over at 1.36. (udp-answers-do-not-wait has the
+  and waits for it. Its acknowledgement tells the server of the loss at 1.16. The server sends #0's answer again at once, and
+  both are handed over at 1.17. (udp-answers-do-not-wait has the
   same with datagrams.)
 requests: [1, 1.03]
 scenario:
@@ -17,5 +17,5 @@ trace: |
   1.04  api-1 gets a request
   1.13  api-1 ends one: ok
   1.14  api-1 ends one: ok
-  1.36  users #0 has ok
-  1.36  users #1 has ok
+  1.17  users #0 has ok
+  1.17  users #1 has ok

@@ -1,6 +1,6 @@
-story: SYNs to a dead host are repeated after 1 s, 2 s and 4 s
+story: SYNs to a dead host are repeated five times after 1 s, and then after 2 s
 because: >
-  SYNs leave at 1, 2, 4 and 8; the host is up from 7 s on, so that the fourth one gets through.
+  SYNs leave at 1, 2, 3, 4, 5, 6 and 8; the host is up from 7 s on, so that the last one gets through.
 scenario:
   failures: {f: {at: 500ms, crash: app-1, for: 6500ms}}
 trace: |
