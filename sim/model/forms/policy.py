@@ -32,6 +32,7 @@ from sim.model.forms.base import (
 from sim.model.forms.clients import HealthField, TransportField
 from sim.model.forms.fields import (
     BitRate,
+    Identifier,
     Probability,
     Reference,
     SizeLimit,
@@ -306,6 +307,11 @@ class CallPolicyForm(create_model("StagesForm", __base__=Form, **{stage: _stage_
 
     shape = "a mapping such as {balance: power_of_two, timeout: 250ms}"
 
+    profile: Identifier | None = declare_optional(
+        "the client library whose call policy applies, unless other keys override it",
+        "grpc-go",
+        left_out="the caller's",
+    )
     balance: BalanceField | None = declare_optional(
         "which instance gets the next request", "power_of_two", left_out=f"`{DEFAULT_BALANCE}`"
     )

@@ -17,12 +17,11 @@ from sim.model.forms.base import Location
 from sim.model.forms.policy import DEFAULT_BALANCE
 from sim.model.forms.policy_merging import IgnoredPolicyKey
 from sim.model.steps.step import EndpointName, Step, calls_in
+from sim.scenario._calls.client_profiles import Callee, ProfileChoice, profile_layers
 from sim.scenario._calls.endpoints import EndpointDirectory
-from sim.scenario._profiles.catalog import client_layers
 from sim.scenario._sections.call_layers import DEFAULTS_KEY, PROFILE_LABEL, LayeredCall, PolicyBlock
 from sim.scenario._sections.profiles import ProfileForm
 from sim.scenario._sections.services import EVERY_CALLEE, ServiceForm
-from sim.scenario._sections.traffic import TrafficForm
 from sim.scenario.findings import Findings
 from sim.systems.stores import CacheStore, usual
 
@@ -58,7 +57,7 @@ class CallPolicyResolver:
         self.profiles: Mapping[str, ProfileForm] = {}
         """The scenario's own profiles."""
         self.services: Collection[str] = ()
-        """The callees to which the caller's profile applies. A store is called with a client library of its own."""
+        """The callees that are not stores. A store is called with a client library of its own."""
         self._checks: dict[tuple[str, str], list[tuple[int, CallPolicyForm, HealthCheck | None]]] = {}
         """The health checks by (caller, callee), each with the policy block that declares it and that block's
         precedence."""
@@ -73,9 +72,7 @@ class CallPolicyResolver:
     ) -> CallPolicy:
         callees = self.callees.names_of(service)
         names = (EVERY_CALLEE, *(key for callee in callees for key in (callee, f"{callee}.{endpoint}")))
-        of_profile = client_layers(caller.profile, self.profiles) if service in self.services else []
         blocks = [
-            *(PolicyBlock(PROFILE_LABEL, "", layer, is_wide=True) for layer in of_profile),
             PolicyBlock(DEFAULTS_KEY, DEFAULTS_KEY, self.defaults, is_wide=True),
             *(
                 PolicyBlock(f"calls.{key}", f"services.{name}.calls.{key}", caller.calls.get(key), key == EVERY_CALLEE)
@@ -83,6 +80,14 @@ class CallPolicyResolver:
             ),
             PolicyBlock("the call", "", inline),
         ]
+        choices = [
+            ProfileChoice(block.form, block.form.profile, block.is_wide)
+            for block in reversed(blocks)
+            if block.form is not None and block.form.profile
+        ]
+        choices += [ProfileChoice(caller, caller.profile, is_wide=True)] if caller.profile else []
+        of_profile = profile_layers(choices, self._callee(service), self.profiles, self.findings)
+        blocks[:0] = [PolicyBlock(PROFILE_LABEL, "", layer, is_wide=True) for layer in of_profile]
         layers = [block.form for block in blocks if block.form is not None]
         self._layers.setdefault((("services", name), (service, endpoint)), []).extend(reversed(layers))
         policy, ignored = self._merge_blocks(blocks, [service])
@@ -92,6 +97,11 @@ class CallPolicyResolver:
             rank = max(rank for rank, block in enumerate(blocks) if block.form is source_layer)
             self._checks.setdefault((name, service), []).append((rank, source_layer, policy.health))
         return policy
+
+    def _callee(self, service: str) -> Callee:
+        name = self.callees.written_name(service)
+        store = self.callees.stores.get(name)
+        return Callee(name, service in self.services, store.kind if store else None)
 
     def health_checks_for(self, caller: str, service: str) -> list[HealthCheck | None]:
         """Return the health checks of a caller for a service. Call this after all calls are resolved.
@@ -109,7 +119,10 @@ class CallPolicyResolver:
 
     def for_source(self, name: str, form: CallPolicyForm, callees: Sequence[EndpointName]) -> CallPolicy:
         """Return the call policy of a traffic source, which does not inherit from `defaults.calls` or any service."""
-        of_profile = client_layers(form.profile, self.profiles) if isinstance(form, TrafficForm) else []
+        of_profile: list[CallPolicyForm] = []
+        for service, _ in callees if form.profile else ():
+            choice = ProfileChoice(form, form.profile or "", is_wide=False)
+            of_profile = profile_layers([choice], self._callee(service), self.profiles, self.findings)
         self._layers |= {(("traffic", name), callee): [form, *reversed(of_profile)] for callee in callees}
         blocks = [PolicyBlock(PROFILE_LABEL, "", layer, is_wide=True) for layer in of_profile]
         blocks.append(PolicyBlock("traffic", f"traffic.{name}", form))

@@ -40,7 +40,7 @@ def profile_chain(name: str | None, own: Mapping[str, ProfileForm]) -> Iterator[
         seen.add(name)
         profile = own[name] if name in own else built_in_profile(name)
         yield name, profile
-        base = profile.service.get("profile")
+        base = profile.service.get("profile") or (profile.client and profile.client.profile)
         name = base if isinstance(base, str) else None
 
 

@@ -57,6 +57,8 @@ class _ProfileMerger:
         for name, profile in self._own.items():  # an unused profile must have a valid base too
             if isinstance(service := profile.get("service"), YamlMapping):
                 self.merge(service, (name,))
+            if isinstance(client := profile.get("client"), YamlMapping):
+                self.resolve_profile_name(client)
 
     def resolve_profile_name(self, entry: YamlMapping) -> str | None:
         """Return the profile that an entry names, and give it its usual spelling. An unknown name is an error."""

@@ -14,11 +14,13 @@ from sim.model.forms.fields import (
     choice_field,
     custom_parser_metadata,
     declare_optional,
+    read_identifier,
     require,
 )
-from sim.model.forms.parameters import read_value, value_schema
+from sim.model.forms.parameters import IDENTIFIER_SCHEMA, read_value, value_schema
 from sim.model.forms.schemas import any_of
 from sim.scenario._sections.services import ServiceForm
+from sim.systems.base import STORES
 
 _COUNT = Parameter("number", at_least=0.0)
 
@@ -41,6 +43,12 @@ def _read_service_keys(value: object) -> Mapping[str, object]:
     if problems := [InputProblem((key,), unknown("key", key, list(known))) for key in value if key not in known]:
         raise MistakesError(problems)
     return value
+
+
+def _read_store_kind(value: object) -> str:
+    if (kind := read_identifier(value)) not in STORES:
+        raise MistakeError(unknown("kind of store", kind, STORES))
+    return kind
 
 
 class AcceptedForm(Form):
@@ -73,8 +81,10 @@ class ProfileForm(Form):
         )
     )
     client: CallPolicyForm | None = declare_optional(
-        "the default policy of calls to services, but not to stores; also for traffic with this profile",
-        "{timeout: 1s}",
+        "the default call policy of a service, a traffic class or a call with this profile", "{timeout: 1s}"
+    )
+    client_of: Annotated[str | None, *custom_parser_metadata(_read_store_kind, IDENTIFIER_SCHEMA)] = declare_optional(
+        "the kind of store to whose calls `client` applies", "redis", left_out="calls to services"
     )
     accepts: dict[str, AcceptedForm] = declare_optional(
         "the product's limits, by the end of a dotted key; a value outside them gets a note",

@@ -27,6 +27,7 @@ def fan_out(form: str, kind: str, text: str) -> dict[str, Case]:
         f"{form}.{kind}": case(text, f"{STEP}.{kind}", "log"),
         f"{form}.transport": case(text, f"{STEP}.transport", "tcp", also="network.same_zone.latency=1ms"),
         f"{form}.health": case(text, f"{STEP}.health", "{haproxy@2.6: {interval: 50ms, endpoint: main}}"),
+        f"{form}.profile": case(text, f"{STEP}.profile", "nginx", also="network.same_zone.latency=1ms"),
         f"{form}.need": case(text, f"{STEP}.need", "1"),
         f"{form}.rest": case(text, f"{STEP}.rest", "continue", "cancel"),
         f"{form}.optional": case(text, f"{STEP}.optional", "true"),

@@ -23,7 +23,8 @@ services:
   web: {profile: gunicorn, instances: 3, cpu: 20ms}
 traffic: {users: {to: proxy, arrivals: poisson(40/s), timeout: 1s}}
 """
-SERVERS = [name for name in BUILT_IN if not {"consume", "provider"} & written_service_keys(name, {}).keys()]
+FOR_SERVICES = [name for name in BUILT_IN if not built_in_profile(name).client_of]
+SERVERS = [name for name in FOR_SERVICES if not {"consume", "provider"} & written_service_keys(name, {}).keys()]
 
 
 def load(changes=(), more=""):
@@ -186,7 +187,7 @@ def test_a_limit_for_a_misspelt_key_gets_a_note(key, is_noted):
     assert ["did you mean timeout" in note for note in notes] == [True] * is_noted
 
 
-@pytest.mark.parametrize("name", BUILT_IN)
+@pytest.mark.parametrize("name", FOR_SERVICES)
 def test_traffic_with_a_profile_that_has_no_call_policy_gets_a_note(name):
     notes = [note for note in load({"traffic.users.profile": name}).notes if "has no call policy" in str(note)]
     assert bool(notes) == (not written_client_keys(name, {}))
