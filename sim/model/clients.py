@@ -260,7 +260,7 @@ class Tcp(Settings):
         return self.streams == 1 and (self.max_idle == 0 or (self.waits_for_own_dial and not self.min_connections))
 
     @property
-    def _syn_retransmissions(self) -> int:
+    def syn_retransmissions(self) -> int:
         """How often a SYN is repeated. Linux adds the linear timeouts to `dial_retries`, but also ends a dial at the
         time that it would end without them (`tcp_write_timeout`)."""
         retries, linear = min(self.dial_retries, _MAX_DOUBLINGS), self.syn_linear_timeouts

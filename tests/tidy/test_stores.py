@@ -23,6 +23,8 @@ MAELSTROM = "sim.systems._maelstrom.", "sim.ui.cli._maelstrom."
 OWN_FOLDERS = tuple(f"sim.systems.{package}.{kind}." for package in ("stores", "registries") for kind in STORES)
 MAY_DECIDE = *OWN_FOLDERS, "sim.importers.", "sim._legacy.", "sim.scenario._builder.types.", *MAELSTROM
 """Besides the stores: what translates real products into scenario keys, and what is generated from the stores."""
+CLIENT_LIBRARY = "redis-py"
+"""The name of a profile and of its transport, which are data."""
 AUXILIARY_SUFFIX = re.compile(r"-(agent|cache|controller|data|dcs|node|pgbouncer|prober|resolver|sentinel)-?")
 
 
@@ -36,7 +38,8 @@ def words_in(tree: ast.AST) -> Iterator[str]:
     for node in all_nodes(tree):
         for _, value in ast.iter_fields(node):
             if isinstance(value, str) and id(node) not in prose:
-                yield from (word.lower() for word in re.findall(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])", value))
+                text = value.replace(CLIENT_LIBRARY, "")
+                yield from (word.lower() for word in re.findall(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])", text))
 
 
 def test_no_code_outside_its_folder_names_a_store() -> None:

@@ -3,6 +3,7 @@
 - `lowered`: The kernel's tables for one replication, with the names of their rows.
 - `devices`: Instance rows that are not services: disks, and noisy neighbours that take cores away.
 - `network`: The network in the kernel's tables: links, routes and transports.
+- `subnets`: Put the hosts of a model on their subnets.
 - `_bandwidths`: Write the bandwidths of links and network interfaces into the kernel's tables.
 - `connection_rows`: Access the kernel's connection tables: read the peak numbers of open connections, and add DNS
   resolvers.

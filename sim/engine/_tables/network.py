@@ -79,7 +79,7 @@ def add_transport(S: Any, row: int, transport: Transport) -> None:
             to.dial_for = np.inf if transport.connect_timeout_s is None else transport.connect_timeout_s
             to.initial, to.window = transport.initial_window, np.floor(transport.receive_window_bytes)
             to.resend_least, to.resend_first = transport.rto_min_s, transport.rto_initial_s
-            to.resend_most, to.tries, to.dials = transport.rto_max_s, transport.retries, transport._syn_retransmissions
+            to.resend_most, to.tries, to.dials = transport.rto_max_s, transport.retries, transport.syn_retransmissions
             to.linear_dials, to.probes_tail = transport.syn_linear_timeouts, transport.tail_loss_probe
             if transport.keep_alive_s is not None:
                 to.probes, to.probe_after = transport.keep_alive_probes, transport.keep_alive_s

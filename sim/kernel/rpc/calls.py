@@ -34,9 +34,9 @@ from sim.kernel.rpc.call_completion import (  # noqa: F401 (re-exported)
 )
 from sim.kernel.rpc.channels import (  # noqa: F401 (re-exported)
     _ZERO,
-    _pick_ready_server,
     notify_response,
     notify_view_change,
+    pick_ready_server,
     pick_server,
     reset_channel,
 )
@@ -182,7 +182,7 @@ def choose_server(S, call_row, attempt_key):
         if pinned != _client_tables.UNPINNED:
             return pinned
     if S.channel[call.channel].connects_ahead:
-        return _pick_ready_server(S, call_row, attempt_key)
+        return pick_ready_server(S, call_row, attempt_key)
     endpoint = NONE
     if S.edge[call.edge].by_connection:
         endpoint = call_by_address(S.transport_unit, address_of(S), call_row, _ZERO, NONE, 0.0, codes.FIND_CONNECTED)

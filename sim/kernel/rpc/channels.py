@@ -10,7 +10,7 @@ from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import i8, kernel, u8, void
 from sim.core.compiled.keys import BALANCE, CANDIDATES
 from sim.kernel.rpc import filters
-from sim.kernel.state.codes import _CANCEL_BACKOFFS, _CONNECT_AHEAD, NONE
+from sim.kernel.state.codes import _CANCEL_BACKOFFS, CONNECT_AHEAD, NONE
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.rows import crash_count
 from sim.kernel.state.tables import STATE
@@ -125,13 +125,13 @@ def pick_server(S, call_row, attempt_key):
 
 
 @kernel(i8, STATE, i8, u8)
-def _pick_ready_server(S, call_row, attempt_key):
+def pick_ready_server(S, call_row, attempt_key):
     """Return the server that a gRPC client picks: one with an open connection, if there is any."""
     endpoint = pick_server(S, call_row, attempt_key)
     for _ in range(S.listing[S.channel[S.call[call_row].channel].listing].count):  # each turn rules a server out
         if endpoint == NONE:
             break
-        if not call_by_address(S.transport_unit, address_of(S), call_row, attempt_key, endpoint, 0.0, _CONNECT_AHEAD):
+        if not call_by_address(S.transport_unit, address_of(S), call_row, attempt_key, endpoint, 0.0, CONNECT_AHEAD):
             break
         endpoint = pick_server(S, call_row, attempt_key)
     return endpoint

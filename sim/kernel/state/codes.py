@@ -73,7 +73,7 @@ _PARCEL = 13
 
 CLOSED_IDLE, TOO_MANY, NO_SESSION, DEAD_END, GIVEN_UP, NO_ADDRESS, SLOW_LOOKUP, NO_PORT, BACKLOG_FULL = range(9)
 _BACKING_OFF = 9
-_REQUEST_TOO_LARGE, _RESPONSE_TOO_LARGE, _NO_ROUTE = range(10, 13)
+_REQUEST_TOO_LARGE, _RESPONSE_TOO_LARGE, HOST_UNREACHABLE = range(10, 13)
 CAUSES = {
     "closed_idle": "reset",  # the server had just closed the idle connection
     "too_many": "refused",  # the server had reached its connection limit
@@ -157,7 +157,7 @@ STOPPING, DIED = range(40, 42)
 """Notifications to the transport about an instance: it is shutting down; it has crashed."""
 _CANCEL_BACKOFFS = 42
 """Notification to the transport about a channel: its client has restarted (0), or its view has changed (1)."""
-_CONNECT_AHEAD = 43
+CONNECT_AHEAD = 43
 """Transport operation for a call and the server that its balancer has picked. Returns 1 if it must pick again."""
 
 PROPOSE, READ_INDEX, FLUSHED, LEAD, FOLLOW, REQUIRE, COMMAND, READ, HAND_OVER = range(32, 41)

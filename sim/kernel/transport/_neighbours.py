@@ -51,5 +51,5 @@ def end_resolution(S, c):
     connection = annex(S).connection[c]
     connection.alarm = np.inf
     if packets.is_host_down(S, S.instance[connection.server].node):
-        connection.cause = codes._NO_ROUTE
+        connection.cause = codes.HOST_UNREACHABLE
         fail_dial(S, c, codes.REFUSED)

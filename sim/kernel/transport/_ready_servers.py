@@ -24,7 +24,7 @@ def dial_if_unconnected(S, call_row, endpoint, key):
     call = S.call[call_row]
     channel = S.channel[call.channel]
     pool_row, rules = channel.pools + endpoint, S.transport[channel.transport]
-    connections._empty_after_restart(S, pool_row, call.client)
+    connections.empty_after_restart(S, pool_row, call.client)
     connections.find_available_connection(S, pool_row)  # this closes the connections of a dead process
     if S.pool[pool_row].open > 0 or S.pool[pool_row].failed_dials > 0:
         return False

@@ -32,7 +32,7 @@ def update_rtt(S, c, direction, round_trip):
 
 
 @kernel(void, STATE, i8, i8)
-def _learn_ack_delay(S, c, direction):
+def learn_ack_delay(S, c, direction):
     """Note that the receiver of a direction replies now. A quick reply carries the acknowledgement, so its time counts
     in the round trips that the sender measures. HTTP/2 answers at once with frames of its own."""
     connection = annex(S).connection[c]

@@ -165,7 +165,7 @@ def _fail_during_backoff(S, pool_row, row):
     """Fail an attempt without dialling. The back-off counts as the cause only if the server is up and reachable."""
     server, last_cause = S.task[row].instance, S.pool[pool_row].dial_cause
     cause = NONE
-    if last_cause in (codes.TOO_MANY, codes.NO_PORT, codes._NO_ROUTE):
+    if last_cause in (codes.TOO_MANY, codes.NO_PORT, codes.HOST_UNREACHABLE):
         cause = last_cause
     elif is_instance_up(S, server) and is_reachable(S, client_location(S, row), S.instance[server].node):
         cause = codes._BACKING_OFF
@@ -176,7 +176,7 @@ def _fail_during_backoff(S, pool_row, row):
 
 
 @kernel(void, STATE, i8, i8)
-def _empty_after_restart(S, pool_row, client):
+def empty_after_restart(S, pool_row, client):
     """Let a client that has restarted since it last used a pool begin with an empty one."""
     pool, deaths = S.pool[pool_row], crash_count(S, client)
     if pool.client_deaths != deaths:
@@ -193,7 +193,7 @@ def _empty_after_restart(S, pool_row, client):
 def acquire_connection(S, pool_row, row):
     """Get a connection for an attempt, or queue the attempt and dial."""
     pool = S.pool[pool_row]
-    _empty_after_restart(S, pool_row, S.task[row].client_instance)
+    empty_after_restart(S, pool_row, S.task[row].client_instance)
     S.channel[pool.channel].used_at = S.now
     if pool.failed_dials:
         _fail_during_backoff(S, pool_row, row)

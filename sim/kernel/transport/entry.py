@@ -289,7 +289,7 @@ def handle_transport_operation(address, row, key, value, unused, operation):
 
     For an event, `row` is a packet or connection and `value` its generation. For an operation, `row` is a task and
     `value` an outcome. For STOPPING and DIED, `row` is an instance; for _CANCEL_BACKOFFS, a channel; for
-    _CONNECT_AHEAD, a call.
+    CONNECT_AHEAD, a call.
     """
     S = state_at(address)
     if operation == codes.HOP:
@@ -330,7 +330,7 @@ def handle_transport_operation(address, row, key, value, unused, operation):
         disconnect_attempt(S, row)
     elif operation == codes.FIND_CONNECTED:
         return connections.connected_server(S, row)
-    elif operation == codes._CONNECT_AHEAD:
+    elif operation == codes.CONNECT_AHEAD:
         return _ready_servers.connect_ahead(S, row, value, key)
     elif operation == codes.STOPPING:
         lifetimes.drain_connections(S, row)

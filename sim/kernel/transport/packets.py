@@ -216,7 +216,7 @@ def apply_impairments(S, p, key):
 
 
 @kernel(f8, f8, i8, f8, inline=True)
-def doubled_timeout(timeout_s, doublings, longest_s):
+def _doubled_timeout(timeout_s, doublings, longest_s):
     return min(timeout_s * 2.0 ** min(max(doublings, 0), _MAX_DOUBLINGS), longest_s)
 
 
@@ -228,13 +228,13 @@ def retransmission_timeout(S, p):
     """
     packet, rules = S.packet[p], S.transport[S.packet[p].transport]
     if rules.kind != codes.TCP:
-        return doubled_timeout(rules.resend_least, packet.tries, rules.resend_most)
+        return _doubled_timeout(rules.resend_least, packet.tries, rules.resend_most)
     connection = annex(S).connection[packet.connection]
     is_handshake = packet.kind == codes.SYN or packet.kind == codes.SYN_ACK
     if is_handshake and connection.rounds == 0:
-        return doubled_timeout(rules.resend_first, packet.tries - rules.linear_dials, rules.resend_most)
+        return _doubled_timeout(rules.resend_first, packet.tries - rules.linear_dials, rules.resend_most)
     if is_handshake or codes.GOAWAY <= packet.kind <= codes.PONG:
-        return doubled_timeout(connection.flow[0].resend, packet.tries - rules.probes_tail, rules.resend_most)
+        return _doubled_timeout(connection.flow[0].resend, packet.tries - rules.probes_tail, rules.resend_most)
     return connection.flow[0 if packet.kind == codes.REQUEST else 1].resend
 
 

@@ -198,7 +198,7 @@ def send_message(S, c, row, kind):
     flow = connection.flow[direction]
     if direction == BACK:
         connection.asked = 0
-    congestion._learn_ack_delay(S, c, BACK - direction)
+    congestion.learn_ack_delay(S, c, BACK - direction)
     if flow.flight <= 0.0 and S.now - flow.busy > flow.resend:
         flow.window = min(flow.window, S.transport[connection.transport].initial)
     append_message(flow, S.packet, p)

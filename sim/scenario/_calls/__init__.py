@@ -2,6 +2,7 @@
 
 - `endpoints`: The endpoints that services declare, and the references to them.
 - `calls`: Resolve the policy of each call from the layers that apply to it, by precedence.
+- `client_profiles`: Find the profile whose call policy applies to a call.
 - `written_policies`: Find where the policy keys of a call are written, for controls, fixes and lint.
 - `caller_scope`: Resolve the steps of one caller: its calls, with their endpoints and policies.
 - `cached_blocks`: Resolve the step `cached`.

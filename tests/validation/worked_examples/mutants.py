@@ -135,7 +135,7 @@ MUTANTS = {
         "outage",
     ),
     "a client keeps the dials of its earlier life": (
-        Mutant("sim.kernel.transport.connections", "_empty_after_restart", "pool.client_deaths != deaths", "False"),
+        Mutant("sim.kernel.transport.connections", "empty_after_restart", "pool.client_deaths != deaths", "False"),
         "crash-of-a-client",
     ),
     "probes are not given up": (
