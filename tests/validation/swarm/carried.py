@@ -1,4 +1,4 @@
-"""Random deadlines, priorities and labels for the requests of a random model, and queues that look at priorities."""
+"""Random time limits, priorities and labels for the requests of a random model, and queues that look at priorities."""
 
 from __future__ import annotations
 
@@ -45,11 +45,20 @@ def _limits(rng: random.Random, service: Service) -> tuple[PluginChoice, ...]:
     return tuple(rng.sample(known, rng.choice([0, 1, 1, 2])))
 
 
+def _time_limit_s(rng: random.Random, share: float) -> float | None:
+    return 10.0 ** rng.uniform(-3.0, 0.3) if rng.random() < share else None
+
+
 def with_carried(model: Model, seed: int) -> Model:
-    rng = random.Random(f"swarm carried {seed}")
+    rng, timeout_rng = random.Random(f"swarm carried {seed}"), random.Random(f"swarm timeouts {seed}")
 
     def bounded(policy: CallPolicy) -> CallPolicy:
-        return replace(policy, deadline_s=10.0 ** rng.uniform(-3.0, 0.3) if rng.random() < 0.5 else None)
+        return replace(
+            policy,
+            deadline_s=_time_limit_s(rng, 0.5),
+            read_timeout_s=_time_limit_s(timeout_rng, 0.4),
+            total_timeout_s=_time_limit_s(timeout_rng, 0.3),
+        )
 
     def changed(steps: Any) -> Any:
         """The same steps, however deep, with deadlines."""

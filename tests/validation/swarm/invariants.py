@@ -238,7 +238,11 @@ def alarms(t: Snapshot) -> Iterator[str]:
     if sorted(armed) != bound:
         yield f"alarms: armed are {sorted(armed)}, bound are {bound}"
     for row in armed:
-        if t.alarm_position[row] != armed[row] or t.armed.time[armed[row]] != t.call.due[t.task.call[row]]:
+        alarm_s, due_s = t.armed.time[armed[row]], t.call.due[t.task.call[row]]
+        is_timely = (
+            alarm_s <= min(due_s, t.task.deadline[row]) if t.edge.read_timeout[t.task.edge[row]] else alarm_s == due_s
+        )
+        if t.alarm_position[row] != armed[row] or not is_timely:
             yield f"alarm of {row}: stands at {armed[row]}, for {t.armed.time[armed[row]]}"
     for row in t.call.where(lambda row: t.is_call(row) and bool(t.attempts(row))):
         for attempt in t.attempts(row):
