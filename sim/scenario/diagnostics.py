@@ -242,6 +242,6 @@ def _has_protective_policies(model: Model) -> bool:
     skipped."""
     policies: list[CallPolicy] = [source.policy for source in model.sources]
     policies += [call.policy for service in model.services for call in calls_in(service.steps)]
-    return any(policy.filters or policy.deadline_s for policy in policies) or any(
+    return any(policy.filters or policy.deadline_s or len(policy._time_limits) > 1 for policy in policies) or any(
         service.limits for service in model.services
     )

@@ -116,6 +116,16 @@ traffic:
 """
 
 
+@pytest.mark.parametrize("queues, has_note", [("jobs.a: {}", False), ("jobs.a: {}, jobs.b: {}", True)])
+def test_a_broker_without_an_order_of_queues_is_named_if_there_are_several(queues: str, has_note: bool) -> None:
+    text = f"""
+stores: {{jobs: {{sqs: {{queues: {{a: {{}}, b: {{}}}}}}}}}}
+services: {{worker: {{profile: sidekiq, io: 1ms, consume: {{{queues}}}}}}}
+traffic: {{users: {{to: jobs.a, arrivals: poisson(1/s)}}}}
+"""
+    assert ("sqs has no queue_order" in " ".join(map(str, sim.load_text(text, "s.yaml").notes))) == has_note
+
+
 @pytest.mark.parametrize("first, second", [("urgent", "bulk"), ("bulk", "urgent")])
 @pytest.mark.parametrize("fault", [{}, {"failures.x": "{at: 10s, crash: worker-1, for: 100ms}"}])
 def test_sidekiq_empties_its_first_queue_first(first: str, second: str, fault: dict[str, str]) -> None:

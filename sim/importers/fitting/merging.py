@@ -129,7 +129,10 @@ class SettingsMerger:
         target = self.known.parts.get(callee, SystemPart(callee, ""))
         is_meshed = not caller.is_outside_mesh if caller.name else target.is_behind_gateway
         called = target.called | (target.mesh_policy if is_meshed else {})
-        return merge_by_strongest_evidence(called, caller.calling, self.links.get((caller.name, callee), {}))
+        keys = merge_by_strongest_evidence(called, caller.calling, self.links.get((caller.name, callee), {}))
+        if "read_timeout" in keys and "timeout" in keys and keys["timeout"].basis == Basis.OBSERVED:
+            keys["read_timeout"] = keys.pop("timeout")  # a proxy's log shows the timeout, its configuration the kind
+        return keys
 
     def _merge_call_policies(self, service: SystemPart, configured: SystemPart) -> None:
         for callee, policy in service.calls.items():

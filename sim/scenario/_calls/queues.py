@@ -114,7 +114,8 @@ def _note_unused_profile_keys(
 ) -> None:
     """Tell the user which keys of a profile a broker lacks. Notes at those keys themselves are not shown."""
     marks = form.given["consume"][reference].marks if form.profile else {}
-    if keys := [key for key in unused if key in marks and marks[key].profile]:
+    relevant = [key for key in unused if key != "queue_order" or len(form.consume) > 1]
+    if keys := [key for key in relevant if key in marks and marks[key].profile]:
         text = f"{broker.kind} has no {listed(keys, 'or')}, which this profile sets; use another broker, or remove it"
         findings.record_setting_effect(form, ("profile",), False, text)
 

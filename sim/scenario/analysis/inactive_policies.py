@@ -56,6 +56,9 @@ def _inactive_call_policies(edge: AnalysedCallEdge, servers: int, each_per_s: fl
         yield f"the timeout of {timeout} never fires: the deadline of {deadline} ends the call first"
     elif policy.timeout_s is not None and policy.timeout_s > (policy.total_timeout_s or policy.timeout_s):
         yield f"the timeout of {format_configured_duration(policy.timeout_s)} never fires: total_timeout is shorter"
+    if policy.timeout_s and policy.read_timeout_s and policy.timeout_s <= policy.read_timeout_s:
+        timeout = format_configured_duration(policy.timeout_s)
+        yield f"read_timeout never fires: the timeout of {timeout} ends each attempt first"
 
 
 def _overridden_hedge_keys(policy: CallPolicy) -> Iterator[str]:

@@ -80,6 +80,9 @@ def test_latencies_too_high_at_any_load_are_reported(shop: Explanation) -> None:
         ("subset: {random: {size: 3}}", ""),
         ("stick: haproxy", "stick: haproxy never acts: no request has a key; write e.g. key: zipf(10000) in traffic"),
         ("timeout: 1s, deadline: 100ms", "the timeout of 1 s never fires: the deadline of 100 ms ends the call first"),
+        ("timeout: 1s, total_timeout: 100ms", "the timeout of 1 s never fires: total_timeout is shorter"),
+        ("timeout: 1s, read_timeout: 2s", "read_timeout never fires: the timeout of 1 s ends each attempt first"),
+        ("timeout: 2s, read_timeout: 1s", ""),
         ("eject: grpc", "eject: grpc never acts: it needs 100 calls to a server in 10s, and gets about 1"),
         (
             "timeout: 1s, hedge: {after: 2s}",

@@ -1,7 +1,7 @@
 description: >-
   HAProxy in `mode http`. It has no timeouts and no health checks until they are configured:
   write `read_timeout` for `timeout server`, and `health: haproxy` for `check`. HAProxy 3.3 has two other defaults: write
-  `when_caller_leaves: stop` for `option abortonclose`, and `balance: power_of_two` for its `balance random`.
+  `when_caller_leaves: stop` for `option abortonclose`, and `balance: haproxy_random` for `balance random`.
 version: HAProxy 2.6.12
 evidence: measured
 sources:
