@@ -16,6 +16,9 @@ nodes: {back: {}}
 services: {files: {nodes: back, io: 10ms}}
 traffic: {users: {to: files, arrivals: {once: 1s}, from: {zone: default}}}
 """
+STORE_CLIENTS = {"redis-py": ("redis", "db.get", 5.0), "sqlalchemy": ("postgres", "db.read", 8.0)}
+"""The store of each client library, a call, and how long one attempt waits if the store is paused for 8 s."""
+HTTP_CLIENTS = [profile for profile in BUILT_IN if profile not in STORE_CLIENTS]
 SILENT_S = 900.0
 NO_LIMIT = ("caddy", "celery", "go-net-http", "gunicorn", "gunicorn-gthread", "haproxy", "object-store", "sidekiq")
 GRPC = ("grpc-go", "grpc-python")
@@ -30,7 +33,7 @@ def request_of(profile: str, changes: dict[str, str]) -> tuple[str, float]:
     return request.outcome, request.latency_s
 
 
-@pytest.mark.parametrize("profile", BUILT_IN)
+@pytest.mark.parametrize("profile", HTTP_CLIENTS)
 def test_how_long_a_profile_waits_for_a_silent_server(profile: str) -> None:
     waited_s = request_of(profile, {"services.files.io": f"{SILENT_S}s"})[1]
     assert waited_s == pytest.approx(SILENT_SERVER_S[profile], abs=0.1)
@@ -43,17 +46,35 @@ def test_how_long_a_profile_tries_to_reach_a_dead_host(profile: str) -> None:
 
 
 @pytest.mark.parametrize("message", ["response", "request"])
-@pytest.mark.parametrize("profile", BUILT_IN)
+@pytest.mark.parametrize("profile", HTTP_CLIENTS)
 def test_only_a_limit_on_the_whole_call_ends_a_steady_transfer(profile: str, message: str) -> None:
     outcome, waited_s = request_of(profile, {f"services.files.{message}": "4MB", "services.files.bandwidth": "400kbps"})
     assert (outcome, round(waited_s)) == (("timeout", 15) if profile == "envoy" else ("ok", 80))
 
 
 @pytest.mark.parametrize("timeout, outcome", [("none", "ok"), ("10min", "ok"), ("5s", "timeout")])
-@pytest.mark.parametrize("profile", BUILT_IN)
+@pytest.mark.parametrize("profile", HTTP_CLIENTS)
 def test_a_timeout_replaces_the_limits_of_a_profile(profile: str, timeout: str, outcome: str) -> None:
     changes = {"services.files.io": "400s", "traffic.users.timeout": timeout, "traffic.users.retry": "none"}
     assert request_of(profile, changes) == (outcome, pytest.approx(400.0 if outcome == "ok" else 5.0, abs=0.1))
+
+
+PAUSED_STORE = """
+scenario: s
+run: {duration: 30s, warmup: 0s}
+stores: {db: KIND}
+services: {api: {steps: [{call: CALL}], calls: {db: {profile: PROFILE, retry: none}}}}
+traffic: {users: {to: api, arrivals: {once: 1s}}}
+failures: {x: {at: 1s, pause: db-1, for: 8s}}
+"""
+
+
+@pytest.mark.parametrize("profile", STORE_CLIENTS)
+def test_how_long_a_client_waits_for_a_silent_store(profile: str) -> None:
+    kind, call, waited_s = STORE_CLIENTS[profile]
+    text = PAUSED_STORE.replace("KIND", kind).replace("CALL", call).replace("PROFILE", profile)
+    assert simulate_request(text, {}).latency_s == pytest.approx(waited_s, abs=0.1)
+    assert simulate_request(text, {"services.api.calls.db.timeout": "7s"}).latency_s == pytest.approx(7.0, abs=0.1)
 
 
 def test_a_timeout_leaves_a_read_timeout_of_the_scenario_alone() -> None:
@@ -68,7 +89,7 @@ def test_the_route_timeout_of_envoy_covers_all_attempts(per_try: dict[str, str],
     assert (request.attempts, request.latency_s) == (attempts, pytest.approx(15.0))
 
 
-@pytest.mark.parametrize("profile", BUILT_IN)
+@pytest.mark.parametrize("profile", HTTP_CLIENTS)
 def test_only_grpc_refuses_large_messages(profile: str) -> None:
     expected = "error" if profile in GRPC else "ok"
     assert request_of(profile, {"services.files.response": "10MB"})[0] == expected
