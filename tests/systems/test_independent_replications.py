@@ -190,6 +190,14 @@ def test_a_pinned_leader_must_be_a_candidate(changes: Changes, message: str) -> 
         model(changes)
 
 
+def test_a_pin_applies_only_to_the_shard_of_its_instance() -> None:
+    sharded = {"stores.data": "etcd", "services.api.shards": "2", "traffic.users.key": "uniform(10)"}
+    system = model({**sharded, "services.api.leader_elected": "{store: data, leader: api-s1-2}"})
+    drawn = [leaders(system, replication) for replication in range(10)]
+    assert {one["election api-s1"] for one in drawn} == {"api-s1-2"}
+    assert len({one["election api-s2"] for one in drawn}) > 1
+
+
 def takeovers_s(changes: Changes, at_s: float, replications: int) -> list[float]:
     """Return the time from `at_s` until the next election of `api`, in each replication."""
     log = sim.run(load_text(SYSTEM, "s.yaml", dict(changes)), replications=replications, workers=1).control()

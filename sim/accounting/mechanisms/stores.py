@@ -209,7 +209,7 @@ def _leader_reads(account: Account) -> Iterator[Resource]:
 def _distant_leaders(account: Account) -> Iterator[Resource]:
     zone_of = {node.name: node.zone for node in account.model.nodes}
     for name, store in account.stores("leader_zone"):
-        if not store.leader_zone or name not in account.services:
+        if not store.leader_zone or getattr(store, "leader", None) or name not in account.services:
             continue
         callers = [edge.client for edge in account._edges_to(name) if edge.section == "services"]
         caller_zones = {zone_of.get(at.node) for caller in callers for at in account.services[caller].instances}

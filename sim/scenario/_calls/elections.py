@@ -12,6 +12,7 @@ from sim.model.steps.lock import Lock, lock_steps_in
 from sim.model.steps.step import Step
 from sim.scenario._calls.caller_scope import CallerScope
 from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._variants.shards import group_of
 from sim.scenario.findings import Findings
 from sim.systems.registries.election import Election
 
@@ -55,18 +56,19 @@ def resolve_elections(form: ScenarioForm, services: Iterable[Service], findings:
             )
             findings.add(form, ("services", service.name), f"{text}; give the lock another key")
     electing = {service.name: service for service, step in needed if isinstance(step, Leads)}
-    pinned = {name: _pinned_leader(form, service, findings) for name, service in electing.items()}
+    pinned = {name: _pinned_leader(form, name, electing.values(), findings) for name in electing}
     return tuple(
         Election(name, step.key, step.store, step.lease_s, step._region, pinned.get(step.key))
         for name, step in found.items()
     )
 
 
-def _pinned_leader(form: ScenarioForm, service: Service, findings: Findings) -> str | None:
-    """Return the instance that `leader_elected.leader` names, or None if the leader is drawn."""
-    written = form.services.get(service.name)
+def _pinned_leader(form: ScenarioForm, name: str, electing: Iterable[Service], findings: Findings) -> str | None:
+    """Return the instance that `leader_elected.leader` names, or None. The shards without that instance draw theirs."""
+    written = form.services.get(name)
     leader = written.leader_elected.leader if written and written.leader_elected else None
-    names = [instance.name for instance in service.instances]
+    shards = (one for one in electing if group_of(form.given, one.name) == group_of(form.given, name))
+    names = [instance.name for shard in shards for instance in shard.instances]
     if leader is not None and leader not in names:
-        findings.add(form, ("services", service.name, "leader_elected", "leader"), unknown("instance", leader, names))
+        findings.add(form, ("services", name, "leader_elected", "leader"), unknown("instance", leader, names))
     return leader
