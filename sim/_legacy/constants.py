@@ -40,3 +40,4 @@ NGINX_NOT_READ = ("limit_req", "limit_conn", "hash", "ip_hash")
 """The directives of nginx that `dsim fit` named as unread, up to 0.7.0."""
 RARE_STATE = 0.01
 SLOW_ENOUGH = 20.0
+FOR_EVER_S = 1e9

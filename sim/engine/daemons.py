@@ -63,6 +63,8 @@ class Daemon:
         self.host = host
         self.address = f"{host}/{name}"
         self.kept: dict[str, Any] = {}
+        self.on_exit: dict[str, Callable[[], None]] = {}
+        """For each client with a connection to this daemon, the function that closes it when the process dies."""
         self._at, self._env = cluster.hosts.find_host(host), cluster.env
         self._asks: dict[int, tuple[Callable[[RpcResult], None], int]] = {}
         """For each pending request: the callback for its result, and its timeout event."""
@@ -301,7 +303,10 @@ class Daemon:
         self._asks, self._streams = {}, {}
         serves, self._serves = self._serves, {}
         incoming, self._incoming = self._incoming, []
+        on_exit, self.on_exit = self.on_exit, {}
         if self._at.node_up:
+            for close_connection in on_exit.values():
+                close_connection()
             for stream in incoming:
                 stream.reset()
             for rpc in serves:

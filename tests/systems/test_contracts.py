@@ -99,8 +99,10 @@ def test_a_registry_without_a_quorum_freezes_its_views(subject):
 @pytest.mark.parametrize("zone", "abc")
 @each(STORE_SUBJECTS)
 def test_a_replicated_store_survives_the_loss_of_any_zone(subject, zone):
-    """TCP's keep-alives take 150 s. Redlock waits for its dead servers, so that some clients time out in the queue."""
-    shares = subject.success_shares([{"outage": {"zone": zone}, "at": "5s"}], start_s=180, end_s=200)
+    """TCP's keep-alives take 150 s. An etcd client without pings keeps a connection with unacknowledged data for 925 s.
+    Redlock waits for its dead servers, so that some clients time out in the queue."""
+    start_s = 960 if subject.name == "etcd" else 180
+    shares = subject.success_shares([{"outage": {"zone": zone}, "at": "5s"}], start_s=start_s, end_s=start_s + 20)
     if len(subject.servers) == 1:
         assert set(shares.values()) == {float(zone != "a")}
     else:

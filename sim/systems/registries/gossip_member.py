@@ -17,7 +17,7 @@ from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
 from sim.model.checks.events import MembershipState, ObserverRestarted
 from sim.systems.protocols.swim import Beginning, Member, Packet, Record, SwimConfig
-from sim.systems.protocols.swim.messages import Ack, Ping, PushPull, PushPullReply, StreamAck
+from sim.systems.protocols.swim.messages import Ack, Ping, PushPull, PushPullReply, StreamAck, UserEvent
 from sim.systems.protocols.swim.roster import MembershipDigest
 
 TCP_TIMEOUT_S = 10.0
@@ -48,6 +48,8 @@ class GossipPool:
         self.members: dict[str, GossipMember] = {}
         self.quiet: Counter[MembershipDigest] = Counter()
         """Number of members with no pending broadcasts or suspicions, by the digest of their membership list."""
+        self.quiet_events: Counter[tuple[UserEvent, ...]] = Counter()
+        """Number of the same members, by the user events that they know."""
         self.resting: set[GossipMember] = set()
         self.under_way_s = inf
         """Upper bound on the duration of a probe that is answered in time, in seconds."""
@@ -81,6 +83,8 @@ class GossipPool:
             self._refresh_cached_state()
         if not self.quiet[view] == view.alive == self._running:
             return -inf
+        if self._running not in self.quiet_events.values():
+            return -inf  # a push-pull has yet to deliver an event
         if now_s > self._quiescent_until_s and now_s >= self._look_again_s:
             self._look_ahead(now_s)
         return self._quiescent_until_s
@@ -128,7 +132,7 @@ class GossipMember(Daemon):
     """A daemon that runs one SWIM member and calls `learned(record)` for each membership change.
 
     After a restart it rejoins through `seeds`. With `leaves`, it announces a graceful stop so that it is not declared
-    dead (Consul's clients do, its servers do not: `leave_on_terminate`).
+    dead (Consul's clients do, its servers do not: `leave_on_terminate`). `on_event` is called once for each user event.
     """
 
     def __init__(
@@ -139,16 +143,18 @@ class GossipMember(Daemon):
         seeds: Sequence[str] = (),
         learned: Callable[[Record], None] | None = None,
         leaves: bool = True,
+        on_event: Callable[[UserEvent], None] | None = None,
     ) -> None:
         super().__init__(cluster, host, pool.name)
         pool.members[host] = self
         self._pool, self._seeds, self._learned = pool, [seed for seed in seeds if seed != host], learned
-        self._leaves = leaves
+        self._leaves, self._on_event = leaves, on_event
         self._member: Member | None = None
         self._timer: Timer | None = None
         self._armed_s = inf
         self._quiet_view: MembershipDigest | None = None
         """This member's membership digest while it has no broadcasts or suspicions (it is quiet), else None."""
+        self._quiet_events: tuple[UserEvent, ...] = ()
         self._has_run_before = False
         """Whether this member has been started before; if so, it knows no members until it rejoins."""
 
@@ -178,6 +184,11 @@ class GossipMember(Daemon):
         if not self._leaves:
             return
         self.member.leave(self.clock_s)
+        self._flush()
+
+    def broadcast_event(self, event: UserEvent) -> None:
+        self.cluster.quiescence.wake_all()
+        self.member.broadcast_event(event, self.clock_s)
         self._flush()
 
     def received(self, sender: str, message: Any) -> None:
@@ -252,6 +263,10 @@ class GossipMember(Daemon):
                 self._report_membership_change(record)
                 if self._learned is not None:
                     self._learned(record)
+        while member.events:
+            event = member.events.pop(0)
+            if self._on_event is not None:
+                self._on_event(event)
         self._report_to_pool(member.roster.view if member.is_quiet else None)
         if self not in self._pool.resting:
             self._arm_timer()
@@ -267,13 +282,16 @@ class GossipMember(Daemon):
     # Fast-forwarding
 
     def _report_to_pool(self, view: MembershipDigest | None) -> None:
-        if view != self._quiet_view:
-            quiet = self._pool.quiet
+        events = () if view is None else self.member.known_events
+        if view != self._quiet_view or events is not self._quiet_events:
+            pool = self._pool
             if self._quiet_view is not None:
-                quiet[self._quiet_view] -= 1
+                pool.quiet[self._quiet_view] -= 1
+                pool.quiet_events[self._quiet_events] -= 1
             if view is not None:
-                quiet[view] += 1
-            self._quiet_view = view
+                pool.quiet[view] += 1
+                pool.quiet_events[events] += 1
+            self._quiet_view, self._quiet_events = view, events
 
     def _try_fast_forward(self) -> bool:
         """Skip this member's idle gossip up to the next timer tick that can change any state. Return False if that is

@@ -278,11 +278,21 @@ def test_checks_that_run_half_as_often_are_caught() -> None:
         check_finds_the_dead("{consul: {nodes: control, interval: 20s}}", runs=1)
 
 
-def test_a_process_that_is_dead_is_not_healthy_because_its_node_is() -> None:
-    """Its node is cut off, it dies, the node is back: its check still fails."""
+def cut_off_and_dead(dies_s: float) -> Story:
+    """The node of api-3 is cut off for 40 s, and the process dies `dies_s` after the start of that."""
     others = [f"app-{number}" for number in range(1, 11) if number != 3]
     all_others = f"[{{nodes: [control, front]}}, {{node: [{', '.join(others)}]}}]"
     cut = f"{{at: {AT_S}s, partition: [{{node: app-3}}, {all_others}], for: 40s}}"
-    story = story_of(THREE, cut, f"{{at: {AT_S + 5.0}s, crash: api-3}}", duration="160s")
+    return story_of(THREE, cut, f"{{at: {AT_S + dies_s}s, crash: api-3}}", duration="4min")
+
+
+def test_a_process_that_is_dead_is_not_healthy_because_its_node_is() -> None:
+    story = cut_off_and_dead(-INTERVAL_S - 1.0)
     assert story.times("unhealthy", "api-3")
     assert story.times("healthy", "api-3") == []
+
+
+def test_a_death_that_the_servers_missed_is_reported_by_a_full_synchronization() -> None:
+    """Until then, the catalog has the old result of the check."""
+    last_views = {client: known for _, client, known in cut_off_and_dead(5.0).views()}
+    assert len(last_views) == 3 and all("api-3" not in known for known in last_views.values())

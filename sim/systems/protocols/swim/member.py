@@ -37,6 +37,7 @@ from sim.systems.protocols.swim.messages import (
     PushPullReply,
     Record,
     Suspect,
+    UserEvent,
 )
 from sim.systems.protocols.swim.prober import SwimProber
 from sim.systems.protocols.swim.roster import Beginning, MemberList
@@ -63,6 +64,10 @@ class Member:
     ) -> None:
         self.name, self.config = name, config
         self.outbox: list[Outgoing] = []
+        self.events: list[UserEvent] = []
+        """The user events that this member has received for the first time; the caller clears them."""
+        self.known_events: tuple[UserEvent, ...] = ()
+        """All user events that it has received, sorted."""
         self._key = key
         self._uniform = self._random_stream(0)
         self._agenda = agenda = TimerQueue(now_s)
@@ -90,8 +95,9 @@ class Member:
             Alive: lambda _, claim: self._beliefs.handle_alive(claim),
             Suspect: lambda _, claim: self._beliefs.handle_suspect(claim),
             Dead: lambda _, claim: self._beliefs.handle_dead(claim),
+            UserEvent: lambda _, event: self._on_event(event),
             PushPull: self._on_push_pull,
-            PushPullReply: lambda _, reply: self._beliefs.merge(reply.records),
+            PushPullReply: lambda _, reply: self._merge(reply),
         }
         self._probing.schedule_next_tick()
         self._exchanging.schedule_next_tick()
@@ -134,7 +140,7 @@ class Member:
         self._agenda.now_s = now_s
         for seed in seeds:
             if seed != self.name:
-                self._send_records(seed, PushPull(self.roster.records()))
+                self._send_records(seed, PushPull(self.roster.records(), self.known_events))
 
     def leave(self, now_s: float) -> None:
         """Broadcast that this member is leaving, and stop refuting reports of its death."""
@@ -142,6 +148,24 @@ class Member:
         self._beliefs.leaving = True
         self._beliefs.handle_dead(Dead(self.name, self.incarnation, self.name))
         self._plan_gossip()
+
+    def broadcast_event(self, event: UserEvent, now_s: float) -> None:
+        """Spread a user event by gossip. A member that misses it learns of it in a push-pull, as in Serf."""
+        self._agenda.now_s = now_s
+        self._on_event(event)
+        self._plan_gossip()
+
+    def _on_event(self, event: UserEvent) -> None:
+        if self._learn_event(event):
+            self.broadcasts.put(event)
+
+    def _learn_event(self, event: UserEvent) -> bool:
+        """Note a user event, and return whether it is new."""
+        is_new = event not in self.known_events
+        if is_new:
+            self.known_events = tuple(sorted((*self.known_events, event)))
+            self.events.append(event)
+        return is_new
 
     # Fast-forwarding
 
@@ -242,7 +266,7 @@ class Member:
         self._exchanging.set_interval(self._push_pull_interval_s)
         self._exchanging.schedule_next_tick()
         for name in partners:
-            self._send_records(name, PushPull(self.roster.records()))
+            self._send_records(name, PushPull(self.roster.records(), self.known_events))
 
     def _push_pull_partners(self, tick: int) -> list[str]:
         """Return the push-pull partner for a tick, as a list that is empty if no other member is alive."""
@@ -250,8 +274,13 @@ class Member:
         return self.roster.pick(1, lambda record: record.status == "alive" and record.name != self.name, numbers)
 
     def _on_push_pull(self, sender: str, request: PushPull) -> None:
-        self._send_records(sender, PushPullReply(self.roster.records()))
-        self._beliefs.merge(request.records)
+        self._send_records(sender, PushPullReply(self.roster.records(), self.known_events))
+        self._merge(request)
+
+    def _merge(self, state: PushPull | PushPullReply) -> None:
+        self._beliefs.merge(state.records)
+        for event in state.events if state.events != self.known_events else ():
+            self._learn_event(event)
 
     def _reconnect(self) -> None:
         """Try to rejoin a random failed member, with probability failed / alive members (Serf 0.10)."""
@@ -259,7 +288,7 @@ class Member:
         self._reconnecting.schedule_next_tick()
         if self.failed and numbers() <= self._failed_member_ratio:
             name = list(self.failed)[int(numbers() * len(self.failed))]
-            self._send_records(name, PushPull(self.roster.records()))
+            self._send_records(name, PushPull(self.roster.records(), self.known_events))
 
     @property
     def _failed_member_ratio(self) -> float:

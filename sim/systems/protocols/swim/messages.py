@@ -61,14 +61,27 @@ class Dead(NamedTuple):
     by: str
 
 
+class UserEvent(NamedTuple):
+    """A Serf user event, which spreads as gossip. `name` is unique."""
+
+    name: str
+
+    @property
+    def node(self) -> str:
+        """The event's key in the broadcast queue, where it replaces no other message."""
+        return f"event {self.name}"
+
+
 class PushPull(NamedTuple):
     """Full state sync over a stream: carries all of the sender's records and requests the receiver's."""
 
     records: tuple[Record, ...]
+    events: tuple[UserEvent, ...] = ()
 
 
 class PushPullReply(NamedTuple):
     records: tuple[Record, ...]
+    events: tuple[UserEvent, ...] = ()
 
 
 class StreamPing(NamedTuple):
@@ -81,7 +94,7 @@ class StreamAck(NamedTuple):
     sequence: int
 
 
-Claim = Alive | Suspect | Dead
+Claim = Alive | Suspect | Dead | UserEvent
 Packet = tuple[Any, ...]
 
 
@@ -102,6 +115,7 @@ SIZES_BYTES: dict[type, int] = {
     Alive: 130,
     Suspect: 70,
     Dead: 70,
+    UserEvent: 70,
     StreamPing: 90,
     StreamAck: 20,
 }

@@ -2,9 +2,8 @@
 
 Source: Consul 1.17, `agent/agent.go` (registration; `persistService`, `purgeService`: on disk before the answer;
 reaping of critical services), `agent/checks/check.go` (HTTP and TCP checks: the first after a random part of the
-interval, the next an interval after the last ended), `agent/ae/ae.go` and `agent/local/state.go` (a change goes to the
-servers at once; all is compared every interval and a random part of it, which grows with the cluster; a failed
-synchronization is made again after 15 s and as long at random).
+interval, the next an interval after the last ended), `agent/local/state.go` (what a synchronization sends;
+`_anti_entropy.py` says when), `agent/consul/client_serf.go` (the agent uses the servers that gossip lists as alive).
 """
 
 from __future__ import annotations
@@ -15,10 +14,11 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Any
 
-from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.systems.protocols.swim.config import scaled_interval_s
+from sim.systems.protocols.swim.messages import Record
+from sim.systems.registries.consul._anti_entropy import AntiEntropy
 from sim.systems.registries.consul.calls import RpcFailed, ServerPool
 from sim.systems.registries.consul.catalog import CatalogInstance, Deregister, Register, Status
 from sim.systems.registries.consul.server import CatalogWrite, KeyQuery, NodeEntriesRequest, RenewSession, ServiceQuery
@@ -31,8 +31,6 @@ if TYPE_CHECKING:
 
 DEFINITION_BYTES = 1000.0
 """Size of a service definition, stored as JSON in its own file."""
-SYNC_RETRY_S = 15.0
-"""Delay before a failed synchronization is retried; a random stagger of up to the same length is added."""
 SYNC_SCALE_THRESHOLD = 128
 
 
@@ -61,9 +59,12 @@ class ConsulAgent(Daemon):
         pool: GossipPool,
         registered: Sequence[CatalogInstance],
     ) -> None:
-        self.gossip = GossipMember(cluster, host, pool, settings.hosts)  # which starts first
+        self.gossip = GossipMember(  # which starts first
+            cluster, host, pool, settings.hosts, self._on_member_change, on_event=lambda _: self._sync.on_server_up()
+        )
         super().__init__(cluster, host, f"{settings.name}.agent")
         self.node, self.settings = node, settings
+        self._server_addresses = dict(zip(settings.hosts, settings.addresses, strict=True))
         self.kept["services"] = {entry.instance: entry for entry in registered}
 
     # Lifecycle
@@ -71,15 +72,24 @@ class ConsulAgent(Daemon):
     def started(self) -> None:
         self.locals: dict[str, LocalInstance] = {}
         self._deregistering: dict[str, Deregister] = {}
-        self._retry: Timer | None = None
-        self.servers = ServerPool(self, self.settings.addresses)
+        self.servers = ServerPool(self, self.settings.addresses if self.is_old else ())
+        self._sync = AntiEntropy(
+            self, self.settings.sync_interval_s, self._random_stagger_s, self._sync_full, self._send_changes
+        )
         for entry in self.kept["services"].values():
             self._add_instance(entry, "passing" if self.is_old else "critical", in_sync=self.is_old)
-        self._plan_full_sync(self.uniform() if self.is_old else 1.0)
         reap_s = self.settings.reap_interval_s
         self.every(reap_s, self._reap_critical_instances, reap_s * self.uniform(), self._reap_due_s)
-        if not self.is_old:
-            self._sync_full()
+        self._sync.start()
+
+    def _on_member_change(self, record: Record) -> None:
+        address = self._server_addresses.get(record.name)
+        if address is None or record.status == "suspect":
+            return
+        if record.status != "alive":
+            self.servers.remove(address)
+        elif self.servers.add(address):
+            self._sync.on_server_up()
 
     def _add_instance(self, entry: CatalogInstance, status: Status, in_sync: bool) -> None:
         if not self.settings.check:
@@ -112,6 +122,7 @@ class ConsulAgent(Daemon):
     def _register_instance(self, entry: CatalogInstance) -> None:
         """Register an instance. If it is already known, its health check continues unchanged."""
         if entry.instance not in self.locals:
+            self._deregistering.pop(entry.instance, None)
             self._add_instance(entry, "critical", in_sync=False)
         self._sync_changes()
 
@@ -172,49 +183,39 @@ class ConsulAgent(Daemon):
     # Anti-entropy
 
     def _sync_changes(self) -> None:
-        for local in self.locals.values():
-            if not local.in_sync:
-                local.in_sync = True
-                self.servers.call(CatalogWrite(Register(local.entry)), partial(self._on_register_reply, local))
-        deregistering, self._deregistering = self._deregistering, {}
-        for command in deregistering.values():
-            self.servers.call(CatalogWrite(command), partial(self._on_deregister_reply, command))
+        self._sync.on_change()
 
-    def _on_register_reply(self, local: LocalInstance, answer: Any) -> None:
+    def _send_changes(self, done: Callable[[bool], None]) -> None:
+        """Send the changes that the servers lack, one after the other, up to the first error."""
+        changed = (Register(local.entry) for local in self.locals.values() if not local.in_sync)
+        command = next(iter(self._deregistering.values()), None) or next(changed, None)
+        if command is None:
+            done(True)
+        else:
+            self.servers.call(CatalogWrite(command), partial(self._on_change_reply, command, done))
+
+    def _on_change_reply(self, command: Register | Deregister, done: Callable[[bool], None], answer: Any) -> None:
         if isinstance(answer, RpcFailed):
-            local.in_sync = False
-            self._schedule_sync_retry()
+            done(False)
+            return
+        if isinstance(command, Deregister):
+            self._deregistering.pop(command.instance, None)
+        elif local := self.locals.get(command.entry.instance):
+            local.in_sync = local.entry == command.entry
+        self._send_changes(done)
 
-    def _on_deregister_reply(self, command: Deregister, answer: Any) -> None:
-        if isinstance(answer, RpcFailed) and command.instance not in self.locals:
-            self._deregistering[command.instance] = command
-            self._schedule_sync_retry()
+    def _sync_full(self, done: Callable[[bool], None]) -> None:
+        self.servers.call(NodeEntriesRequest(self.node), partial(self._on_catalog_listing, done))
 
-    def _schedule_sync_retry(self) -> None:
-        if self._retry is None:
-            self._retry = self.after(SYNC_RETRY_S + self._random_stagger_s(SYNC_RETRY_S), self._sync_full)
-
-    def _sync_full(self) -> None:
-        self._retry = None
-        self.servers.call(NodeEntriesRequest(self.node), self._on_catalog_listing)
-
-    def _on_catalog_listing(self, answer: Any) -> None:
+    def _on_catalog_listing(self, done: Callable[[bool], None], answer: Any) -> None:
         if isinstance(answer, RpcFailed):
-            self._schedule_sync_retry()
+            done(False)
             return
         for local in self.locals.values():
             local.in_sync = answer.get(local.entry.instance) == local.entry
         for instance in sorted(answer.keys() - self.locals.keys()):
             self._deregistering[instance] = Deregister(self.node, instance)
-        self._sync_changes()
-
-    def _plan_full_sync(self, share: float = 1.0) -> None:
-        interval_s = self.settings.sync_interval_s
-        self.after(share * (interval_s + self._random_stagger_s(interval_s)), self._full_sync_is_due)
-
-    def _full_sync_is_due(self) -> None:
-        self._plan_full_sync()
-        self._sync_full()
+        self._send_changes(done)
 
     def _random_stagger_s(self, interval_s: float) -> float:
         return self.uniform() * scaled_interval_s(interval_s, len(self.gossip.member.roster), SYNC_SCALE_THRESHOLD)

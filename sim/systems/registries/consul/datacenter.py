@@ -2,7 +2,8 @@
 
 A client repeats a completed blocking query immediately, with the index of the last response. It repeats a failed query
 after 5 s times the square of the number of consecutive failures, at most 180 s, and keeps using the last response
-meanwhile. Source: Consul 1.17, `api/watch/plan.go`.
+meanwhile. A process that starts has no list until its first query succeeds. Source: Consul 1.17,
+`api/watch/plan.go`.
 """
 
 from __future__ import annotations
@@ -165,6 +166,7 @@ class ConsulClient(_SessionClient):
                     service, self._datacenter.initial_service_index(service), self.settings.wait_s * self.uniform()
                 )
             else:
+                self.cluster.publish(self.host, service, ())
                 self._send_blocking_query(service, 0, self.settings.wait_s)
 
     def stopping(self) -> None:

@@ -1,7 +1,9 @@
 """One Consul server: the catalog over its Raft log, blocking queries, and the leader's duties.
 
-Source: Consul 1.17, `agent/consul/rpc.go` (forwarding, blocking queries), `leader.go` (reconciliation with Serf),
-`session_ttl.go`. A server that is told to stop (SIGTERM) does not leave and hands nothing over: `leave_on_terminate` is
+Source: Consul 1.17, `agent/consul/rpc.go` (forwarding, blocking queries), `leader.go` (reconciliation with Serf, the
+event that announces a leader), `session_ttl.go`.
+
+A server that is told to stop (SIGTERM) does not leave and hands nothing over: `leave_on_terminate` is
 false for servers, and `ConsulServer.Shutdown` stops Raft as it is (`Leave` alone transfers the leadership).
 """
 
@@ -18,12 +20,17 @@ from sim.engine._log_entries import Countdown, State
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
 from sim.systems.protocols.swim import Record
+from sim.systems.protocols.swim.messages import UserEvent
 from sim.systems.registries.consul.calls import (
     JITTER_FRACTION,
-    RPC_HOLD_S,
+    NO_LEADER,
     RpcFailed,
     ServerConnections,
     YamuxKeepAlive,
+    is_retryable,
+    response_or_error,
+    retry_deadline_s,
+    retry_pause_s,
 )
 from sim.systems.registries.consul.catalog import (
     AcquireLock,
@@ -93,6 +100,10 @@ class CatalogWrite(NamedTuple):
 
     command: Command
 
+    @property
+    def is_write(self) -> bool:
+        return True
+
 
 class NodeEntriesRequest(NamedTuple):
     """An agent's anti-entropy request for its node's catalog entries; the reply maps instances to entries."""
@@ -141,6 +152,9 @@ class ConsulServer(Daemon, StateMachine):
     def started(self) -> None:
         self._waiters, self._sessions = [], {}
         self._connections = ServerConnections(self)
+        for peer in self.settings.addresses if self.is_old else ():
+            if peer != self.address:
+                self._connections.assume_open(peer)
         self.every(RECONCILE_S, self._reconcile_catalog, RECONCILE_S * (self.uniform() if self.is_old else 1.0))
 
     def _visible_state(self) -> State:
@@ -179,12 +193,12 @@ class ConsulServer(Daemon, StateMachine):
 
     def asked(self, sender: str, message: Any, reply: Reply) -> None:
         match message:
-            case CatalogWrite() if not isinstance(message.command, AcquireLock):
-                self._write(message.command, reply)
+            case CatalogWrite() if not sender and not isinstance(message.command, AcquireLock):
+                self._write(message.command, reply)  # a call to the endpoint `put`, which the replicated log forwards
             case ServiceQuery(consistency="stale") | _ValueQuery(consistency="stale"):
                 self._answer_or_block_query(message, reply)
             case ServiceQuery() | KeyQuery() | NodeEntriesRequest() | RenewSession() | CatalogWrite():
-                self._route_to_leader(message, reply, self.clock_s + RPC_HOLD_S)
+                self._route_to_leader(message, reply, retry_deadline_s(message, self.clock_s))
             case YamuxKeepAlive():
                 reply(True)
             case _:
@@ -201,26 +215,26 @@ class ConsulServer(Daemon, StateMachine):
         leader = self.member.leader
         if leader == self.host and self.member.is_ready:
             self._handle_as_leader(message, reply)
-        elif leader is not None and leader != self.host:
+        elif leader is not None and leader != self.host and leader not in self.gossip.member.failed:
             self._forward_to_leader(leader, message, reply, until_s)
         else:
-            self._retry_routing_later(message, reply, until_s)
+            self._retry_routing_later(message, reply, until_s, NO_LEADER)
 
     def _forward_to_leader(self, leader: str, message: Any, reply: Reply, until_s: float) -> None:
         def then(answer: RpcResult) -> None:
-            if answer.outcome == "ok":
-                reply(answer.message)
+            response = response_or_error(answer)
+            if isinstance(response, RpcFailed):
+                self._retry_routing_later(message, reply, until_s, response)
             else:
-                self._retry_routing_later(message, reply, max(until_s, self.clock_s + RPC_HOLD_S / JITTER_FRACTION))
+                reply(response)
 
         self._connections.ask(f"{leader}/{self._name}", message, then, getattr(message, "wait_s", 0.0))
 
-    def _retry_routing_later(self, message: Any, reply: Reply, until_s: float) -> None:
-        if self.clock_s >= until_s:
-            reply(RpcFailed("no cluster leader"))
-            return
-        pause_s = RPC_HOLD_S / JITTER_FRACTION * self.uniform()
-        self.after(pause_s, self._route_to_leader, message, reply, until_s)
+    def _retry_routing_later(self, message: Any, reply: Reply, until_s: float, error: RpcFailed) -> None:
+        if self.clock_s < until_s and is_retryable(message, error):
+            self.after(retry_pause_s(self), self._route_to_leader, message, reply, until_s)
+        else:
+            reply(error)
 
     def _handle_as_leader(self, message: Any, reply: Reply) -> None:
         match message:
@@ -288,6 +302,7 @@ class ConsulServer(Daemon, StateMachine):
         for created in self.catalog.sessions.values():
             self._start_session_timer(created)
         if self.now > 0.0:
+            self.gossip.broadcast_event(UserEvent(f"new leader of term {self.member.raft.term}"))
             self._reconcile_catalog()
 
     def deposed(self) -> None:

@@ -38,7 +38,6 @@ class EtcdCaller(StoreCaller):
     def _on_ready(self, member: str) -> None:
         connection = self._connections[member]
         connection.streams.append(partial(self._on_broken, member))
-        self.on_reset(member, connection.check_reply_for_breakage)
         if not self.is_old:
             self._use_ready_members()
 

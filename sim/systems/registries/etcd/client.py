@@ -8,8 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from sim.engine._control.connections import Call
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import RpcResult
 from sim.systems.registries.etcd.connections import Connection, MemberStream, _ConnectionOwner
@@ -30,7 +32,6 @@ if TYPE_CHECKING:
 
 Then = Callable[[Any], object]
 """Callback that receives a member's reply, or `RequestFailed`."""
-FOR_EVER_S = 1e9
 WATCH_RETRY_S = 0.1
 """Delay before a broken watch is reopened (the maximum in `clientv3/watch.go`)."""
 REQUEST_RETRY_S = 0.025
@@ -45,6 +46,7 @@ class ClientWatch:
     heard: Callable[[tuple[KeyEvent, ...]], None]
     number: int = 0
     """The watch's ID on the stream; it changes each time the watch is reopened."""
+    _call: Call | None = None
 
 
 class EtcdClient(_ConnectionOwner):
@@ -137,19 +139,19 @@ class EtcdClient(_ConnectionOwner):
     def unwatch(self, watched: ClientWatch) -> None:
         if watched in self._watched:
             self._watched.remove(watched)
-            if self._watching.on is not None:
-                self.tell(self._watching.on.address, CancelWatch(watched.number))
+            if watched._call is not None:
+                watched._call.connection.abandon(watched._call)
+                watched._call.connection.notify(CancelWatch(watched.number))
 
-    def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
+    def _on_watch_events(self, watched: ClientWatch, message: object) -> None:
         assert isinstance(message, WatchEvents), message
-        watched = next((known for known in self._watched if known.number == message.number), None)
-        reply(watched is not None and bool(message.events))
-        if watched is not None:
-            if message.events:
-                watched.revision = message.events[-1].revision + 1
-            else:
-                self._watched.remove(watched)
-            watched.heard(message.events)
+        if watched.number != message.number or watched not in self._watched:
+            return
+        if message.events:
+            watched.revision = message.events[-1].revision + 1
+        else:
+            self.unwatch(watched)
+        watched.heard(message.events)
 
     def _open_watches(self, connection: Connection) -> None:
         for watched in self._watched:
@@ -162,17 +164,18 @@ class EtcdClient(_ConnectionOwner):
         def ended(answer: RpcResult) -> None:
             self._watching.handle_reply(connection, answer, goes_on=False)
 
-        self.ask(connection.address, WatchRequest(watched.number, watched.prefix, watched.revision), ended, FOR_EVER_S)
+        request = WatchRequest(watched.number, watched.prefix, watched.revision)
+        watched._call = connection.request(request, ended, on_push=partial(self._on_watch_events, watched))
 
     def _forget_watches(self) -> None:
         for watched in self._watched:
-            watched.number = 0
+            watched.number, watched._call = 0, None
 
 
 class _ClientRequest:
     """A read or a write, with its retries. `is_repeatable` says whether it may be retried after a member has got it."""
 
-    __slots__ = ("_client", "_connection", "_is_repeatable", "_message", "_then", "_until_s")
+    __slots__ = ("_client", "_is_repeatable", "_message", "_then", "_until_s")
 
     def __init__(
         self, client: EtcdClient, message: WriteRequest | RangeRequest, then: Then, is_repeatable: bool
@@ -191,14 +194,12 @@ class _ClientRequest:
         if connection is None:
             client.after(REQUEST_RETRY_S, self.send)
             return
-        self._connection = connection
-        client.ask(connection.address, self._message, self._on_result, self._until_s - client.clock_s)
+        connection.request(self._message, self._on_result, self._until_s - client.clock_s)
 
     def _on_result(self, answer: RpcResult) -> None:
-        self._connection.check_reply_for_breakage(answer)
         if answer.outcome == "ok" and not (self._is_repeatable and isinstance(answer.message, RequestFailed)):
             self._then(answer.message)
-        elif answer.outcome in ("ok", "refused") or (answer.outcome == "reset" and self._is_repeatable):
+        elif answer.outcome == "ok" or (answer.outcome == "reset" and self._is_repeatable):
             self._client.after(REQUEST_RETRY_S, self.send)
         else:
             self._then(RequestFailed("timed out" if answer.outcome == "timeout" else "connection lost"))

@@ -1,8 +1,8 @@
-"""An etcd client's connections: one per member, with failure detection and reconnection.
+"""An etcd client's connections: one per member, with keep-alives and reconnection.
 
-Source: etcd's clientv3 3.4 and 3.5 over grpc-go. Requests and streams go round robin over the ready connections;
-backoff is as in gRPC's connection-backoff.md. gRPC keep-alives are off by default. TCP keep-alives are on
-(`net.Dialer`), and the peer's kernel answers them even if its process is paused.
+Source: etcd's clientv3 3.4 and 3.5 over grpc-go (`http2_client.go`). Requests and streams go round robin over the ready
+connections; backoff is as in gRPC's connection-backoff.md. TCP keep-alives are on (`net.Dialer`). gRPC's pings are off
+by default; with them, their timeout is also the socket's TCP_USER_TIMEOUT.
 """
 
 from __future__ import annotations
@@ -10,10 +10,13 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from functools import partial
+from math import inf
 from typing import TYPE_CHECKING, Literal
 
-from sim.engine._control.timers import SkippablePeriodicRequest, Timer
-from sim.engine.daemons import Daemon, RpcResult
+from sim.engine._control.connection_keep_alives import PING_BYTES as PING_BYTES
+from sim.engine._control.connection_keep_alives import Ping, TcpKeepAlive
+from sim.engine._control.connections import Call, TcpConnection
+from sim.engine.daemons import Daemon, Outcome, RpcResult
 from sim.systems.registries.etcd.server import ConnectionHello
 
 if TYPE_CHECKING:
@@ -24,146 +27,144 @@ DIAL_TIMEOUT_S, BACKOFF_S, BACKOFF_FACTOR, MAX_BACKOFF_S, BACKOFF_JITTER = 20.0,
 reconnect back-off."""
 TCP_KEEP_ALIVE_S, TCP_KEEP_ALIVE_PROBES = 15.0, 9
 """TCP keep-alive interval of Go's `net.Dialer`, and the number of unanswered probes after which Linux gives up."""
-PROBE_BYTES = 40.0
-PING_BYTES = 17.0
+
+
+class _GrpcPing(Ping):
+    """grpc-go's ping. It is sent only once nothing has been read for its interval, and only while a request or a stream
+    is open. `streams` are those of the connection."""
+
+    def __init__(
+        self, connection: TcpConnection, interval_s: float, timeout_s: float, streams: list[Callable[[], None]]
+    ) -> None:
+        super().__init__(connection, ConnectionHello(), interval_s, timeout_s)
+        self._streams = streams
+        self.last_read_s = -inf if connection.client.is_old else connection.client.clock_s
+        """When the client last read anything but the reply to a ping."""
+
+    @property
+    def _is_dormant(self) -> bool:
+        return not (self._streams or self.connection.calls)
+
+    def on_tick(self) -> None:
+        client, due_s = self.connection.client, self.last_read_s + self.interval_s
+        if due_s > client.clock_s:
+            client.at_clock(due_s, self._send_if_unread_since, self.last_read_s)
+        elif not self._is_dormant:
+            self.send()
+
+    def before_request(self) -> None:
+        if self._is_dormant and self.last_read_s + self.interval_s <= self.connection.client.clock_s:
+            self.send()
+
+    def _send_if_unread_since(self, read_s: float) -> None:
+        if self.connection.is_open and self.last_read_s == read_s:
+            self.connection.wake_periodic()  # a skipped reply counts as read
+            if self.last_read_s == read_s and not self._is_dormant:
+                self.send()
 
 
 class Connection:
-    """A client's connection to one etcd member. The callbacks in `streams` are called when the connection breaks."""
+    """A client's channel to one etcd member, which dials again whenever its TCP connection breaks. The callbacks in
+    `streams` are called then."""
+
+    tcp: TcpConnection
 
     def __init__(self, owner: Daemon, address: str, settings: Etcd, ready: Callable[[], None]) -> None:
         self.address = address
         self.state: Literal["dialling", "ready", "waiting"] = "waiting"
         self.streams: list[Callable[[], None]] = []
         self._owner, self._settings, self._ready = owner, settings, ready
-        self._peer = owner.cluster.hosts.find_host(address.partition("/")[0])
-        self._failures = self._peer_incarnation = self._unanswered_probes = 0
-        self._timers: list[Timer] = []
-        self._generation = 0
+        self._failures = 0
+        self._ping: _GrpcPing | None = None
 
     def dial(self) -> None:
-        self.state = "dialling"
-        self._owner.ask(self.address, ConnectionHello(), self._on_dial_result, DIAL_TIMEOUT_S, PING_BYTES, PING_BYTES)
+        """Connect. The channel is ready once the member's process has answered the handshake of HTTP/2."""
+        self.state, self.tcp = "dialling", self._new_tcp_connection()
+        self.tcp.dial(DIAL_TIMEOUT_S, partial(self._on_connected, self._owner.clock_s + DIAL_TIMEOUT_S))
 
     def open(self, is_old: bool = False) -> None:
-        """Mark the connection as ready. With `is_old`, it counts as opened before the run began, so its keep-alive
-        timers get a random phase."""
-        self.state, self._failures, self._unanswered_probes = "ready", 0, 0
-        self._peer_incarnation = self._peer.incarnation
-        self._generation += 1
-        self._timers = [
-            self._start_keepalives(TCP_KEEP_ALIVE_S, self._send_tcp_keep_alive, PROBE_BYTES, TCP_KEEP_ALIVE_S, is_old)
-        ]
-        every_s, timeout_s = self._settings.keep_alive_s, self._settings.keep_alive_timeout_s
-        if every_s is not None:
-            self._timers.append(
-                self._start_keepalives(every_s, self._send_grpc_ping, PING_BYTES, min(every_s, timeout_s), is_old)
-            )
+        """Mark the connection as ready. With `is_old`, it counts as opened before the run began."""
+        if is_old:
+            self.tcp = self._new_tcp_connection()
+            self.tcp.assume_open()
+        self.state, self._failures, settings = "ready", 0, self._settings
+        TcpKeepAlive(self.tcp, TCP_KEEP_ALIVE_S, TCP_KEEP_ALIVE_PROBES)
+        if settings.keep_alive_s is not None:
+            self._ping = _GrpcPing(self.tcp, settings.keep_alive_s, settings.keep_alive_timeout_s, self.streams)
         self._ready()
 
-    def check_reply_for_breakage(self, answer: RpcResult) -> None:
-        """Check the outcome of a request for signs that the connection is broken.
+    def request(
+        self,
+        message: object,
+        then: Callable[[RpcResult], None],
+        timeout_s: float = inf,
+        *,
+        is_periodic: bool = False,
+        on_push: Callable[[object], None] | None = None,
+    ) -> Call:
+        """Send a request on the ready connection; see `TcpConnection.request`."""
+        if self._ping is not None:
+            self._ping.before_request()
+            then = partial(self._on_result, self._ping, then)
+            on_push = on_push and partial(self._on_push, self._ping, on_push)
+        return self.tcp.request(message, then, timeout_s, is_periodic=is_periodic, on_push=on_push)
 
-        A member's restart is detected only here: as with a TCP reset, the client learns of it from a reply.
-        """
-        has_restarted = answer.outcome == "ok" and self._peer.incarnation != self._peer_incarnation
-        if answer.outcome in ("refused", "reset") or has_restarted:
+    def check_reply_for_breakage(self, answer: RpcResult) -> None:
+        """Close the connection if a request that has travelled beside it has found the member's process dead."""
+        if answer.outcome in ("refused", "reset"):
             self.on_broken()
 
     def on_broken(self) -> None:
-        """Handle a broken connection: end its streams and reconnect immediately."""
-        if self.state != "ready":
-            return
-        for timer in self._timers:
-            timer.cancel()
-        streams, self.streams = self.streams, []
-        self.dial()
-        for on_broken in streams:
-            on_broken()
+        """Close a ready connection, which ends its streams and dials again."""
+        if self.state == "ready":
+            self.tcp.close()
 
-    def _on_dial_result(self, answer: RpcResult) -> None:
+    def _on_result(self, ping: _GrpcPing, then: Callable[[RpcResult], None], result: RpcResult) -> None:
+        if result.outcome == "ok":
+            ping.last_read_s = self._owner.clock_s
+        then(result)
+
+    def _on_push(self, ping: _GrpcPing, on_push: Callable[[object], None], message: object) -> None:
+        ping.last_read_s = self._owner.clock_s
+        on_push(message)
+
+    def _new_tcp_connection(self) -> TcpConnection:
+        has_pings = self._settings.keep_alive_s is not None
+        user_timeout_s = self._settings.keep_alive_timeout_s if has_pings else None
+        return TcpConnection(self._owner, self.address, self._on_closed, user_timeout_s)
+
+    def _on_closed(self) -> None:
+        if self.state == "ready":
+            streams, self.streams = self.streams, []
+            self.dial()
+            for on_broken in streams:
+                on_broken()
+
+    def _on_connected(self, until_s: float, outcome: Outcome) -> None:
+        if outcome == "ok":
+            self.tcp.request(ConnectionHello(), self._on_handshake, until_s - self._owner.clock_s, PING_BYTES)
+        else:
+            self._back_off()
+
+    def _on_handshake(self, answer: RpcResult) -> None:
         if answer.outcome == "ok":
             self.open()
-            return
+        else:
+            self.tcp.close()
+            self._back_off()
+
+    def _back_off(self) -> None:
         self.state = "waiting"
         wait_s = min(BACKOFF_S * BACKOFF_FACTOR**self._failures, MAX_BACKOFF_S)
         self._failures += 1
         self._owner.after(wait_s * (1.0 + BACKOFF_JITTER * (2.0 * self._owner.uniform() - 1.0)), self.dial)
 
-    def _start_keepalives(
-        self, every_s: float, ask: Callable[[], None], size_bytes: float, limit_s: float, is_old: bool
-    ) -> SkippablePeriodicRequest:
-        """Send a keep-alive by calling `ask` every `every_s` seconds. The simulator may skip these keep-alives while
-        the etcd member replies within `limit_s`."""
-        owner = self._owner
-        here, there = owner.cluster.hosts.find_host(owner.host), self._peer
-
-        def until(tick: int) -> float:
-            is_answered = (
-                there.is_running and there.incarnation == self._peer_incarnation and self._unanswered_probes <= 1
-            )
-            if not is_answered:
-                return tick
-            return owner.cluster.messages.next_failed_tick(
-                tick - 1, exchange.tick_time_s, (here, there), size_bytes, limit_s
-            )
-
-        def resume(first: int, tick: int) -> int:
-            """Return the timer tick from which to replay skipped keep-alives, since the reply to the last one may still
-            be in flight."""
-            return max(first, tick - 1)
-
-        exchange = owner.exchange(every_s, ask, every_s * (owner.uniform() if is_old else 1.0), until, resume)
-        return exchange
-
-    def _send_grpc_ping(self) -> None:
-        """Send a gRPC keep-alive, which the member's process answers."""
-        generation = self._generation
-
-        def then(answer: RpcResult) -> None:
-            if generation == self._generation and answer.outcome != "ok":
-                self.on_broken()
-
-        self._owner.ask(
-            self.address, ConnectionHello(), then, self._settings.keep_alive_timeout_s, PING_BYTES, PING_BYTES
-        )
-
-    def _send_tcp_keep_alive(self) -> None:
-        """Send a TCP keep-alive, which the peer's kernel acknowledges or resets."""
-        if self._unanswered_probes >= TCP_KEEP_ALIVE_PROBES:
-            self.on_broken()
-            return
-        self._unanswered_probes += 1
-        messages, here, there = (
-            self._owner.cluster.messages,
-            self._owner.cluster.hosts.find_host(self._owner.host),
-            self._peer,
-        )
-        peer_incarnation, generation, own_incarnation = self._peer_incarnation, self._generation, here.incarnation
-
-        def arrive() -> None:
-            is_known = there.up and there.incarnation == peer_incarnation
-            reset = None if is_known else messages.record_message(self.address, self._owner.address, RpcResult("reset"))
-
-            def returned() -> None:
-                if reset and here.up:
-                    reset.arrived_s = self._owner.now
-                here.call_when_running(lambda: answered(is_known), own_incarnation)
-
-            messages.send_message(there, here, PROBE_BYTES, returned)
-
-        def answered(is_known: bool) -> None:
-            if generation != self._generation:
-                return
-            self._unanswered_probes = 0
-            if not is_known:
-                self.on_broken()
-
-        messages.send_message(here, there, PROBE_BYTES, arrive)
-
 
 class _ConnectionOwner(Daemon, ABC):
     """A process with connections to the members, on which streams are opened."""
+
+    streams_opened = 0
+    """Number of streams that the process and its predecessors have opened."""
 
     @abstractmethod
     def with_connection(self, go: Callable[[Connection | None], None]) -> None:
@@ -182,6 +183,8 @@ class MemberStream:
     ) -> None:
         self.on: Connection | None = None
         """The connection that carries the stream; None while it is closed."""
+        self.number = 0
+        """Identifies the stream since it was last opened."""
         self._client, self._retry_s, self._opened, self._ended = client, retry_s, opened, ended
         self._is_begun = False
 
@@ -198,9 +201,9 @@ class MemberStream:
         """
         if connection is not self.on:
             return False
-        connection.check_reply_for_breakage(answer)
         if not goes_on:
-            self._end(connection)
+            connection.streams.remove(self._end)
+            self._end()
         return goes_on
 
     def _open(self) -> None:
@@ -208,14 +211,14 @@ class MemberStream:
             if connection is None:
                 self._client.after(self._retry_s, self._open)
                 return
-            self.on = connection
-            connection.streams.append(partial(self._end, connection))
+            self._client.streams_opened += 1
+            self.on, self.number = connection, self._client.streams_opened
+            connection.streams.append(self._end)
             self._opened(connection)
 
         self._client.with_connection(go)
 
-    def _end(self, connection: Connection) -> None:
-        if connection is self.on:
-            self._ended()
-            self.on = None
-            self._client.after(self._retry_s, self._open)
+    def _end(self) -> None:
+        self._ended()
+        self.on = None
+        self._client.after(self._retry_s, self._open)

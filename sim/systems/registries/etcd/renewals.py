@@ -1,7 +1,8 @@
 """Lease keep-alives of an etcd client, which share one stream to one member.
 
 Source: etcd's `clientv3` 3.4 and 3.5, `lease.go`: the client checks every 500 ms, and sends a keep-alive at the first
-check after a third of the TTL. It gives up a lease that has not been confirmed for a whole TTL.
+check after a third of the TTL. It gives up a lease that has not been confirmed for a whole TTL, and a new
+lease if its first keep-alive is not confirmed within 5 s.
 """
 
 from __future__ import annotations
@@ -13,12 +14,15 @@ from math import ceil, floor, inf
 from sim.engine._control.timers import SkippablePeriodicRequest
 from sim.engine.daemons import MESSAGE_BYTES, RpcResult
 from sim.systems.registries.etcd.connections import Connection, MemberStream, _ConnectionOwner
-from sim.systems.registries.etcd.server import TCP_GIVES_UP_S, EtcdServer, LeaseKeepAlive, LeaseKeepAliveReply
+from sim.systems.registries.etcd.server import EtcdServer, LeaseKeepAlive, LeaseKeepAliveReply
 
 SEND_CHECK_S = 0.5
 """Interval between checks for due keep-alives, and delay before a broken stream is reopened (`retryConnWait`)."""
 DEADLINE_CHECK_S = 1.0
 """Interval between a client's checks for leases that were not confirmed within their TTL (`deadlineLoop`)."""
+FIRST_KEEP_ALIVE_TIMEOUT_S = 5.0
+"""Time that a new lease has for its first keep-alive, whatever its TTL (`defaultTTL`; the client sets no
+`DialTimeout`)."""
 ROUNDING_MARGIN_S = 1e-6
 """Rounding margin in seconds: if a lease renewal falls due this close to a periodic check, rounding decides which check
 sends it."""
@@ -50,7 +54,7 @@ class LeaseKeeper:
         confirmed_ago_s: float = 0.0,
         kept: Callable[[float], None] | None = None,
     ) -> None:
-        """Start keeping a lease alive. `lost` is called if it ends, or is not confirmed for a whole TTL.
+        """Start keeping a lease alive. `lost` is called if it ends, or is not confirmed in time.
 
         `kept` is called at each confirmation, with the send time of the keep-alive.
         """
@@ -58,7 +62,7 @@ class LeaseKeeper:
         renewal = self.leases[lease] = LeaseRenewal(self, client, lease, lost, kept)
         confirmed_s = client.clock_s - confirmed_ago_s
         renewal.next_s = confirmed_s + ttl_s / 3.0 if confirmed_ago_s else confirmed_s
-        renewal.deadline_s = confirmed_s + ttl_s
+        renewal.deadline_s = confirmed_s + (ttl_s if confirmed_ago_s else FIRST_KEEP_ALIVE_TIMEOUT_S)
         self.deadlines.reschedule(renewal.deadline_s)
         if self.stream.on is not None:
             renewal.begin(self.stream.on, (self._first_check_s - client.clock_s) % SEND_CHECK_S)
@@ -109,11 +113,12 @@ class LeaseRenewal:
         self.next_s = self.deadline_s = 0.0
         self._owner, self._client, self._lease, self._kept = owner, client, lease, kept
         self._checks: SkippablePeriodicRequest | None = None
+        self._unanswered: set[int] = set()
 
     def begin(self, connection: Connection, first_s: float) -> None:
         self._connection = connection
         self._sent_tick, self._confirmed_tick, self._kept_s = 0, 0, -inf
-        self._unanswered: set[int] = set()
+        self._unanswered.clear()
         self._checks = self._client.exchange(
             SEND_CHECK_S,
             self._send_if_due,
@@ -122,28 +127,33 @@ class LeaseRenewal:
             self._replay_start_tick,
             lambda: self.next_s,
         )
+        self._tcp, self._stream = connection.tcp, self._owner.stream.number
+        self._tcp.periodic[self._checks] = None
 
     def end(self) -> None:
         """Stop sending keep-alives, because the stream has ended or the lease is no longer needed."""
         if self._checks is not None:
             self._checks.cancel()
+            self._tcp.periodic.pop(self._checks, None)
 
     def _send_if_due(self) -> None:
         if self.next_s <= self._client.clock_s:
             assert self._checks is not None
             self._sent_tick = self._checks.tick
             self._unanswered.add(self._sent_tick)
-            then = partial(
-                self._on_keep_alive_reply, self._connection, self._client.now, self._sent_tick, self._unanswered
-            )
-            self._client.ask(self._connection.address, LeaseKeepAlive(self._lease), then, TCP_GIVES_UP_S)
+            if len(self._unanswered) > 1 and len(self._owner.leases) > 1:
+                self._tcp.wake_periodic()  # the other leases' keep-alives now wait behind this one's
+            now_s = self._client.now
+            then = partial(self._on_keep_alive_reply, self._stream, now_s, self._sent_tick)
+            self._connection.request(LeaseKeepAlive(self._lease, False, self._stream, now_s), then, is_periodic=True)
 
-    def _on_keep_alive_reply(
-        self, connection: Connection, asked_s: float, tick: int, unanswered: set[int], answer: RpcResult
-    ) -> None:
-        unanswered.discard(tick)
+    def _on_keep_alive_reply(self, stream: int, asked_s: float, tick: int, answer: RpcResult) -> None:
+        if stream != self._owner.stream.number:
+            return
+        self._unanswered.discard(tick)
         goes_on = answer.outcome == "ok" and isinstance(answer.message, LeaseKeepAliveReply)
-        if not self._owner.stream.handle_reply(connection, answer, goes_on) or self._lease not in self._owner.leases:
+        is_open = self._owner.stream.handle_reply(self._connection, answer, goes_on)
+        if not is_open or self._lease not in self._owner.leases:
             return
         now_s, ttl_s = self._client.clock_s, answer.message.ttl_s
         if ttl_s <= 0.0:
@@ -168,7 +178,8 @@ class LeaseRenewal:
         if self._kept is not None and client.cluster.checks:
             return tick  # invariant checkers must see every renewal
         if (
-            self._unanswered
+            not self._tcp.is_steady
+            or any(renewal._unanswered for renewal in self._owner.leases.values())
             or self._confirmed_tick != self._sent_tick
             or self._kept_s <= client.cluster.quiescence.woken_s
         ):

@@ -3,8 +3,10 @@
 Source: etcd 3.4 and 3.5, `server/etcdserver/v3_server.go` (requests, keep-alives that a follower passes on),
 `server.go` (promotion of the lessor at the leader's first entry, ends of leases through the log, the leader that hands
 over before it stops: `TryTransferLeadershipOnShutdown`; to the most up to date, there to the longest connected),
-`mvcc/watchable_store.go` (events leave when the member applies). Departure: a watcher is sent the next
-events only when it has acknowledged the last (a window of one), so that lost events are resent in order.
+`mvcc/watchable_store.go` (events leave when the member applies).
+
+A follower waits for the leader's answer to a keep-alive for its whole request timeout, even if another leader is
+elected meanwhile (`LeaseRenew`).
 """
 
 from __future__ import annotations
@@ -12,13 +14,16 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property, partial
-from math import floor, inf
+from math import floor, inf, isclose
 from typing import TYPE_CHECKING, Any, NamedTuple, get_args
 
+from sim.engine._control.connections import Call
 from sim.engine._control.timers import PeriodicTimer
 from sim.engine._log_entries import State, Value
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
+from sim.systems.registries.etcd._keep_alive_stream import KeepAliveStream
+from sim.systems.registries.etcd._peer_requests import PeerRequests
 from sim.systems.registries.etcd.state import (
     CHECK_EVERY_S,
     Command,
@@ -47,8 +52,11 @@ LEADER_CHECKS = 3
 streams that require a leader (`v3rpc/interceptor.go`: `maxNoLeaderCnt`)."""
 FORWARD_RETRY_S = 0.05
 """Delay before a member retries forwarding a keep-alive to the leader."""
-TCP_GIVES_UP_S = 924.6
-"""Time after which Linux drops a connection with unacknowledged data, with tcp_retries2 = 15 (ip-sysctl)."""
+_PEER_DIAL_S = 1.0
+"""A dial to a peer may take this long, plus an election timeout (`peerDialTimeout`)."""
+_LATE_REVOCATION_SHARE = 0.5
+"""How often a resumed leader's revocations lose the race with the news of its successor. Even odds are assumed; etcd
+3.4.23 revoked healthy leases after 4 of 10 pauses of 20 s."""
 _SHARED_COMMANDS = frozenset(get_args(Command))
 """The commands whose results are immutable, so that all members can use those of the first one that applies them."""
 _SHARED_ENTRIES = 64
@@ -80,6 +88,9 @@ class LeaseKeepAlive(NamedTuple):
 
     lease: str
     is_forwarded: bool = False
+    stream: int = 0
+    """The number of the client's keep-alive stream; 0 for a single keep-alive."""
+    sent_s: float = 0.0
 
 
 class LeaseKeepAliveReply(NamedTuple):
@@ -92,7 +103,7 @@ class LeaseKeepAliveReply(NamedTuple):
 class WatchRequest(NamedTuple):
     """Request to receive `WatchEvents` messages for all keys with `prefix`, starting at `revision`.
 
-    The only reply is `RequestFailed`, when the member cannot continue the watch.
+    The request stays open for as long as the watch.
     """
 
     number: int
@@ -101,7 +112,7 @@ class WatchRequest(NamedTuple):
 
 
 class WatchEvents(NamedTuple):
-    """Events sent to a watcher; none if its revision is compacted. The reply says whether the client still watches."""
+    """Events sent to a watcher; none if its revision is compacted."""
 
     number: int
     events: tuple[KeyEvent, ...]
@@ -133,6 +144,10 @@ class RequestFailed(NamedTuple):
     why: str
 
 
+def _is_failure(response: object) -> bool:
+    return isinstance(response, RequestFailed)
+
+
 @dataclass(slots=True)
 class Watcher:
     address: str
@@ -140,8 +155,9 @@ class Watcher:
     revision: int
     """The first revision that has not been sent to the watcher."""
     is_waiting: bool = False
-    """Whether the watcher has yet to acknowledge the last events."""
+    """Whether the watcher's last events still wait for the member's CPU."""
     _unsent: tuple[KeyEvent, ...] = ()
+    _call: Call | None = None
 
 
 class EtcdServer(Daemon, StateMachine):
@@ -175,6 +191,11 @@ class EtcdServer(Daemon, StateMachine):
     def _reset_volatile_state(self) -> None:
         self._ending: dict[str, list[Callable[[], None]]] = {}
         self._watchers: dict[tuple[str, int], Watcher] = {}
+        self._keep_alive_streams: dict[str, KeepAliveStream] = {}
+        """The latest keep-alive stream of each client."""
+        self._resumed_deposed_s = -inf
+        """When this member last resumed from a pause to find that it no longer leads."""
+        self._peers = PeerRequests(self, _PEER_DIAL_S + self.settings.election_s)
         self._expiry_timer: PeriodicTimer | None = None
 
     def started(self) -> None:
@@ -276,7 +297,21 @@ class EtcdServer(Daemon, StateMachine):
                 self.lessor.ends_s[lease] -= ago_s
         self._reschedule_expiry()
 
+    def _on_deposed_during_pause(self) -> None:
+        """Handle the work that races with the news of another leader when a paused leader resumes.
+
+        The writes that have waited for it win the race, so it appends them in its old term, and they are lost. The
+        leases that have expired by its own clock are revoked a little later. If it is a follower by then, it forwards
+        the revocations, and healthy clients lose their leases. Since 3.5.13, `revokeExpiredLeases` prevents that.
+        """
+        self._resumed_deposed_s = self.now
+        if self.settings.version == "3.4" and self.uniform() < _LATE_REVOCATION_SHARE:
+            for lease in [lease for lease, end_s in self.lessor.ends_s.items() if end_s <= self.clock_s]:
+                self.after(0.0, self.member.propose, RevokeLease(lease, is_over=True), lambda _: None)
+
     def deposed(self) -> None:
+        if self._at.pauses and isclose(self._at.pauses[-1][1], self.clock_s, rel_tol=1e-12):
+            self._on_deposed_during_pause()
         self.lessor.demote()
         ending, self._ending = self._ending, {}
         for waiting in ending.values():
@@ -294,10 +329,13 @@ class EtcdServer(Daemon, StateMachine):
                 self._handle_range_request(message, reply)
             case LeaseKeepAlive(lease, is_forwarded=True):
                 self._renew(lease, reply, lambda: reply(RequestFailed("not primary")))
-            case LeaseKeepAlive(lease):
-                self._keep_alive(lease, reply, self.clock_s + self.settings.server_request_s)
+            case LeaseKeepAlive(lease, stream=0):
+                self._start_keep_alive(lease, reply)
+            case LeaseKeepAlive():
+                self._receive_on_stream(sender, message, reply)
             case WatchRequest():
-                watcher = Watcher(sender, message, message.revision)
+                assert isinstance(reply, Call), "a watch needs a connection"
+                watcher = Watcher(sender, message, message.revision, _call=reply)
                 self._watchers[sender, message.number] = watcher
                 self._send_events(watcher)
             case ConnectionHello():
@@ -313,7 +351,10 @@ class EtcdServer(Daemon, StateMachine):
         def then(done: RaftResult) -> None:
             reply(done.result if done.outcome == "ok" else RequestFailed("timed out"))
 
-        self.member.propose(command, then)
+        if self.now == self._resumed_deposed_s:
+            self.after(self.settings.server_request_s, reply, RequestFailed("timed out"))
+        else:
+            self.member.propose(command, then)
 
     def _handle_range_request(self, question: RangeRequest, reply: Reply) -> None:
         def answer() -> None:
@@ -332,6 +373,25 @@ class EtcdServer(Daemon, StateMachine):
             self.member.read(then)
 
     # Leases
+
+    def _receive_on_stream(self, sender: str, request: LeaseKeepAlive, reply: Reply) -> None:
+        """Queue a keep-alive on its stream, which requires a leader: a member without one rejects a new stream at once,
+        and ends an open one after `LEADER_CHECKS` checks (`v3rpc/interceptor.go`)."""
+        stream = self._keep_alive_streams.get(sender)
+        if stream is None or stream.number < request.stream:
+            stream = KeepAliveStream(request.stream, self._start_keep_alive, _is_failure)
+            self._keep_alive_streams[sender] = stream
+            if self.member.leader is None:
+                stream.end(RequestFailed("no leader"))
+        elif stream.number > request.stream:
+            reply(RequestFailed("stream ended"))
+            return
+        elif self._has_no_leader():
+            stream.end(RequestFailed("no leader"))
+        stream.receive(request.lease, request.sent_s, reply)
+
+    def _start_keep_alive(self, lease: str, reply: Reply) -> None:
+        self._keep_alive(lease, reply, self.clock_s + self.settings.server_request_s)
 
     def _keep_alive(self, lease: str, reply: Reply, until_s: float) -> None:
         """Renew a lease if this member leads; otherwise forward the keep-alive to the leader until `until_s`."""
@@ -364,11 +424,13 @@ class EtcdServer(Daemon, StateMachine):
         def then(answer: RpcResult) -> None:
             if answer.outcome == "ok" and isinstance(answer.message, LeaseKeepAliveReply):
                 reply(answer.message)
+            elif answer.outcome == "timeout":
+                reply(RequestFailed("timed out"))
             else:
                 self.after(FORWARD_RETRY_S, self._keep_alive, lease, reply, until_s)
 
-        wait_s = min(until_s - self.clock_s, self.settings.election_s)
-        self.ask(f"{leader}/{self._name}", LeaseKeepAlive(lease, is_forwarded=True), then, wait_s)
+        forwarded = LeaseKeepAlive(lease, is_forwarded=True)
+        self._peers.ask(f"{leader}/{self._name}", forwarded, then, until_s - self.clock_s)
 
     def _reschedule_expiry(self, end_s: float = -inf) -> None:
         """Reschedule the expiry check, because a lease may expire earlier than planned (at `end_s`, if known)."""
@@ -419,24 +481,23 @@ class EtcdServer(Daemon, StateMachine):
             watcher.revision = max(watcher.revision, self.store.revision + 1)
 
     def _send_events(self, watcher: Watcher) -> None:
-        if watcher.is_waiting:
+        call, key = watcher._call, (watcher.address, watcher.watch.number)
+        assert call is not None
+        if watcher.is_waiting or self._watchers.get(key) is not watcher:
+            return
+        if not call.connection.is_open:
+            del self._watchers[key]
             return
         self._collect_events(watcher)
         events, watcher._unsent = watcher._unsent, ()
         if not events and watcher.revision >= self.store._compacted:
             return
         watcher.is_waiting = True
-        key = watcher.address, watcher.watch.number
 
-        def taken(answer: RpcResult) -> None:
-            watcher.is_waiting = False
-            if self._watchers.get(key) is not watcher:
-                return
-            if answer.outcome == "ok" and answer.message:
+        def send() -> None:
+            call.push(WatchEvents(watcher.watch.number, events), EVENT_BYTES * len(events))
+            if events:  # otherwise the revision is compacted, which ends the watch
+                watcher.is_waiting = False
                 self._send_events(watcher)
-            else:
-                del self._watchers[key]
 
-        changed = WatchEvents(watcher.watch.number, events)
-        send = partial(self.ask, watcher.address, changed, taken, TCP_GIVES_UP_S, EVENT_BYTES * len(events))
         self.compute(self.member.group.costs.watch_s, send)

@@ -217,18 +217,28 @@ class Pod(Daemon):
 
 
 class KubeProxy(ApiClient):
-    """A node's kube-proxy, which watches one API server. Its last rules stay in effect while it is cut off or down."""
+    """A node's kube-proxy, which watches one API server. Its last rules stay in effect while it is cut off or down,
+    but a node that reboots has none."""
 
     def __init__(self, cluster: Cluster, host: str, settings: Kubernetes, clients: Mapping[str, Sequence[str]]) -> None:
         super().__init__(cluster, host, "proxy", settings)
         self._sync_s, self._clients = settings.proxy_sync_s, clients
         """The minimum interval between rule syncs, and each service's callers on this node."""
+        self._has_lost_rules = False
 
     def started(self) -> None:
+        if self._has_lost_rules:
+            self._has_lost_rules = False
+            for service, clients in self._clients.items():
+                for client in clients:
+                    self.cluster.publish(client, service, ())
         self._known = Endpoints(0 if self.is_old else -1, ())
         self._is_due = False
         self._tokens, self._filled_s = float(SYNC_BURST), self.clock_s
         self._open_watch(RELIST_FIRST_S, WATCH_IDLE_S * (self.uniform() if self.is_old else 1.0))
+
+    def crashed(self) -> None:
+        self._has_lost_rules |= not self._at.node_up
 
     def _open_watch(self, wait_s: float, idle_s: float = WATCH_IDLE_S) -> None:
         server = self.server
