@@ -71,8 +71,7 @@ def _to_plain_data(value: Any) -> Any:
             links = [{"from": sender, "to": to, **_plain_link(link)} for (sender, to), link in value.links.items()]
             same_node, sites = _to_plain_data(value.same_node), _to_plain_data(value.sites)
             routing = {"routed": value.routed, "convergence_s": value.convergence_s}
-            subnet = {"subnet": value.subnet} if value.subnet else {}
-            return {"links": links, "same_node": same_node, **routing, "sites": sites, **subnet}
+            return {"links": links, "same_node": same_node, **routing, "sites": sites, "subnet": value.subnet}
     if not is_dataclass(value) or isinstance(value, type):
         assert value is None or isinstance(value, bool | int | float), f"no plain form of {type(value).__name__}"
         return value

@@ -36,7 +36,7 @@ def test_the_pool_of_haproxy_fails_over() -> None:
     services = yaml.safe_load(fit.text)["services"]
     policy = services["lb"]["calls"]["shop1"]
     assert list(services) == ["lb", "shop1"] and services["shop1"]["instances"] == 3
-    assert (policy["balance"], policy["timeout"]) == ("haproxy_leastconn", "4s")
+    assert (policy["balance"], policy["read_timeout"]) == ("haproxy_leastconn", "4s")
     assert failures_after_crash(fit, "shop1-1") == 0
 
 
@@ -54,7 +54,7 @@ def test_haproxy_inherits_defaults_and_names_what_is_unread(tmp_path: Path) -> N
         server spare hunter2.example.com:80"""
     fitted = proxied(tmp_path, "haproxy", "haproxy.cfg", text)
     policy, notes = fitted.services["lb"]["calls"]["a"], " ".join(fitted.notes)
-    assert (policy["timeout"], policy["health"]) == ("2.5s", {"haproxy@2.6": {"interval": "500ms"}})
+    assert (policy["read_timeout"], policy["health"]) == ("2.5s", {"haproxy@2.6": {"interval": "500ms"}})
     assert (policy["retry"], policy["limit"]) == ({"haproxy": {"attempts": 3}}, {"haproxy": {"maxconn": 8}})
     assert all(f"{name} at" in notes for name in ("balance", "weight", "an unknown host"))
     assert "hunter2" not in notes + fitted.text and "retries at" not in notes

@@ -54,9 +54,8 @@ def fail_waiting_attempt(S, pool_row, row, outcome, cause):
     count_failure_cause(S, row, cause)
     remove_from_connection_queue(S, pool_row, row)
     task = S.task[row]
-    if (
-        outcome == codes.REFUSED and cause != codes.NO_PORT and cause != codes.HOST_UNREACHABLE
-    ):  # its server has answered
+    has_server_answered = outcome == codes.REFUSED and cause != codes.NO_PORT and cause != codes.HOST_UNREACHABLE
+    if has_server_answered:
         S.edge[task.edge].unsent -= 1
     task.state = codes.REPLYING
     task.result = outcome

@@ -18,6 +18,7 @@ CANNOT_DELAY = {
     "scenario": " ".join([*TEXTS, *FILE_ONLY, "scenario run judge_by prices invariants recorded include design"])
     + " nodes defaults profiles services stores",  # their own keys are checked
     "service": "calls endpoints profile steps stored free_egress_within",  # likewise; the last two only affect prices
+    "call": "profile",  # it only selects other keys
     "step": "read_model",  # it only counts stale reads
     "store": "flush hint_window retention_check tables data stored",  # they concern data, not requests
 }

@@ -49,6 +49,7 @@ USES = {
         f"{CALLS}.cache={{local: {{entries: 10, ttl: 1min}}}}",
     ],
     **{kind: [f"{CALLS}.breaker={{{kind}: {{open_for: 1min}}}}"] for kind in ("resilience4j", "hystrix", "polly")},
+    "consul with TTL checks": ["registry={consul: {check_ttl: 30s, check_heartbeat: 10s}}"],
     "gobreaker": [f"{CALLS}.breaker=gobreaker"],
     "envoy": [f"{CALLS}.eject={{envoy: {{gateway_errors: 3}}}}"],
     **{kind: [f"{CALLS}.eject={kind}"] for kind in ("linkerd", "finagle")},

@@ -29,7 +29,7 @@ WITHOUT_STATION = {
     "asynchronous replication, no fencing, stale cache entries, no backoff in consumers",
     "act on events or amounts, not at a rate": "abrupt shutdown, accept queue, autoscaling lag, bad release, "
     "circuit breaker, ejection of live instances, keep-alive race, lock order, out of memory, probe restarts, "
-    "lease expiry, reconnect back-off, short timeout, slow start, store memory",
+    "lease expiry, reconnect back-off, message size limit, short timeout, slow start, store memory",
     "are opaque until their plugin declares a capacity": "client filter, plugin step",
 }
 

@@ -78,6 +78,7 @@ CASES = [
     f"{WORKERS}, steps: [{{send: jobs}}]",
     "message_cpu: 0.213ms",
     "profile: gunicorn",
+    "max_request_size: 500B",
     f"when_caller_leaves: skip_queued, traffic.users.timeout: 6ms, {THREADS}",
     f"when_caller_leaves: stop, traffic.users.timeout: 6ms, {THREADS}",
 ]

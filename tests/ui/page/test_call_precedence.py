@@ -48,6 +48,7 @@ VALUES = {
     "locality": ("prefer_close", "none"),
     "subset": ({"random": {"size": 1}}, {"random": {"size": 2}}),
     "stick": ("cookie", "haproxy"),
+    "profile": ("caddy", "grpc-go"),
     "limit": ({"fixed": {"concurrent": 1}}, {"fixed": {"concurrent": 2}}),
 }
 """For each key, its value in a wider block and in a narrower one."""

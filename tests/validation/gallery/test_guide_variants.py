@@ -18,7 +18,7 @@ EXAMPLES = [
 ]
 EXPLAINED = {
     ("round_robin", "balance"): "round_robin} # the default",
-    ("read_2s", "timeout"): "A timeout of 2 s changes nothing.",
+    ("read_2s", "read_timeout"): "A timeout of 2 s changes nothing.",
     ("keeps_its_list", "lease"): "the length of the lease no longer matters",
 }
 """The words with which a page explains a key without effect, by the variant and the last part of the key."""

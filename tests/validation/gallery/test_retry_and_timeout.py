@@ -62,8 +62,8 @@ def test_a_connect_timeout_suffices_where_most_requests_open_a_connection(ran: R
 
 
 def test_one_connection_is_silent_after_the_host_is_back(ran: Results) -> None:
-    """The retransmission at 25.4 s meets the dead host, the next one comes 25.6 s later: 51 s after the crash."""
-    after_s, later_s = (132.0, 148.0), (153.0, 170.0)
+    """The retransmission at 26.6 s meets the dead host, the next one comes as much later: 53 s after the crash."""
+    after_s, later_s = (132.0, 148.0), (155.0, 170.0)
     assert failed(ran, "grpc", after_s) > 0.02
     assert failed(ran, "grpc", later_s) < 0.001
     assert failed(ran, "timeout_and_retries", after_s) < 0.001

@@ -219,10 +219,11 @@ def test_udp_is_dropped_at_a_full_buffer():
 
 @pytest.mark.parametrize("transport", TRANSPORTS)
 def test_a_transfer_keeps_its_progress_through_an_outage_of_its_link(transport):
-    """It is retried after 0.2, 0.6 and 1.4 s, so it pauses for 1.4 s."""
+    """It is retried after 0.2, 0.6 and 1.4 s; with `tcp`, after 0.21, 0.42, 0.83 and 1.66 s."""
+    pause_s = 1.66 if transport == "tcp" else 1.4
     fault = {"failures.cut": {"at": "18s", "for": "1s", "link_down": {"between": ["a", "b"]}}}
     finished = run(changes=ALONE | fault | {"network.transport": transport})
-    assert mean_s(finished, "backup") == pytest.approx(BACKUP_S + 1.4, abs=0.05)
+    assert mean_s(finished, "backup") == pytest.approx(BACKUP_S + pause_s, abs=0.05)
 
 
 def test_a_slow_link_slows_the_transfers_on_it():
