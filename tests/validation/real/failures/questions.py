@@ -14,20 +14,17 @@ from typing import NamedTuple
 import numpy as np
 
 import sim
+from tests.validation.real import scoring
 
 FOLDER = Path(__file__).parent
 MEASURED = json.loads((FOLDER / "measured.json").read_text(encoding="utf-8"))
 QUESTIONS = MEASURED["questions"]
 DESIGNS = ("a", "b")
+DECIDING = ("failed_pct", "p99_ms")
 
 SLOW_S = 0.5
 """A request is bad if it fails or takes longer than this."""
 WARMUP_S = 2.0
-RELATIVE_TOLERANCE = 0.25
-ABSOLUTE_TOLERANCES = {"failed_pct": 0.5, "recovery_s": 1.0, "p99_ms": 10.0}
-"""A figure is right within this, or within the relative tolerance."""
-DECIDING_DIFFERENCES = {"failed_pct": (0.5, 0.1), "p99_ms": (50.0, 0.25)}
-"""The figures that decide a verdict, in order, each with the least absolute and relative difference that counts."""
 
 
 class Figure(NamedTuple):
@@ -39,7 +36,7 @@ class Figure(NamedTuple):
 
     @property
     def is_right(self):
-        return abs(self.simulated - self.real) <= max(ABSOLUTE_TOLERANCES[self.name], RELATIVE_TOLERANCE * self.real)
+        return scoring.is_right(self.name, self.simulated, self.real)
 
 
 def run_figures(starts_s, latencies_s, succeeded, duration_s, repair_s=None):
@@ -92,27 +89,31 @@ def scored_figures(question, simulated):
 
 
 def verdict(means):
-    """Return whether design b is better than a, worse or equal."""
-    for name, (absolute, relative) in DECIDING_DIFFERENCES.items():
-        a, b = (means[design][name] for design in DESIGNS)
-        if abs(a - b) > max(absolute, relative * max(a, b)):
-            return "better" if b < a else "worse"
-    return "equal"
+    """Return whether the failed share of design b, or else its p99, is `lower`, `higher` or `equal`."""
+    return scoring.verdict({design: {name: means[design][name] for name in DECIDING} for design in DESIGNS})
+
+
+def score(forecasts):
+    """Return how many figures of some questions' forecasts are right, of how many, and how many verdicts are."""
+    figures = [figure for question, means in forecasts.items() for figure in scored_figures(question, means)]
+    same_verdicts = sum(verdict(means) == verdict(real_means(question)) for question, means in forecasts.items())
+    return sum(figure.is_right for figure in figures), len(figures), same_verdicts
 
 
 def main(questions):
-    figures, same_verdicts = [], 0
+    now = {question: forecast(question) for question in questions}
+    first = {question: QUESTIONS[question]["first_forecast"] for question in questions}
+    print(f"{'':<15}{'real':>9}{'first':>9}{'now':>9}")
     for question in questions:
-        simulated = forecast(question)
-        verdicts = verdict(real_means(question)), verdict(simulated)
-        same_verdicts += verdicts[0] == verdicts[1]
-        print(f"{question}: b is {verdicts[0]}; simulated: {verdicts[1]}")
-        for figure in scored_figures(question, simulated):
-            figures.append(figure)
-            miss = "" if figure.is_right else "miss"
-            print(f"  {figure.design} {figure.name:<11}{figure.real:>9.1f}{figure.simulated:>9.1f}  {miss}")
-    right = sum(figure.is_right for figure in figures)
-    print(f"{right} of {len(figures)} figures are right, and {same_verdicts} of {len(questions)} verdicts")
+        print(question, *(verdict(means) for means in (real_means(question), first[question], now[question])))
+        for old, new in zip(*(scored_figures(question, one[question]) for one in (first, now)), strict=True):
+            cells = "".join(f"{one.simulated:>9.1f}{' ' if one.is_right else '!'}" for one in (old, new))
+            print(f"  {new.design} {new.name:<11}{new.real:>9.1f}{cells}")
+    for sample in sorted({QUESTIONS[question]["sample"] for question in questions}):
+        own = [question for question in questions if QUESTIONS[question]["sample"] == sample]
+        for title, forecasts in ("at first sight", first), ("now", now):
+            right, figures, verdicts = score({question: forecasts[question] for question in own})
+            print(f"sample {sample}, {title}: {right} of {figures} figures, {verdicts} of {len(own)} verdicts")
 
 
 if __name__ == "__main__":
