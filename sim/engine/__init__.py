@@ -7,6 +7,7 @@ which runs are judged. `sampling` shortens long runs; `fault_free` runs a model 
 - `_failure_notes`: Note the reason of each failure that arises in Python.
 - `_tables`: Access the kernel's tables.
 - `_control`: The control plane: its hosts, messages and timers.
+- `_connections`: Connections between daemons, such as those from a registry's clients to its servers.
 - `_lifecycle`: How instances start, stop and fail.
 - `_locks`: Locks that requests wait for.
 - `_lowering`: Write a model into the kernel's tables.

@@ -3,9 +3,6 @@
 - `hosts`: Hosts of the control plane: where daemons run, whether they are up, and what is deferred while they are
   paused.
 - `control_messages`: Messages of the control plane.
-- `connections`: A TCP connection from a client daemon to a server daemon, with requests and streams multiplexed on it.
-- `ordered_channel`: One direction of such a connection: messages arrive in order, and a lost one blocks the rest.
-- `connection_keep_alives`: The keep-alives by which a client finds out that a connection is dead.
 - `timers`: Timers of daemons: one-shot timers, periodic timers, and periodic requests that are skipped in a steady
   system.
 - `quiescence`: Skip periodic messages, such as heartbeats, while the simulated system is steady (quiescent).

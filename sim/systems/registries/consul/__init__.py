@@ -41,8 +41,8 @@ MIN_DEREGISTER_S = 60.0
 HEARTBEAT_S = 0.15
 """Interval of the leader's heartbeats, before it is multiplied by `raft_multiplier`."""
 _LEAVE_S = 3.5
-"""How long an agent keeps running after SIGTERM: Serf waits for two broadcasts of its leave, about 0.25 s each, and then
-for Consul's `LeavePropagateDelay` of 3 s. An agent of Consul 1.7.3 was measured to exit after this time."""
+"""How long an agent keeps running after SIGTERM: Serf waits for two broadcasts of its leave, about 0.25 s each, and
+then for Consul's `LeavePropagateDelay` of 3 s. An agent of Consul 1.7.3 was measured to exit after this time."""
 MAX_WAIT_S = 600.0
 """Maximum duration of a blocking query (`agent/consul/rpc.go`: `maxQueryTime`)."""
 CHECK_KEYS = ("interval", "timeout", "success_before_passing", "failures_before_critical", "deregister_critical_after")

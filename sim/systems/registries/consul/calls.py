@@ -1,8 +1,8 @@
 """RPCs to Consul servers: one yamux connection to each, the choice of a server, and the rules for retries.
 
 Source: Consul's `agent/pool/pool.go`, `agent/router/manager.go`, `agent/consul/client.go` (`RPC`) and `rpc.go`
-(`canRetry`); yamux's `session.go`. A connection is pinged even while it is idle, and is closed if a ping times out. Only
-two errors are retried: a missing leader, and a read whose connection was closed. All others, such as a refused
+(`canRetry`); yamux's `session.go`. A connection is pinged even while it is idle, and is closed if a ping times out.
+Only two errors are retried: a missing leader, and a read whose connection was closed. All others, such as a refused
 connection, reach the caller.
 
 Departures: the pause before a retry is random, as in Consul 1.7, whereas later versions double it; idle connections
@@ -15,8 +15,8 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, NamedTuple
 
-from sim.engine._control.connection_keep_alives import Ping
-from sim.engine._control.connections import TcpConnection
+from sim.engine._connections.keep_alives import Ping
+from sim.engine._connections.tcp import TcpConnection
 from sim.engine.daemons import Daemon, Outcome, RpcResult
 
 Then = Callable[[Any], None]

@@ -1,8 +1,8 @@
 """A member's end of a client's keep-alive stream.
 
 Source: etcd 3.4.16 and 3.5, `v3rpc/lease.go` (`leaseKeepAlive`): one goroutine reads a keep-alive, waits for its result
-and only then reads the next; the first error ends the stream. Departure: the keep-alives that a client sends at the same
-moment, for different leases, are served together.
+and only then reads the next; the first error ends the stream. Departure: the keep-alives that a client sends at the
+same moment, for different leases, are served together.
 """
 
 from __future__ import annotations

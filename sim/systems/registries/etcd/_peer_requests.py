@@ -1,9 +1,9 @@
 """A member's HTTP requests to its peers, by which it forwards keep-alives.
 
 Source: etcd 3.4.16, `rafthttp.NewRoundTripper` and `peerDialTimeout`. A request has no timeout but its caller's. It
-needs a connection of its own, so it dials if the idle ones are in use, and a dial has a short timeout. Departures: there
-is one idle connection to each peer, whereas etcd keeps as many as it has ever used at once; a request leaves together
-with its SYN.
+needs a connection of its own, so it dials if the idle ones are in use, and a dial has a short timeout. Departures:
+there is one idle connection to each peer, whereas etcd keeps as many as it has ever used at once; a request leaves
+together with its SYN.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable
 
-from sim.engine._control.connections import TcpConnection
+from sim.engine._connections.tcp import TcpConnection
 from sim.engine.daemons import Daemon, Outcome, RpcResult
 
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from sim.engine._control.connections import Call
+from sim.engine._connections.tcp import Call
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import RpcResult
 from sim.systems.registries.etcd.connections import Connection, MemberStream, _ConnectionOwner

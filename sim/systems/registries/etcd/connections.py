@@ -13,9 +13,9 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Literal
 
-from sim.engine._control.connection_keep_alives import PING_BYTES as PING_BYTES
-from sim.engine._control.connection_keep_alives import Ping, TcpKeepAlive
-from sim.engine._control.connections import Call, TcpConnection
+from sim.engine._connections.keep_alives import PING_BYTES as PING_BYTES
+from sim.engine._connections.keep_alives import Ping, TcpKeepAlive
+from sim.engine._connections.tcp import Call, TcpConnection
 from sim.engine.daemons import Daemon, Outcome, RpcResult
 from sim.systems.registries.etcd.server import ConnectionHello
 

@@ -17,7 +17,7 @@ from functools import cached_property, partial
 from math import floor, inf, isclose
 from typing import TYPE_CHECKING, Any, NamedTuple, get_args
 
-from sim.engine._control.connections import Call
+from sim.engine._connections.tcp import Call
 from sim.engine._control.timers import PeriodicTimer
 from sim.engine._log_entries import State, Value
 from sim.engine.cluster import Cluster

@@ -2,7 +2,7 @@
 
 It is what gRPC and yamux have in common. Messages keep their order in each direction. The connection dies when the
 server's process does, when a rebooted machine resets it, when data stays unacknowledged for too long, or when a
-keep-alive fails (`connection_keep_alives`). All pending requests then end as `reset`, and nothing is retransmitted.
+keep-alive fails (`keep_alives`). All pending requests then end as `reset`, and nothing is retransmitted.
 
 Departures: acknowledgements take no time and are never lost; the server sends no keep-alives of its own.
 """
@@ -15,16 +15,17 @@ from functools import partial
 from math import inf
 from typing import Literal
 
+from sim.engine._connections.ordered_channel import OrderedChannel
 from sim.engine._control.control_messages import MessageRecord
-from sim.engine._control.ordered_channel import OrderedChannel
 from sim.engine._control.timers import SkippablePeriodicRequest, Timer
 from sim.engine.daemons import MESSAGE_BYTES, RESET_BYTES, TIMED_OUT, Daemon, Outcome, RpcResult
+from sim.model.clients import Tcp
 
 HEADER_BYTES = 40.0
 """Size of a segment without data, such as a SYN or a TCP keep-alive."""
 TCP_GIVES_UP_S = 924.6
 """Time after which Linux drops a connection with unacknowledged data, with tcp_retries2 = 15 (ip-sysctl)."""
-SYN_TIMEOUT_S, SYN_LINEAR_TIMEOUTS = 1.0, 4
+_LINUX = Tcp()
 RESET = RpcResult("reset")
 Then = Callable[[RpcResult], None]
 
@@ -32,7 +33,7 @@ Then = Callable[[RpcResult], None]
 def syn_timeout_s(retransmissions: int) -> float:
     """Return how long a SYN waits for its reply after so many retransmissions. As in a current Linux
     (`tcp_syn_linear_timeouts`), it is sent again after 1, 2, 3, 4, 5, 7, 11, 19 … seconds."""
-    return SYN_TIMEOUT_S * 2.0 ** max(retransmissions - SYN_LINEAR_TIMEOUTS, 0)
+    return _LINUX.rto_initial_s * 2.0 ** max(retransmissions - _LINUX.syn_linear_timeouts, 0)
 
 
 @dataclass(eq=False, slots=True, repr=False)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from sim.engine._control.connections import HEADER_BYTES, TcpConnection
+from sim.engine._connections.tcp import HEADER_BYTES, TcpConnection
 from sim.engine.daemons import RpcResult
 
 PING_BYTES = 17.0
