@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.validation.real.failures.questions import QUESTIONS, forecast, real_means, scored_figures, verdict
+from tests.validation.real.failures.questions import QUESTIONS, forecast, real_means, score, scored_figures, verdict
 
 KNOWN_MISSES = {("12-loss-grpc", "b", "p99_ms"), ("13-backlog", "b", "recovery_s")}
 
@@ -15,8 +15,7 @@ def test_the_verdict_and_the_figures_are_as_measured(question):
     assert not [figure for figure in wrong if figure[:3] not in KNOWN_MISSES]
 
 
-def test_the_first_forecasts_had_45_of_56_figures_right():
-    figures = [
-        figure for name, question in QUESTIONS.items() for figure in scored_figures(name, question["first_forecast"])
-    ]
-    assert (sum(figure.is_right for figure in figures), len(figures)) == (45, 56)
+@pytest.mark.parametrize("sample, expected", [(1, (45, 56, 14)), (2, (27, 28, 8))])
+def test_the_scores_of_the_first_forecasts(sample, expected):
+    forecasts = {name: one["first_forecast"] for name, one in QUESTIONS.items() if one["sample"] == sample}
+    assert score(forecasts) == expected

@@ -1,6 +1,6 @@
 # An instance with a TTL check freezes for 25 s. Is a TTL of 6 s better than 15 s?
 scenario: consul-ttl-check
-run: {duration: 50s, warmup: 2s, replications: 20}
+run: {duration: 50s, warmup: 2s, replications: 100}
 nodes: {app: {count: 4}, front: {count: 1}, control: {count: 3}}
 registry: {consul: {nodes: control, check_ttl: 15s}}
 services:
