@@ -27,6 +27,8 @@ services:
   api: {nodes: app, instances: 6, cpu: exponential(10ms)}
 traffic: {users: {to: proxy, from: {zone: a}, arrivals: poisson(30/s), timeout: 1s}}
 """
+ONE_LATE_PROXY = 2
+"""A seed with which the agent of one proxy is connected to the server in zone c, and stays so for long."""
 
 
 def simulate(*lines: str) -> sim.Results:
@@ -47,7 +49,7 @@ def drops_s(results: sim.Results, instance: str) -> dict[str, float]:
 
 def test_callers_that_learn_of_a_change_at_different_times_give_the_first_and_the_last() -> None:
     cut = "failures: {cut: {at: 30s, partition: [{zone: c}, {zone: [a, b]}], for: 25s}}"
-    results = simulate("run: {duration: 90s, warmup: 5s, replications: 1}", PROXIES, cut)
+    results = simulate(f"run: {{duration: 90s, warmup: 5s, replications: 1, seed: {ONE_LATE_PROXY}}}", PROXIES, cut)
     logged_s = [time_s for instance in ("api-3", "api-6") for time_s in drops_s(results, instance).values()]
     assert max(logged_s) - min(logged_s) > 10.0
     (line,) = (line for line in events(results) if "drop api-3" in line)
@@ -57,7 +59,8 @@ def test_callers_that_learn_of_a_change_at_different_times_give_the_first_and_th
 
 def test_a_caller_that_never_learns_of_a_change_is_counted() -> None:
     cut = "failures: {cut: {at: 30s, outage: {zone: c}}}"
-    results = simulate("run: {duration: 45s, warmup: 5s, drain: 1s, replications: 1}", PROXIES, cut)
+    run = f"run: {{duration: 45s, warmup: 5s, drain: 1s, replications: 1, seed: {ONE_LATE_PROXY}}}"
+    results = simulate(run, PROXIES, cut)
     assert len(drops_s(results, "api-3")) == 1
     lines = events(results)
     assert any("1 of 2 instances of proxy drops api-3 and api-6" in line for line in lines)

@@ -133,3 +133,45 @@ def test_a_subnet_without_dials_gets_a_note():
         system({"arrivals": "poisson(1/s)"}, {"at": "1s", "crash": "app-1"}, 3, network={"subnet": "zone"})
     )
     assert any("no call opens a connection" in str(note) for note in scenario_notes(scenario))
+
+
+@pytest.mark.parametrize("streams", [100, 2], ids=["free streams", "no free stream"])
+@pytest.mark.parametrize("balance", ["round_robin", "pick_first"])
+@pytest.mark.parametrize("registry", ["consul", "etcd", "kubernetes"])
+def test_grpc_dials_a_server_anew_when_it_returns_to_the_view(registry, balance, streams):
+    transport = {"grpc-go": {"streams": streams}}
+    users = {"transport": transport, "balance": balance, "arrivals": "poisson(20/s)", "deadline": "20s"}
+    rows = requests(users, {"at": "10s", "for": "110s", "crash": "app-1"}, 190, servers=3, registry=registry)
+    assert (rows.query("intended_s < 20").outcome != "ok").any()
+    after = rows.query("intended_s > 120")
+    assert len(after) > 1000 and (after.outcome == "ok").all() and after.latency_s.max() < 0.01
+
+
+@pytest.mark.parametrize("message", ["request", "response"])
+@pytest.mark.parametrize("transport", ["tcp", *Tcp.versions])
+def test_a_connection_with_a_transfer_is_not_idle(transport, message):
+    api = {"zone": "b", "io": "1ms", "keep_alive": "2s", message: "10MB"}
+    users = {"transport": transport, "arrivals": {"once": "2s"}}
+    network = {"across_zones": {"latency": "1ms", "bandwidth": "10Mbps"}}
+    rows = requests(users, CUT | {"at": "1s", "for": "1ms"}, 20, services={"api": api}, network=network)
+    assert (rows.outcome.item(), rows.latency_s.item()) == ("ok", pytest.approx(8.0, rel=0.02))
+
+
+@pytest.mark.parametrize("transport", ["ideal", "tcp"])
+def test_the_error_of_a_proxy_is_not_as_large_as_the_response(transport):
+    services = {
+        "api": {"profile": "envoy", "zone": "b", "steps": [{"call": "files"}]},
+        "files": {"zone": "b", "io": "70s", "response": "50MB"},
+    }
+    users = {"transport": transport, "arrivals": {"once": "2s"}}
+    network = {"across_zones": {"latency": "1ms", "bandwidth": "10Mbps"}}
+    rows = requests(users, CUT | {"at": "1s", "for": "1ms"}, 20, services=services, network=network)
+    assert (rows.outcome.item(), rows.latency_s.item()) == ("error", pytest.approx(15.0, abs=0.02))
+
+
+@pytest.mark.parametrize("servers", [1, 3])
+def test_nginx_ends_with_the_failure_of_its_last_server(servers):
+    users = {"profile": "nginx", "arrivals": {"once": "2s"}}
+    services = {"api": {"nodes": "app", "instances": servers, "io": "70s"}}
+    rows = requests(users, CUT | {"at": "1s", "for": "1ms"}, 20, services=services)
+    assert (rows.outcome.item(), rows.latency_s.item()) == ("timeout", pytest.approx(60.0 * servers, abs=0.02))

@@ -63,7 +63,8 @@ class BalancerTableBuilder(TableBuilderState):
                 to["skips_failed"] = not (by_connection or self._is_sharded_store(service))
                 rules, balancer = self.state.transport[transport], POLICIES[balance.policy]
                 is_grpc, needs_its_server = rules.streams > 1 and rules.backoff > 0.0, balancer.goes_by_key()
-                to["connects_ahead"] = is_grpc and to["skips_failed"] and not (uses_one_server or needs_its_server)
+                to["closes_removed"] = is_grpc and to["skips_failed"]
+                to["connects_ahead"] = to["closes_removed"] and not (uses_one_server or needs_its_server)
                 if to["connects_ahead"]:
                     servers = len(self.model.services[known].all_instances)
                     self.state.reserve = max(int(self.state.reserve), servers)

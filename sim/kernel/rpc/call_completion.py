@@ -227,8 +227,8 @@ def end_attempt(S, call_row, row, failure):
     was_retrying = call.retrying
     count_retry(S, call_row, 0)
     if edge.hooks & filters.REPEATS and (outcome != OK or call.first_attempt != NONE):
-        has_time = outcome == OK or S.now < call.due
-        wait_s = filters.next_attempt_delay(S, call_row, failure) if has_time else filters.NO_OTHER
+        may_go_on = outcome == OK or (S.now < call.due and not filters.has_no_server_left(S, call_row))
+        wait_s = filters.next_attempt_delay(S, call_row, failure) if may_go_on else filters.NO_OTHER
         if outcome != OK and wait_s >= 0.0:
             count_retry(S, call_row, 1)
             if _same_server.returns_to_server(S, call_row):

@@ -10,7 +10,7 @@ from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import i8, kernel, u8, void
 from sim.core.compiled.keys import BALANCE, CANDIDATES
 from sim.kernel.rpc import filters
-from sim.kernel.state.codes import _CANCEL_BACKOFFS, CONNECT_AHEAD, NONE
+from sim.kernel.state.codes import _CANCEL_BACKOFFS, CLOSE_REMOVED, CONNECT_AHEAD, NONE
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.rows import crash_count
 from sim.kernel.state.tables import STATE
@@ -42,6 +42,8 @@ def notify_view_change(S, row):
     channel = S.channel[row]
     if channel.failed_pools:
         call_compiled_unit(S, S.transport_unit, _CANCEL_BACKOFFS, row, 1)
+    if channel.closes_removed:
+        call_compiled_unit(S, S.transport_unit, CLOSE_REMOVED, row, 0)
     hook = S.policy[channel.policy].on_view_change
     if hook and channel.client != 0:
         call_by_address(hook, address_of(S), row, _ZERO, NONE, 0.0, NONE)

@@ -200,6 +200,17 @@ def has_tried_server(S, call_row, endpoint, rules):
     return row != NONE
 
 
+@kernel(b1, STATE, i8)
+def has_no_server_left(S, call_row):
+    """Return whether a call may try each server only once, and has tried all of its view. It then ends with the failure
+    of its last attempt, as in nginx (`ngx_http_upstream_tries`)."""
+    view = S.listing[S.channel[S.call[call_row].channel].listing]
+    for index in range(view.start, view.start + view.count):
+        if not has_tried_server(S, call_row, S.member[index], ONCE):
+            return False
+    return view.count > 0
+
+
 @kernel(b1, STATE, i8, i8)
 def should_avoid_server(S, call_row, endpoint):
     """Return whether the next attempt should avoid a server that has failed or already has an attempt of this call."""

@@ -159,6 +159,8 @@ _CANCEL_BACKOFFS = 42
 """Notification to the transport about a channel: its client has restarted (0), or its view has changed (1)."""
 CONNECT_AHEAD = 43
 """Transport operation for a call and the server that its balancer has picked. Returns 1 if it must pick again."""
+CLOSE_REMOVED = 44
+"""Transport operation for a channel whose view has changed: close its connections to the servers that have left."""
 
 PROPOSE, READ_INDEX, FLUSHED, LEAD, FOLLOW, REQUIRE, COMMAND, READ, HAND_OVER = range(32, 41)
 """Replica group operations: commit a task's write; serve a task's linearizable read; a flush is done; become leader;

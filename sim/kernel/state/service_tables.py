@@ -166,6 +166,7 @@ CHANNEL = row(
     ("skips_failed", "i1"),  # 1: its balancer does not see the servers of failed pools
     ("uses_one_server", "i1"),  # 1: pick_first
     ("connects_ahead", "i1"),  # 1: it dials in the background, and prefers servers that are connected (gRPC)
+    ("closes_removed", "i1"),  # 1: it closes its connections to the servers that leave its view (gRPC)
     ("is_connecting", "i1"),  # 1: such a dial may be pending
     ("is_weighted", "i1"),  # 1: its balancer has configured weights
     ("used_at", "f8"),  # s, when an attempt last asked for a connection

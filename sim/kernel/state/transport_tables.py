@@ -122,6 +122,7 @@ POOL = row(
     ("channel", "i4"),
     ("failed_dials", "i4"),  # in a row, if its transport backs off
     ("dial_cause", "i4"),  # why the last of them failed (`codes.CAUSES`); -1
+    ("is_in_view", "i1"),  # scratch of `close_removed_servers`
     ("redial", "i4"),  # the connection that is planned or being opened, while there are failed dials
     ("stalled_by", "i4"),  # why a handshake waits for its retransmission: a kind of `_path_codes`
     ("stalled_until", "f8"),  # s

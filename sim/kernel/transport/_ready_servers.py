@@ -1,8 +1,9 @@
 """gRPC's balancers connect to their servers in the background, and send calls only to those that are READY.
 
-While none is, a call waits for the dial of the server that was picked. Source: grpc-go 1.60.1, `UpdateClientConnState`,
-`regeneratePicker` and `updateSubConnState` in balancer/base. gRPC dials as soon as a connection has closed; here the
-next call that would go to that server starts the dial, and goes elsewhere.
+While none is, a call waits for the dial of the server that was picked. A server that leaves the view loses its
+connections, and is dialled anew if it returns. Source: grpc-go 1.60.1, `UpdateClientConnState`, `regeneratePicker` and
+`updateSubConnState` in balancer/base. gRPC dials as soon as a connection has closed; here the next call that would go
+to that server starts the dial, and goes elsewhere.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.draws import derive
-from sim.core.compiled.jit import b1, i8, kernel, u8
+from sim.core.compiled.jit import b1, i8, kernel, u8, void
 from sim.kernel.rpc import filters
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import NODES, STATE, annex
@@ -60,3 +61,23 @@ def connect_ahead(S, call_row, endpoint, key):
     if is_news:
         channel.is_connecting = 1
     return int(is_news)
+
+
+@kernel(void, STATE, i8)
+def close_removed_servers(S, channel_row):
+    """Close a channel's connections to the servers outside its view, once their calls have ended."""
+    channel = S.channel[channel_row]
+    view = S.listing[channel.listing]
+    for index in range(view.start, view.start + view.count):
+        S.pool[channel.pools + S.member[index]].is_in_view = 1
+    for pool_row in range(channel.pools, channel.pools + S.service[channel.service].instance_count):
+        pool = S.pool[pool_row]
+        if pool.is_in_view:
+            pool.is_in_view = 0
+            continue
+        while pool.first != NONE:
+            connections.retire_connection(S, pool.first)
+        if pool.open > pool.dialling:  # the pool does not list its connections without a free stream
+            for c in range(S.connections.length):
+                if annex(S).connection[c].pool == pool_row and not dials.is_orphaned_connection(S, c):
+                    connections.retire_connection(S, c)

@@ -288,8 +288,8 @@ def handle_transport_operation(address, row, key, value, unused, operation):
     """Handle a kernel operation or event of the transport model.
 
     For an event, `row` is a packet or connection and `value` its generation. For an operation, `row` is a task and
-    `value` an outcome. For STOPPING and DIED, `row` is an instance; for _CANCEL_BACKOFFS, a channel; for
-    CONNECT_AHEAD, a call.
+    `value` an outcome. For STOPPING and DIED, `row` is an instance; for _CANCEL_BACKOFFS and
+    CLOSE_REMOVED, a channel; for CONNECT_AHEAD, a call.
     """
     S = state_at(address)
     if operation == codes.HOP:
@@ -332,6 +332,8 @@ def handle_transport_operation(address, row, key, value, unused, operation):
         return connections.connected_server(S, row)
     elif operation == codes.CONNECT_AHEAD:
         return _ready_servers.connect_ahead(S, row, value, key)
+    elif operation == codes.CLOSE_REMOVED:
+        _ready_servers.close_removed_servers(S, row)
     elif operation == codes.STOPPING:
         lifetimes.drain_connections(S, row)
     elif operation == codes.DIED:

@@ -31,6 +31,8 @@ DUPLICATE_ACKS = 1
 MAX_SEGMENTS = 8.0
 """Maximum segments per packet. As with segmentation offload, a window is sent in bursts with acknowledgements in
 between."""
+_MAX_ERROR_BYTES = 1000.0
+"""An error carries a message instead of the content that was asked for."""
 RESET_SALT, _TAIL_SALT = np.uint64(0x525354), np.uint64(0x5441494C)
 append_sent, take_sent = fifo_list("first", "last", "next")
 append_message, take_message = fifo_list("backlog_head", "backlog_tail", "next")
@@ -48,8 +50,10 @@ def new_message(S, row, kind):
     else:
         p = packets.new_packet(S, kind, transport, server, client, derive(task.fresh, NETWORK_BACK), task.index)
         S.packet[p].deaths = S.instance[task.instance].silent_deaths
-        if task.result == OK or task.result == codes.ERROR:
+        if task.result == OK:
             S.packet[p].bytes = np.ceil(_payloads.response_bytes(S, row))
+        elif task.result == codes.ERROR:
+            S.packet[p].bytes = min(np.ceil(_payloads.response_bytes(S, row)), _MAX_ERROR_BYTES)
     is_unbuffered = S.links_unit != 0 and annex(S).edge_messages[task.edge].is_unbuffered != 0
     if is_unbuffered and (kind == codes.REQUEST or task.result == OK):
         S.packet[p].bytes = min(S.packet[p].bytes, _routes.first_window_bytes(S, transport))
@@ -172,6 +176,7 @@ def send_backlog(S, c, direction):
             break
         if sending == _link_tables.AS_TRANSFER:
             take_message(flow, S.packet)
+            connection.asked = 1  # a transfer has no packets in flight, but its connection is not idle
             continue
         piece = min(room, MAX_SEGMENTS * rules.segment)
         if piece < packet.bytes:
@@ -215,6 +220,7 @@ def _return_to_backlog(S, p):
     if annex(S).connection[c].state == codes.CLOSING or S.task[packet.task].generation != packet.task_generation:
         packets.discard_packet(S, p)
         return
+    annex(S).connection[c].asked = direction == OUT
     append_message(annex(S).connection[c].flow[direction], S.packet, p)
     send_backlog(S, c, direction)
 

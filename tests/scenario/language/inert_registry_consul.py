@@ -21,6 +21,8 @@ failures:
   leads: {at: 14s, crash: consul-1, for: 17s}
   client: {at: 22s, crash: api-1, for: 1s}
 """
+# A reply that is sent during the partition backs off, and holds up the later ones on its connection.
+CUT = FOUND.replace("at: 14s, crash: consul-1, for: 17s", "at: 11s, partition: [{nodes: infra}, {nodes: app}], for: 8s")
 WIDE = FOUND.replace("app: {count: 2}", "app: {count: 4}").replace("instances: 2, steps", "instances: 4, steps")
 LONG = (
     FOUND.replace("duration: 40s", "duration: 120s")
@@ -42,7 +44,7 @@ CASES: dict[str, Case] = {
     "Consul.failures_before_critical": case(FOUND, f"{CONSUL}.failures_before_critical", "2", "3"),
     "Consul.deregister_critical_after": case(LONG, f"{CONSUL}.deregister_critical_after", "80s", "none"),
     "Consul.consistency": case(WIDE, f"{CONSUL}.consistency", "stale", "consistent", also="run.seed=4"),
-    "Consul.wait": case(FOUND, f"{CONSUL}.wait", "1s", "4s", also=f"{CONSUL}.servers=1;run.seed=4"),
+    "Consul.wait": case(CUT, f"{CONSUL}.wait", "1s", "4s"),
     "Consul.raft_multiplier": case(FOUND, f"{CONSUL}.raft_multiplier", "1", "2"),
     "Consul.sync_interval": case(LONG, f"{CONSUL}.sync_interval", "5s", "20s"),
     "Consul.check_ttl": case(FOUND, f"{CONSUL}.check_ttl", "3s", "6s", also=UNTIMED),

@@ -48,16 +48,20 @@ def test_callers_learn_of_an_unhealthy_instance_when_their_answer_expires(dns: s
 
 def test_stale_answers_outlast_the_loss_of_the_quorum() -> None:
     story = Story(model_of(consul("ttl: 5s"), NO_QUORUM, duration="180s"))
-    assert not emptied_s(story)
+    # One lookup fails if its agent tries both dead servers. The next one, a second later, asks the live server.
+    gaps = [(time_s, client) for time_s, client, known in story.views() if not known]
+    assert len(gaps) == len(emptied_s(story)) < len(CLIENTS)
+    assert all(story.knowing("api-1", time_s)[client] < time_s + 1.0 + SOON_S for time_s, client in gaps)
 
 
 def test_without_stale_reads_callers_have_no_instances_until_there_is_a_leader() -> None:
     story = Story(model_of(consul("ttl: 5s, allow_stale: false"), NO_QUORUM, duration="180s"))
     lease_s, slow_lookup_s, retry_s = 2.5, 1.0, 10.0 + 1.0
     assert sorted(emptied_s(story)) == list(CLIENTS)
-    assert all(AT_S < time_s < AT_S + 2 * lease_s + 5.0 + slow_lookup_s for time_s in emptied_s(story).values())
+    last_emptied_s = max(time_s for time_s, _, known in story.views() if not known)
+    assert AT_S < min(emptied_s(story).values()) <= last_emptied_s < AT_S + 2 * lease_s + 5.0 + slow_lookup_s
     elected_s = story.times("elected")[-1]
-    assert sorted(known_s := story.knowing("api-1", AT_S)) == list(CLIENTS)
+    assert sorted(known_s := story.knowing("api-1", last_emptied_s)) == list(CLIENTS)
     assert all(elected_s < time_s < elected_s + retry_s for time_s in known_s.values())
 
 
@@ -130,3 +134,12 @@ def test_mutant_whose_callers_miss_changes_of_the_catalog(monkeypatch: pytest.Mo
     monkeypatch.setattr(DnsInterface, "resume_lookups", lambda interface: None)
     with pytest.raises(AssertionError):
         test_callers_learn_of_an_unhealthy_instance_when_their_answer_expires("", 1.0)
+
+
+@pytest.mark.parametrize("server", ["control-1", "control-2", "control-3"])
+def test_a_caller_outside_all_nodes_leaves_a_dead_server_behind(server: str) -> None:
+    changes = {"nodes.control": "{count: 3}", "registry.consul.nodes": "control", "run.duration": "90s"}
+    changes |= {"failures.dies.crash": server, "run.record": "all"}
+    results = sim.run(load_text(OUTSIDE, "s.yaml", changes), workers=1)
+    later = results.requests().query("intended_s >= 20")  # only the lookup that finds the server dead is slow
+    assert len(later) >= 2 * 700 and later.outcome.eq("ok").all()

@@ -14,7 +14,7 @@ service:
   keep_alive: 1h  # idle_timeout
 client:
   balance: envoy_round_robin
-  total_timeout: 15s  # the route's timeout, for all attempts and the whole response
+  total_timeout: 15s  # the route's timeout, for all attempts, until Envoy has the whole response
   read_timeout: 5min  # stream_idle_timeout
   limit: envoy  # circuit breakers: 1,024 connections, pending requests and requests, and 3 retries at once
   transport: {tcp: {connect_timeout: 5s, idle_timeout: 1h}}

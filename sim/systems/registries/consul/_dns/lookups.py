@@ -58,7 +58,8 @@ class ConsulDnsListener(DnsDaemon):
 
 
 class ConsulDnsClient(DnsDaemon):
-    """One caller's lookups of one service. It queries `listeners` in order."""
+    """One caller's lookups of one service. It queries `listeners` in order, and begins with the last one that
+    answered, as a forwarding resolver does."""
 
     def __init__(
         self, interface: DnsInterface, host: str, service: str, listeners: Sequence[ConsulDnsListener]
@@ -82,6 +83,11 @@ class ConsulDnsClient(DnsDaemon):
         else:
             self._drop_answer()
         self._schedule_lookups(self._keep_s * self.uniform() if self.is_old else 0.0)
+
+    def received(self, sender: str, message: Any) -> None:
+        if message.records.members is not None:
+            self._listeners.sort(key=lambda listener: listener.address != sender)
+        super().received(sender, message)
 
     def _schedule_lookups(self, first_s: float) -> None:
         if self.lookups is not None:
