@@ -7,6 +7,7 @@
 The other modules:
 
 - `cause_texts`: Released functions that described the load on a service in the line `Why`.
+- `consul_calls`: The released record of a pending request to Consul.
 - `critical_path`: The released division of one request's latency by its spans.
 - `difference_texts`: Released functions that put single differences into words.
 - `kafka`: Released functions with which Kafka's records passed one link after the other.
