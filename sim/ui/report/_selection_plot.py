@@ -49,8 +49,10 @@ def plot_selection(selection: Selection, measures: Names | None, every: Time | N
     figure, all_axes = time_panels(len(panels))
     labels = list(dict.fromkeys(label for lines in panels.values() for label in lines))
     looks = style.line_styles(labels)
-    for axes, ((_, heading), lines) in zip(all_axes, panels.items(), strict=True):
-        _draw_panel(axes, lines, looks)
+    is_by_variant = _has_variant_panels(selection)
+    for axes, ((name, heading), lines) in zip(all_axes, panels.items(), strict=True):
+        alike = [other for key, other in panels.items() if key[0] == name] if is_by_variant else [lines]
+        _draw_panel(axes, lines, looks, alike)
         if heading:
             axes.set_ylabel(f"{style.wrap_name(heading, 22)}\n{axes.get_ylabel()}")
     mark_faults(all_axes, _results_of(selection), selection._span)
@@ -97,6 +99,11 @@ def _run_groups(selection: Selection) -> Iterator[tuple[str | None, Selection]]:
             yield label, selection._of_runs(runs)
 
 
+def _has_variant_panels(selection: Selection) -> bool:
+    """Return whether each variant gets its own panels, in which the lines are subjects."""
+    return len({reader.name for reader in selection._readers}) > len({reader.variant for reader in selection._readers})
+
+
 def _arrange(selection: Selection, names: Sequence[str], every: Time) -> dict[tuple[str, str], Lines]:
     """Return the lines of each panel, by measure and heading. Lines are variants, unless there are more subjects."""
     subjects = len({reader.name for reader in selection._readers})
@@ -107,10 +114,11 @@ def _arrange(selection: Selection, names: Sequence[str], every: Time) -> dict[tu
             f"{MOST_PANELS} panels or {MOST_LINES} lines; select fewer, or use table()"
         )
     panels: dict[tuple[str, str], Lines] = {}
+    is_by_variant = _has_variant_panels(selection)
     for label, group in _run_groups(selection):
         for row in group._rows(names, every):
             variant, subject = label or row.reader.variant, row.reader.name
-            heading, line = (variant, subject) if subjects > variants else (subject if subjects > 1 else "", variant)
+            heading, line = (variant, subject) if is_by_variant else (subject if subjects > 1 else "", variant)
             panels.setdefault((row.name, heading), {}).setdefault(line, []).append(row)
     return dict(sorted(panels.items(), key=lambda panel: names.index(panel[0][0])))
 
@@ -126,9 +134,10 @@ def _points(rows: Sequence[Row]) -> np.ndarray:
     return np.array(points).T
 
 
-def _draw_panel(axes: Axes, lines: Lines, looks: Mapping[str, Mapping[str, object]]) -> None:
+def _draw_panel(axes: Axes, lines: Lines, looks: Mapping[str, Mapping[str, object]], alike: Sequence[Lines]) -> None:
+    """Draw a panel on the scale that fits all the panels in `alike`, so that variants can be compared by eye."""
     measure = next(iter(lines.values()))[0].measure
-    all_values = np.array([row.estimate.value for rows in lines.values() for row in rows])
+    all_values = np.array([row.estimate.value for panel in alike for rows in panel.values() for row in rows])
     highest = float(all_values[np.isfinite(all_values)].max(initial=0.0))
     unit = choose_display_unit(measure.unit, highest)
     finite_top = highest / unit.scale or 1.0

@@ -16,10 +16,12 @@ import numpy as np
 from matplotlib.axes import Axes
 from matplotlib.backends.backend_agg import FigureCanvasAgg
 from matplotlib.figure import Figure
+from matplotlib.font_manager import FontProperties
 from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
 from matplotlib.patheffects import withStroke
 from matplotlib.rcsetup import cycler
+from matplotlib.textpath import text_to_path
 from matplotlib.ticker import FuncFormatter, LogLocator, MultipleLocator, NullLocator
 
 from sim.core.numbers import format_configured_duration
@@ -77,6 +79,8 @@ TITLE_CHARS = 65
 """Characters per line of a title."""
 LEGEND_LINES, LEGEND_LINE_IN = 2, 0.26
 """A figure grows by this many inches for each legend line beyond the first two."""
+LEGEND_GAP_EM = 1.6
+"""The space between the columns of a legend, in font sizes."""
 QUANTILES = {"p50": 0.5, "p90": 0.1, "p99": 0.01, "p99.9": 0.001, "p99.99": 1e-4, "p99.999": 1e-5}
 USUAL, FAR = 0.75, 4.0
 """An outlier's bar is truncated if it is more than `FAR` times as long as the `USUAL` quantile of all bar lengths."""
@@ -181,13 +185,28 @@ def draw_legend(figure: Figure | GivenAxes, title: str, handles: Sequence[Any]) 
         return
     chars = max((len(str(handle.get_label())) for handle in handles), default=1)
     columns = max(1, min(len(handles), int(WIDTH_IN / CHAR_WIDTH_IN) // (6 + chars)))
+    widths_em = [_text_width_em(str(handle.get_label())) for handle in handles]
+    while columns > 1 and _legend_width_in(widths_em, columns) > figure.get_figwidth():
+        columns -= 1
     lines = max(-(-len(handles) // columns) - LEGEND_LINES, 0)
     figure.set_figheight(figure.get_figheight() + lines * LEGEND_LINE_IN)
     bold = {"size": HEADLINE, "weight": "bold"}
     figure.legend(
         handles=list(handles), title=_wrap_title(title), title_fontproperties=bold, alignment="left",
-        loc="outside upper left", ncols=columns, borderaxespad=0.4, borderpad=0.1, columnspacing=1.6,
+        loc="outside upper left", ncols=columns, borderaxespad=0.4, borderpad=0.1, columnspacing=LEGEND_GAP_EM,
     )  # fmt: skip
+
+
+def _text_width_em(text: str) -> float:
+    font = FontProperties(size=FONT)
+    return max(text_to_path.get_text_width_height_descent(line, font, False)[0] for line in text.split("\n")) / FONT
+
+
+def _legend_width_in(widths_em: Sequence[float], columns: int) -> float:
+    """Return the width of a legend whose labels have these widths. One gap is left over for the margins."""
+    handle_em: float = mpl.rcParams["legend.handlelength"] + mpl.rcParams["legend.handletextpad"]
+    width_em = sum(float(column.max()) + handle_em + LEGEND_GAP_EM for column in np.array_split(widths_em, columns))
+    return width_em * FontProperties(size=mpl.rcParams["legend.fontsize"]).get_size_in_points() / 72
 
 
 def longest_untruncated_length(lengths: Sequence[float]) -> float:
