@@ -17,6 +17,7 @@
   tables.
 - `discovery`: Service-discovery metrics: how long clients took to notice a dead instance, and how stale their server
   lists were.
+- `cuts`: Which instances a caller cannot reach because of a network fault, and when.
 - `coordination`: Analyze the logged events of registries, leaders and locks: write outages, elections, lock
   hand-offs and fencing.
 """

@@ -5,6 +5,7 @@ Who has a role is known only when the fault starts. The target stays the same un
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal
 
@@ -33,6 +34,17 @@ class NetworkRole:
 
     def overlaps(self, other: NetworkRole) -> bool:
         return self.component == other.component and (self.kind == "leader") == (other.kind == "leader")
+
+
+def ends_with_roles(
+    senders: Iterable[str], receivers: Iterable[str], sending: set[str], receiving: set[str], are_apart: bool
+) -> tuple[frozenset[str], frozenset[str]]:
+    """Return the two ends of a network fault, joined by the nodes that have its `sending` and `receiving` roles.
+
+    With `are_apart`, a node that has a role leaves the other end.
+    """
+    taken = sending | receiving if are_apart else set()
+    return (frozenset(senders) - taken) | sending, (frozenset(receivers) - taken) | receiving
 
 
 def instances_in_role(cluster: Cluster, name: str, role: RoleKind) -> list[str]:

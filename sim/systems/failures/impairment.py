@@ -17,7 +17,7 @@ from sim.model.forms import MistakeError, inside
 from sim.model.forms.base import InputProblem, Location
 from sim.model.forms.fields import declare_optional
 from sim.model.forms.schemas import Rules
-from sim.systems.failures._roles import TARGETED, NetworkRole, missing_role_reason
+from sim.systems.failures._roles import TARGETED, NetworkRole, ends_with_roles, missing_role_reason
 from sim.systems.failures.form import ON_THE_NETWORK, RandomFaultForm, ResolvedFault
 from sim.systems.failures.system import FaultTargetIndex, Group, LeaderName
 from sim.systems.failures.targets import GroupField, GroupsField
@@ -59,8 +59,7 @@ class _RoleDirection(TrafficDirection):
     def with_nodes(self, nodes_by_role: Mapping[NetworkRole, Iterable[str]]) -> TrafficDirection:
         sending = {node for role in self.sender_roles for node in nodes_by_role[role]}
         receiving = {node for role in self.receiver_roles for node in nodes_by_role[role]}
-        taken = sending | receiving if self.are_apart else set()
-        senders, receivers = (set(self.senders) - taken) | sending, (set(self.receivers) - taken) | receiving
+        senders, receivers = ends_with_roles(self.senders, self.receivers, sending, receiving, self.are_apart)
         return TrafficDirection(tuple(sorted(senders)), tuple(sorted(receivers)))
 
 

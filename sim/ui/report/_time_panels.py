@@ -12,11 +12,14 @@ from sim.core.numbers import DisplayUnit
 from sim.experiment import Results
 from sim.ui.report import style
 from sim.ui.report.faults import Episode, episodes, variants_suffix_text
-from sim.ui.report.finding.timelines import SPIKE
+from sim.ui.report.finding.timelines import MOST_FAULT_LABELS, SPIKE
+from sim.ui.report.lanes import LANE_IN, draw_spans
 from sim.ui.report.time_series import label_faults, shade_warmup_and_faults
 
 DEFAULT_PANELS, LABEL_CHARS = 2, 22
 SINGLE_PANEL_IN, PANEL_IN = 3.4, 2.4
+FAULT_BAR_ROWS, FAULT_LABEL_IN = 0.16, 0.2
+"""The height of the faults' bars above lanes, in lanes, and that of a line of their names."""
 
 
 def time_panels(count: int) -> tuple[style.Picture, list[Axes]]:
@@ -52,3 +55,29 @@ def mark_faults(panels: Sequence[Axes], results: Results, span: tuple[float, flo
     }
     label_faults(panels[0], until_s, starts_s, 0.8 * style.WIDTH_IN * until_s / (until_s - from_s))
     style.set_time_axis(panels[-1], until_s)
+
+
+def mark_faults_above_lanes(figure: style.Picture, axes: Axes, results: Results) -> None:
+    """Draw the faults of one run as named bars above its lanes, which would hide a shading."""
+    from_s, until_s = axes.get_xlim()
+    faults = [fault for fault in episodes(results) if fault.start_s < until_s and fault.end_s >= from_s]
+    if not faults:
+        return
+    starts_s = {fault_of_episode(fault.name): max(fault.start_s, from_s) for fault in reversed(faults)}
+    has_few = len(starts_s) <= MOST_FAULT_LABELS
+    names = sorted(starts_s, key=starts_s.__getitem__) if has_few else []
+    bottom, top = axes.get_ylim()
+    step = FAULT_BAR_ROWS + FAULT_LABEL_IN / LANE_IN + 0.1
+    least_s = (until_s - from_s) / 400
+    for level, name in enumerate(reversed(names or [f"{len(starts_s)} faults"])):
+        own = [fault for fault in faults if not has_few or fault_of_episode(fault.name) == name]
+        height = top - FAULT_BAR_ROWS - level * step
+        spans = [(fault.start_s, max(fault.end_s, fault.start_s + least_s)) for fault in own]
+        draw_spans(axes, height, FAULT_BAR_ROWS, spans, style.GREY)
+        latest_s = until_s - len(name) * style.CHAR_WIDTH_IN * (until_s - from_s) / (0.8 * style.WIDTH_IN)
+        corner = max(min(own[0].start_s, latest_s), from_s), height
+        style.annotate_point(axes, name, corner, (0, 4), color=style.GREY)
+    added_rows = max(len(names), 1) * step
+    axes.set_ylim(bottom, top - added_rows)
+    if isinstance(figure, style.Picture):
+        figure.set_figheight(figure.get_figheight() + (added_rows + 1.0) * LANE_IN)  # one lane of slack for the names
