@@ -21,8 +21,9 @@ Check this page before you trust a result. Each row says how closely dsim follow
 - **absent**: it is not simulated.
 
 [Semantics](semantics.md) has the exact rules, and [Evidence](../internals/evidence.md) lists the tests of each feature.
-`dsim report` lists the rows whose keys its scenario uses; `a: b` means `b` anywhere below `a`. Simplifications that are
-likely to change a result are also [printed below it](../guide/reading-results.md#simplifications).
+`dsim report` lists the rows whose keys its scenario uses; `a: b` means `b` anywhere below `a`, and `a.b` directly
+below it. Simplifications that are likely to change a result are also
+[printed below it](../guide/reading-results.md#simplifications).
 
 A model of a real system follows only the versions that its row names; `KIND@VERSION` selects one. If your version is
 newer, compare its defaults with those in `dsim list registries`, `stores`, `policies`, `filters` or `limits`.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import tomllib
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -17,7 +17,7 @@ _WORD = re.compile("[a-z_]+")
 NAMED = {"nodes", "services", "stores", "traffic", "failures", "rollouts", "endpoints", "queues", "topics", "consume"}
 """Keys of mappings whose own keys are user-chosen names."""
 REFERENCES = {"to", "call", "publish", "in", "nodes", "node", "instance", "service", "zone", "zones", "labels"}
-REFERENCES |= {"scatter", "broadcast"}
+REFERENCES |= {"scatter", "broadcast", "store"}
 TEXTS = {"scenario", "title", "description", "question", "predict", "look_at"}
 """The keys in `REFERENCES` and `TEXTS` hold names and prose, so their values are ignored when detecting which features
 a scenario uses."""
@@ -33,6 +33,8 @@ class Feature:
     state: str
     simplification: str = ""
     evidence: str = ""
+    unless: Sequence[str] = ()
+    needs: Sequence[str] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,13 +42,42 @@ class Simplification:
     feature: str
     patterns: tuple[Keys, ...]
     """The scenario keys and component kinds to which this simplification applies. For example, `("autoscale",
-    "kubernetes")` matches `kubernetes` anywhere below `autoscale`."""
+    "kubernetes")` matches `kubernetes` anywhere below `autoscale`, and `("consume.window",)` only a `window` directly
+    below `consume`."""
     text: str
+    exceptions: tuple[Keys, ...] = ()
+    """Patterns for the keys that have the same name, but belong to another feature."""
+    requirements: tuple[Keys, ...] = ()
+    """Patterns of which a scenario must also use one, if there are any."""
 
     @property
     def words(self) -> frozenset[str]:
         """Return all keys and kinds that the patterns mention."""
-        return frozenset(word for pattern in self.patterns for word in pattern)
+        return frozenset(word for pattern in self.patterns for key in pattern for word in key.split("."))
+
+    def applies_to(self, path: Keys) -> bool:
+        """Return whether the key or kind at the end of a path selects this feature."""
+        return _matches(self.patterns, path) and not _matches(self.exceptions, path)
+
+    def is_used(self, paths: Collection[Keys]) -> bool:
+        """Return whether a scenario that has these keys and kinds uses this feature."""
+        is_possible = not self.requirements or any(_matches(self.requirements, path) for path in paths)
+        return is_possible and any(map(self.applies_to, paths))
+
+
+def _matches(patterns: tuple[Keys, ...], path: Keys) -> bool:
+    return bool(_expression(patterns).search("." + ".".join(path)))
+
+
+@cache
+def _expression(patterns: tuple[Keys, ...]) -> re.Pattern[str]:
+    """Return a regular expression for the dotted paths that end in one of the patterns."""
+    alternatives = (r"(\..+)?".join(re.escape(f".{part}") for part in pattern) + "$" for pattern in patterns)
+    return re.compile("|".join(alternatives) or "(?!)")
+
+
+def _patterns(keys: Iterable[str]) -> tuple[Keys, ...]:
+    return tuple(tuple(key.split(": ")) for key in keys)
 
 
 @cache
@@ -65,7 +96,11 @@ def all_simplifications() -> tuple[Simplification, ...]:
     """Return the simplification of each feature that has one, as plain text."""
     return tuple(
         Simplification(
-            entry.name, tuple(tuple(key.split(": ")) for key in entry.keys), _strip_markdown(entry.simplification)
+            entry.name,
+            _patterns(entry.keys),
+            _strip_markdown(entry.simplification),
+            _patterns(entry.unless),
+            _patterns(entry.needs),
         )
         for entries in features_by_subject().values()
         for entry in entries
@@ -75,14 +110,8 @@ def all_simplifications() -> tuple[Simplification, ...]:
 
 def simplifications_used(documents: Iterable[Any]) -> list[Simplification]:
     """Return the simplifications of the features that these scenarios use; each is given as a plain mapping."""
-    used: dict[str, set[Keys]] = {}
-    for path in (path for document in documents for path in _used_key_paths(document, ())):
-        used.setdefault(path[-1], set()).add(path)
-
-    def is_used(pattern: Keys) -> bool:
-        return any(set(pattern) <= set(path) for path in used.get(pattern[-1], ()))
-
-    return [entry for entry in all_simplifications() if any(map(is_used, entry.patterns))]
+    paths = {path for document in documents for path in _used_key_paths(document, ())}
+    return [entry for entry in all_simplifications() if entry.is_used(paths)]
 
 
 def _used_key_paths(value: Any, path: Keys, *, has_names: bool = False) -> Iterator[Keys]:
