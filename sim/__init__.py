@@ -1,11 +1,17 @@
 """dsim: describe a distributed system in a file, simulate it, learn its throughput, latency and availability.
 
+Start with `run`, `compare` and `select`:
+
     import sim
 
-    results = sim.run(sim.load("quickstart"))
-    results.summary()
+    results = sim.run("quickstart")  # a gallery name, a file, a dict or a `System`
+    print(results.compare())  # which variant is better, and why
+    during = results.select(fault="app-2 dies")  # any variants, parts of the system and period
+    print(during.table(["errors", "p99_ok"]))
+    during.plot("errors")
 
-The names below are imported when they are first used, so that `import sim` costs nothing.
+`help(sim.run)`, `help(sim.Results.compare)` and `help(sim.Results.select)` describe their arguments. Each command of
+`dsim` also has a function of its name, such as `sim.capacity` or `sim.why`.
 """
 
 from __future__ import annotations
@@ -186,6 +192,7 @@ _HOMES = {
 
 
 def _import_name(name: str) -> Any:
+    """Import a name when it is first used, so that `import sim` costs nothing."""
     if name in ("build", "data", "workloads"):
         return import_module(f"sim.{name}")
     if current_path(f"sim.{name}") != f"sim.{name}":  # `network`, `report`, and the other paths of earlier releases

@@ -14,6 +14,7 @@
 - `grid`: Text tables that can be rendered in a terminal or a notebook.
 - `_ipython`: Detect a notebook, and word errors for it: briefly, and with advice in Python instead of command-line
   options.
+- `_listing`: Keep internal members out of tab completion and out of the Python reference.
 - `_long_durations`: Format measured durations of minutes to years.
 - `markdown`: Write GitHub Flavored Markdown in which names and texts from files cannot become markup, links or
   mentions.

@@ -10,6 +10,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal, Unpack
 
+from sim.core._listing import HidesInternals
 from sim.core._project.libraries import library_versions
 from sim.core.errors import DsimError
 from sim.core.statistics.means import CONFIDENCE
@@ -53,8 +54,13 @@ if TYPE_CHECKING:
     from sim.ui.report.plots import ResultPlots
 
 
-class Results(Replications, NotebookDisplay):
+class Results(Replications, NotebookDisplay, HidesInternals):
     """The result of `sim.run`: all runs of an experiment, with methods that return them as pandas DataFrames."""
+
+    _internal = frozenset({
+        "causes", "extra_measures", "has_queues", "judged", "models", "outlook", "outlooks", "run_of", "scratch",
+        "stored", "variants_with", "window_target", "with_extras",
+    })  # fmt: skip
 
     @property
     def scenario(self) -> Scenario | None:

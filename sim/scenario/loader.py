@@ -10,6 +10,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, NamedTuple, Protocol, TypeAlias
 
+from sim.core._listing import HidesInternals
 from sim.core._memory import paused_garbage_collection
 from sim.core._shell import quote_argument
 from sim.core.errors import DsimError, ScenarioErrors
@@ -95,8 +96,13 @@ class AssignedVariant(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Scenario:
+class Scenario(HidesInternals):
     """A validated scenario with its variants. All are resolved, except those that need a plugin that is not loaded."""
+
+    _internal = frozenset({
+        "assigned", "at_corner", "beside", "check_unknowns", "comparison_notes", "derived", "documents", "file",
+        "forms", "models", "named_files", "origins", "play", "recorded", "records", "unknowns_in", "without_plugin",
+    })  # fmt: skip
 
     name: str
     texts: Mapping[str, str]

@@ -19,6 +19,7 @@ from typing import Any
 import pandas as pd
 
 import sim
+from sim.core._listing import internal_members
 from sim.core.errors import DsimError
 
 RECORD = Path(__file__).with_name("returned.txt.xz")
@@ -103,7 +104,9 @@ def recorded_entries() -> list[str]:
 
 def entries_of(call: str) -> Iterator[str]:
     result = returned(call)
-    for member in (name for name in dir(result) if not name.startswith("_")):
+    for member in (
+        name for name in sorted({*dir(result), *internal_members(type(result))}) if not name.startswith("_")
+    ):
         yield f"{call}:{member}"
         if _returns_table(getattr(type(result), member, None)):
             table = getattr(result, member)

@@ -99,7 +99,7 @@ def _python() -> Iterator[str]:
 
 def _members(name: str, thing: Any) -> Iterator[str]:
     """Attributes and methods of an object, and the columns of the tables that it has."""
-    for member in dir(thing):
+    for member in sorted(object.__dir__(thing)):  # also the members that tab completion hides
         if member.startswith("_"):
             continue
         yield f"{name}.{member}"

@@ -9,6 +9,7 @@ import pytest
 from typer.main import get_group
 
 import sim
+from sim.core._listing import internal_members
 from sim.core.moved import MOVED_MEMBERS
 from sim.ui.cli import app
 from tools.reference import DOCS, api, builder, generate
@@ -54,6 +55,7 @@ def test_every_public_member_of_a_result_is_described(cls: type) -> None:
     ours = [base for base in cls.__mro__ if base.__module__.startswith("sim.")]
     members = {name for base in ours for name in vars(base) if not name.startswith("_")}
     members -= {path.rpartition(".")[2] for path in MOVED_MEMBERS if f".{cls.__name__}." in path}  # earlier names
+    members -= internal_members(cls)
     assert section
     assert members <= set(re.findall(r"^(?:\| `|### `\w+\.)(\w+)`", section, re.M))
 

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import sim
+from sim.core._listing import internal_members
 from sim.search.challenges.challenge import Challenge
 from tools.reference.markdown import code, from_docstring, page, table
 
@@ -102,8 +103,9 @@ All names on this page are available after `import sim`. The functions return th
 A `ScenarioLike` is a [`System`](builder.md), a `Scenario`, a dict with the keys of a scenario file, a path, or the name
 of a gallery scenario.
 
-These pages list the public interface. Anything with a leading underscore in its path is internal. Other released
-names keep working; an outdated one gives a `DeprecationWarning` that names its replacement.
+These pages list the public interface, and tab completion offers the same members. Anything with a leading underscore
+in its path is internal. Other released names keep working; an outdated one gives a `DeprecationWarning`
+that names its replacement.
 """
 BUILDER = """\
 # Python API: building a system
@@ -221,7 +223,8 @@ def _class(level: str, title: str, cls: type) -> Iterator[str]:
         if base.__module__.startswith("sim."):
             for name, (node, text) in _definitions(_definition(base)[0].body).items():
                 members[name] = node, text or members.get(name, (node, ""))[1]
-    public = {name: member for name, member in members.items() if not name.startswith("_")}
+    hidden = internal_members(cls)
+    public = {name: member for name, member in members.items() if not name.startswith("_") and name not in hidden}
     methods = {name: member for name, member in public.items() if _is_method(member[0])}
     attributes = [
         (f"`{name}`", _type(node) or _wrapped_signature(inspect.getattr_static(cls, name, None)), from_docstring(text))

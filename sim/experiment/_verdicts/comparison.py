@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
+from sim.core._listing import HidesInternals
 from sim.core.errors import DsimError
 from sim.core.statistics import (
     Estimate,
@@ -49,8 +50,10 @@ _CELL_COLUMNS = ("flow", "metric", "label", "before", "after", "state", "is_larg
 
 
 @dataclass(frozen=True, repr=False)
-class Comparison(NotebookDisplay):
+class Comparison(NotebookDisplay, HidesInternals):
     """The differences between each variant and `baseline`, for each traffic class and metric."""
+
+    _internal = frozenset({"decided", "instance_hours", "lost_writes", "offered_per_s", "outlooks"})
 
     baseline: str
     replications: int

@@ -1,0 +1,47 @@
+"""`help(sim)` and tab completion lead to the public interface."""
+
+from __future__ import annotations
+
+import pydoc
+import re
+import textwrap
+
+import pytest
+
+import sim
+from sim.core._listing import internal_members
+from tools.reference import DOCS
+
+SCENARIO = """
+run: {duration: 2s, warmup: 0s, replications: 2}
+services: {api: {cpu: 1ms}}
+traffic: {users: {to: api, arrivals: poisson(50/s)}}
+variants: {one: {}, two: {services.api.instances: 2}}
+"""
+
+
+@pytest.fixture(scope="module")
+def objects() -> dict[str, object]:
+    scenario = sim.load_text(SCENARIO, "small")
+    results = sim.run(scenario, workers=1)
+    return {"Scenario": scenario, "Results": results, "Comparison": results.compare(), "Selection": results.select()}
+
+
+@pytest.mark.parametrize("name", ["Scenario", "Results", "Comparison", "Selection"])
+def test_completion_offers_what_the_reference_lists(objects: dict[str, object], name: str) -> None:
+    page = (DOCS / "reference/python/results.md").read_text("utf-8")
+    section = page.partition(f"\n## `{name}`\n")[2].partition("\n## ")[0]
+    listed = set(re.findall(r"^(?:\| `|### `\w+\.)(\w+)`", section, re.M))
+    assert {member for member in dir(objects[name]) if not member.startswith("_")} == listed
+    assert all(hasattr(objects[name], member) for member in internal_members(type(objects[name])))
+
+
+def test_internal_members_of_results_are_hidden(objects: dict[str, object]) -> None:
+    assert not {"scratch", "with_extras", "outlook", "outlooks"} & set(dir(objects["Results"]))
+
+
+def test_help_opens_with_an_example_of_run_compare_and_select(capsys: pytest.CaptureFixture[str]) -> None:
+    first_screen = "\n".join(pydoc.plain(pydoc.render_doc(sim)).splitlines()[:20])
+    assert re.search(r"sim\.run\(.*\.compare\(.*\.select\(", first_screen, re.S)
+    exec(textwrap.dedent("\n".join(re.findall("^    .*", sim.__doc__, re.M))), {})
+    assert "Compared with" in capsys.readouterr().out
