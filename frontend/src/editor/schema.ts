@@ -8,6 +8,8 @@ export interface SchemaNode {
   items?: number[];
   either?: number[];
   values?: string[];
+  /** The line that explains each value or kind, in the order in which a menu offers them. */
+  choices?: Record<string, string>;
   required?: string[];
   description?: string;
   example?: string;
@@ -47,6 +49,7 @@ export const builtInProfiles = () => nodes[ROOT]?.profiles ?? {};
 export const schemaAt = (path: (string | number)[]) => path.reduce(childSchema, alternatives([ROOT]));
 export const keysOf = (schema: Schema) => [...new Set(schema.flatMap(({ keys = {} }) => Object.keys(keys)))];
 export const valuesOf = (schema: Schema) => [...new Set(schema.flatMap(({ values = [] }) => values))];
+export const choicesOf = (schema: Schema) => schema.find((node) => node.choices)?.choices;
 export const exampleOf = (schema: Schema) => schema.find((node) => node.example)?.example;
 export const descriptionOf = (schema: Schema) =>
   schema.find((node) => node.description)?.description?.replaceAll("`", "");

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
-import re
-import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from importlib import import_module
@@ -15,6 +12,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 
 from sim.core._shell import quote_argument
+from sim.ui._descriptions import kind_description, summary_line
 from sim.ui._gallery_folders import GALLERY_FOLDERS
 from sim.ui.cli import options
 from sim.ui.cli._profiles import find_profile, show_profile
@@ -104,7 +102,7 @@ def _hook_plugin_entries(kinds: Mapping[str, type[HookPlugin]], written: str) ->
     for name, kind in sorted(kinds.items()):
         yield CatalogEntry(
             name,
-            _kind_description(name, kind),
+            kind_description(name, kind),
             _parameter_descriptions(kind.parameters, kind.one_of),
             written.format(canonical_example(kinds, name)),
         )
@@ -119,7 +117,7 @@ def _retry_entries() -> Iterator[CatalogEntry]:
 
     yield CatalogEntry(
         "retry",
-        _kind_description("retry", RetryFilter),
+        kind_description("retry", RetryFilter),
         _parameter_descriptions(RETRY),
         f"retry: {mapping_example(RETRY)}",
     )
@@ -139,17 +137,6 @@ def _filter_entries() -> Iterator[CatalogEntry]:
             for name, kind in kinds.items():
                 written = inside.get(stage, "{}" if name == stage else f"{stage}: {{}}")
                 yield from (replace(entry, key=stage) for entry in _hook_plugin_entries({name: kind}, written))
-
-
-def _kind_description(name: str, kind: type) -> str:
-    """Return a component's description: from its module's docstring if it is built in, otherwise from its class's."""
-    documented = sys.modules[kind.__module__] if kind.__module__.startswith("sim.") else kind
-    text = " ".join((inspect.getdoc(documented) or "").partition("\n\n")[0].split())
-    _, *parts = re.split(r"`([\w@.]+)`: ", text)
-    by_name = dict(zip(parts[::2], parts[1::2], strict=True))  # a module may describe several components
-    return by_name.get(
-        name, by_name.get(name.partition("@")[0], re.sub(r"^`.*?: ", "", _summary_line(documented)))
-    ).strip()
 
 
 def _profile_entries() -> Iterator[CatalogEntry]:
@@ -185,7 +172,7 @@ def _form_entry(kind: str, form: type[Form], example: str) -> CatalogEntry:
     from sim.model.forms.base import example_value, fields_by_key
 
     beside = {key: f"e.g. {example_value(form, key)}" for key in fields_by_key(form) if key != kind}
-    return CatalogEntry(kind, _kind_description(kind, form), beside, example)
+    return CatalogEntry(kind, kind_description(kind, form), beside, example)
 
 
 def _system_entries(kinds: Mapping[str, type[System]], written: str) -> Iterator[CatalogEntry]:
@@ -193,7 +180,7 @@ def _system_entries(kinds: Mapping[str, type[System]], written: str) -> Iterator
         versions = f" ({' or '.join(kind.names()[1:])})" if kind.names()[1:] else ""
         yield CatalogEntry(
             name + versions,
-            _kind_description(name, kind),
+            kind_description(name, kind),
             _parameter_descriptions(kind.parameters),
             written.format(_example_text(name, kind)),
         )
@@ -221,7 +208,7 @@ def _transport_entries() -> Iterator[CatalogEntry]:
         else:
             yield CatalogEntry(
                 name,
-                _summary_line(kind),
+                summary_line(kind),
                 _parameter_descriptions(kind.parameters),
                 f"transport: {_example_text(name, kind)}",
             )
@@ -262,7 +249,7 @@ def _distribution_entry(cls: type[Parameterized]) -> CatalogEntry:
     short = [f"{cls.name}({example_value(lone)})"] if lone and not lone.is_list else []
     return CatalogEntry(
         cls.name,
-        _summary_line(cls),
+        summary_line(cls),
         _parameter_descriptions(cls.parameters),
         " or ".join([*short, canonical_example(cls)]),
     )
@@ -280,11 +267,6 @@ def _parameter_descriptions(parameters: Mapping[str, Parameter], one_of: Sequenc
         default = f"; {usual} if left out" if usual else ""
         found[name] = parameter.meaning + (f": {inner}" if inner else "") + default
     return found
-
-
-def _summary_line(documented: object) -> str:
-    """Return the first line of an object's docstring."""
-    return (inspect.getdoc(documented) or "–").splitlines()[0]
 
 
 def _show_kind(kind: str, entries: list[CatalogEntry], as_json: bool) -> None:

@@ -9,15 +9,21 @@ import json
 from functools import cache
 from typing import Any, TypeAlias
 
+from sim.model.balancing import POLICIES
+from sim.model.forms.schemas import with_unversioned_names
 from sim.scenario._profiles.catalog import written_client_keys, written_service_keys
 from sim.scenario._sections.profile_names import BUILT_IN
 from sim.scenario.gallery import FIRST, gallery_scenarios
+from sim.ui._descriptions import kind_description
 
 OUTLINE_FILE = "schema-outline.json"
 """The name under which the page finds the outline beside its scripts."""
 ROOT_REFERENCE = "#/$defs/ScenarioForm"
 ALTERNATIVES = ("anyOf", "oneOf", "allOf", "then", "else")
 TEXT_TYPES = {"string", "number", "integer"}
+BALANCE_REFERENCE = "#/$defs/Balance"
+COMMON_POLICIES = ("round_robin", "least_outstanding", "power_of_two", "random", "weighted_round_robin", "ring_hash")
+"""The balancing policies with which the menu begins. The others follow in alphabetical order."""
 
 JsonSchema: TypeAlias = dict[str, Any]
 
@@ -54,6 +60,8 @@ class Outline:
             self._indexes[reference] = len(self.nodes)
             self.nodes.append(node)
             node["either"] = [self._add(self._definitions[reference.rpartition("/")[2]])]
+            if reference == BALANCE_REFERENCE:
+                node["choices"] = _policy_lines(self._definitions["Balance"])
         return self._indexes[reference]
 
     def _add(self, schema: JsonSchema) -> int:
@@ -81,6 +89,18 @@ class Outline:
         if "$ref" in schema:
             either.append(self._add_reference(schema["$ref"]))
         return {"keys": keys, "other": other, "items": items, "either": either}
+
+
+def _policy_lines(balance: JsonSchema) -> dict[str, str]:
+    """Return the line that explains each balancing policy of the schema, in the order of the menu."""
+    names = {name for alternative in balance["anyOf"] for name in alternative.get("properties", ())}
+    policies = with_unversioned_names(POLICIES)
+    lines = {}
+    for name in dict.fromkeys([*COMMON_POLICIES, *sorted(names)]):
+        text = kind_description(policies[name].name, policies[name]).replace("`", "")
+        text = text.removeprefix(f"{name.replace('_', ' ').capitalize()}: ")  # the entry already shows its name
+        lines[name] = text[0].upper() + text[1:] if text.split()[0].islower() else text  # gRPC keeps its case
+    return lines
 
 
 def _details(schema: JsonSchema) -> dict[str, object]:

@@ -44,9 +44,14 @@ class Canvas:
         self._count()
 
     def enter(self, label: str, value: str) -> None:
-        field = self.tab.locator(f".inspector :is(input, select):is([aria-label='{label}'], [name='{label}'])").first
+        field = self.tab.locator(
+            f".inspector :is(input, select, .setting > button):is([aria-label='{label}'], [name='{label}'])"
+        ).first
         if field.evaluate("(field) => field.matches('select')"):
             field.select_option(value)
+        elif field.evaluate("(field) => field.matches('button')"):
+            field.click()
+            self.tab.locator(f".setting fieldset button[value='{value.replace(' ', '_')}']").click()
         else:
             field.fill(value)
             field.press("Enter")

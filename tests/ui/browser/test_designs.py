@@ -172,3 +172,14 @@ def test_several_parts_are_copied_moved_and_deleted_together(canvas):
     assert {name for name in layout if layout[name] != pasted["x-canvas"][name]} == {"services.web2", "stores.db2"}
     keyboard.press("Delete")
     assert canvas.design() == before
+
+
+def test_the_menu_of_policies_begins_with_the_common_ones_and_explains_each(canvas):
+    canvas.add("balancer")
+    canvas.set("services.balancer", Balancing="power of two")
+    canvas.click(canvas.tab.locator(".inspector .setting > button"))
+    entries = canvas.tab.locator(".setting fieldset button")
+    assert entries.locator("b").all_inner_texts()[:3] == ["round robin", "least outstanding", "power of two"]
+    assert entries.count() > 25 and all(len(line) > 20 for line in entries.locator("small").all_inner_texts())
+    canvas.click(entries.first)
+    assert canvas.design()["services"]["balancer"]["calls"]["default"]["balance"] == "round_robin"

@@ -5,6 +5,7 @@ import { useState } from "react";
 import type { Path } from "../../data/protocol";
 import {
   childSchema,
+  choicesOf,
   defaultOf,
   descriptionOf,
   exampleOf,
@@ -25,6 +26,9 @@ const MAX_OPEN = 130; // characters of YAML up to which a nested value starts ex
 
 const asOptions = (schema: Schema, keys: string[], path: Path = []) =>
   keys.map((value) => ({ value, label: labelOf([...path, value]), hint: descriptionOf(childSchema(schema, value)) }));
+
+const explained = (choices: Record<string, string>) =>
+  Object.entries(choices).map(([value, hint]) => ({ value, label: choiceText(value), hint }));
 
 /** Return the mappings of a schema that allow all these keys. */
 function fitting(schema: Schema, present: string[]) {
@@ -97,6 +101,7 @@ export function Field({ path, label = plainLabel(path), inherited, product, isNe
   const { design, submit, refused } = useForm();
   const [value, schema] = [at(design, ...path), schemaAt(path)];
   const [values, example, description] = [valuesOf(schema), exampleOf(schema), descriptionOf(schema)];
+  const choices = choicesOf(schema);
   const isText = schema.some((node) => node.isText);
   const hasParts =
     typeof value === "object" || schema.some(({ keys, other, items }) => keys || other || (items && !isText));
@@ -153,6 +158,13 @@ export function Field({ path, label = plainLabel(path), inherited, product, isNe
         )}
         {needsKind || (isOpen && (typeof value === "object" || (!isText && value === undefined && !values.length))) ? (
           <Kind path={path} />
+        ) : choices && typeof value !== "object" ? (
+          <Menu
+            label={label}
+            setting={{ name: key, text: choiceText(inline(value)) || brief, isSet: value !== undefined }}
+            options={explained(choices)}
+            choose={commit}
+          />
         ) : key !== "retry" && values.length && (!isText || values.length > 3) && typeof value !== "object" ? (
           <select
             name={key}
@@ -240,6 +252,11 @@ export function Kind({ path, label = `Kind of ${path.at(-1)}` }: { path: Path; l
       path,
       value: !kept.length && valuesOf(schema).includes(name) ? name : { [name]: Object.fromEntries(kept) },
     });
+  }
+  const choices = choicesOf(schema);
+  if (choices) {
+    const setting = { name: String(path.at(-1)), text: choiceText(kind ?? "custom"), isSet: Boolean(kind) };
+    return <Menu label={label} setting={setting} options={explained(choices)} choose={choose} />;
   }
   return (
     <select

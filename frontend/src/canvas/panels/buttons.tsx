@@ -1,6 +1,6 @@
 // Small controls that several panels use.
 
-import { type LucideIcon, Plus } from "lucide-react";
+import { ChevronDown, type LucideIcon, Plus } from "lucide-react";
 import { type ButtonHTMLAttributes, type DragEvent, type KeyboardEvent, useRef, useState } from "react";
 
 /** The media type of a part or fault that is dragged from a palette. */
@@ -27,6 +27,8 @@ interface MenuProps {
   label: string;
   options: { value: string; label?: string; hint?: string }[];
   choose: (value: string) => void;
+  /** If the menu changes a setting instead of adding something: its key, and the text of its value. */
+  setting?: { name: string; text: string; isSet: boolean };
 }
 
 function reveal(list: HTMLElement | null) {
@@ -35,7 +37,7 @@ function reveal(list: HTMLElement | null) {
 }
 
 /** A button that opens a searchable list. Enter picks the best match. */
-export function Menu({ label, options, choose }: MenuProps) {
+export function Menu({ label, options, choose, setting }: MenuProps) {
   const [query, setQuery] = useState<string | null>(null);
   const opener = useRef<HTMLButtonElement>(null);
   if (!options.length) return null;
@@ -61,17 +63,27 @@ export function Menu({ label, options, choose }: MenuProps) {
   }
 
   return (
-    <div className="menu">
+    <div className={setting ? "menu setting" : "menu"}>
       <button
         type="button"
         ref={opener}
+        name={setting?.name}
         title={label}
         aria-label={label}
         aria-expanded={query !== null}
         onClick={() => setQuery(query === null ? "" : null)}
       >
-        <Plus />
-        <span>{label}</span>
+        {setting ? (
+          <>
+            <span className={setting.isSet ? "" : "unset"}>{setting.text}</span>
+            <ChevronDown />
+          </>
+        ) : (
+          <>
+            <Plus />
+            <span>{label}</span>
+          </>
+        )}
       </button>
       {query !== null && (
         <fieldset ref={reveal} onKeyDown={onKeyDown}>
@@ -83,7 +95,7 @@ export function Menu({ label, options, choose }: MenuProps) {
             onChange={({ target }) => setQuery(target.value)}
           />
           {matches.map(({ value, label = value, hint }) => (
-            <button type="button" key={value} onClick={() => close(value)}>
+            <button type="button" key={value} value={value} onClick={() => close(value)}>
               <b>{label}</b> <small>{hint}</small>
             </button>
           ))}
