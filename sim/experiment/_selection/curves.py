@@ -30,7 +30,7 @@ class Curves(NamedTuple):
 
 
 def class_curves(results: Replications, variant: str, source: str, names: Sequence[str]) -> Curves:
-    """Return some of `throughput`, `goodput`, `errors`, `availability`, `p50`, `p99` and `FAILURE_RATE`."""
+    """Return some of `throughput`, `goodput`, `errors`, `availability`, `mean`, `p50`, `p99` and `FAILURE_RATE`."""
     runs = results.of(variant)
     curves = Curves(step_edges_s(runs), class_values(runs, source, names))
     if not all(run._flow_periods and run._flow_periods.has_all_latencies for run in runs):

@@ -50,6 +50,7 @@ def class_values(runs: Sequence[Run], source: str, names: Sequence[str]) -> dict
     values |= {"errors": (ended - ok) / base, "availability": good / base}
     # Only busy windows have a p99, so where slow windows have few requests, it may fall below the p50.
     values |= {"p50": p50_s, "p99": np.where(p99_s < p50_s, np.nan, p99_s)}
+    values["mean"] = np.full_like(p50_s, np.nan)  # only periods have it
     return {name: values[name] for name in names}
 
 

@@ -20,6 +20,7 @@ from sim.core.numbers import MINUS, MISSING, DisplayUnit, format_estimate, forma
 from sim.core.words import quoted
 from sim.experiment._verdicts.comparison import Comparison, Difference, Meaning
 from sim.experiment._verdicts.differences import difference_of_cell
+from sim.experiment._verdicts.scorecard.cells import Cell
 from sim.ui.report import style
 from sim.ui.report._scorecard import WHOLE_SYSTEM
 
@@ -27,6 +28,7 @@ ROW_HEIGHT_IN, AXIS_HEIGHT_IN = 0.62, 0.9
 _MOST_COLUMNS = 3
 _TITLE_CHARACTERS, _NAME_CHARACTERS = 60, 24
 """The width at which text is wrapped: that of the titles in one row of panels together, and that of a row's name."""
+_MEDIAN = "latency_p50_s"
 HALF_BAND = 0.2
 """Half the height, in rows, of the forest plot's shaded band within which a difference counts as equal."""
 Row = tuple[str, str | None]
@@ -57,8 +59,9 @@ VERDICT_STYLES: dict[Meaning, VerdictStyle] = {
 def forest(comparison: Comparison) -> style.Picture:
     """Plot each variant's difference from the baseline with its interval, one panel per comparable primary metric.
 
-    Further panels show the cells that the verdicts name, such as stale reads. There is one row per variant, grouped by
-    flow if there are several. Differences are in the metric's unit, and also given in percent.
+    Further panels show the cells that the verdicts name, such as stale reads, and a p50 that is better or worse. There
+    is one row per variant, grouped by flow if there are several. Differences are in the metric's unit, and also given
+    in percent.
     """
     shown = _shown_differences(comparison)
     if not shown:
@@ -92,13 +95,23 @@ def forest(comparison: Comparison) -> style.Picture:
 
 
 def _shown_differences(comparison: Comparison) -> list[Difference]:
-    """Return the primary differences, and the cells that each variant's verdict names."""
+    """Return the primary differences, the cells that the verdicts name, and the decided medians of traffic classes.
+
+    A cell that is shown for one variant is shown for all that have it.
+    """
     shown = [entry for entry in comparison.differences if entry.primary]
     present = {(entry.variant, entry.source, entry.metric, None) for entry in shown}
-    for variant, verdict in comparison.overall.items():
-        for cell in filter(None, [*verdict.leading_cells, verdict.least_certain_cell]):
-            if (variant, cell.flow, cell.metric, cell.span) not in present:
-                shown.append(difference_of_cell(variant, cell, primary=False))
+    sources = {entry.source for entry in shown}
+    named: list[Cell | None] = []
+    for verdict in comparison.overall.values():
+        medians = (cell for cell in verdict.cells if cell.metric == _MEDIAN and cell.flow in sources and not cell.span)
+        named += [*verdict.leading_cells, verdict.least_certain_cell]
+        named += (cell for cell in medians if cell.state in ("better", "worse"))
+    for identity in dict.fromkeys((cell.flow, cell.metric, cell.span) for cell in named if cell):
+        for variant, verdict in comparison.overall.items():
+            own = next((cell for cell in verdict.cells if (cell.flow, cell.metric, cell.span) == identity), None)
+            if own and (variant, *identity) not in present:
+                shown.append(difference_of_cell(variant, own, primary=False))
     return shown
 
 

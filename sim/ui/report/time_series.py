@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import compress
 from textwrap import shorten
 from typing import Any
@@ -32,6 +32,7 @@ QUANTILES: dict[str, dict[str, Any]] = {
     "p50": {"color": style.QUICK, "linewidth": 2.0},
 }
 """The line styles of the quantiles. The one on top is thinner, so that both are visible where they coincide."""
+_MEAN_LOOK: dict[str, Any] = {"color": style.BLACK, "linestyle": "none", "marker": "o", "markersize": 5}
 ROW_IN, AROUND_IN = 1.55, 1.3
 LINE_POINTS = 1.2 * style.FONT
 FAILURE_HEIGHT = 4.0
@@ -50,6 +51,13 @@ class GroupSeries:
     """Mean rates of in-time, late and failed requests per second; shape (3, windows)."""
     latency_s: np.ndarray
     """Each quantile in seconds, inf if it falls among failures; shape (quantiles, windows)."""
+    _mean_s: np.ndarray | None = field(default=None, kw_only=True)
+    """The mean latency in seconds, if no window has enough requests for a quantile; shape (windows,)."""
+
+    @property
+    def _drawn_s(self) -> np.ndarray:
+        """All latencies that are drawn, in seconds."""
+        return np.concatenate([self.latency_s.ravel(), [] if self._mean_s is None else self._mean_s])
 
 
 @style.styled
@@ -57,14 +65,14 @@ def time_series(results: Results, source: str | None = None) -> style.Picture:
     """Plot request outcomes (left) and p50 and p99 latency (right) over time, with one row per variant.
 
     If instances start and stop, a third column shows their number. A bimodal variant gets one row per group. The
-    warm-up and faults are shaded.
+    warm-up and faults are shaded. Requests that are too rare for a percentile, such as a backup, show their mean.
     """
     names = chosen_sources(results, source)
     all_series = [(name, group_series(group, name, results)) for name in names for group in plot_groups(results, name)]
     figure = style._new_figure(figsize=(style.WIDTH_IN, AROUND_IN + ROW_IN * len(all_series)), layout="constrained")
     has_hours = MEASURES["instance_hours"] in results.extra_measures()
     grid = figure.subplots(len(all_series), 3 if has_hours else 2, squeeze=False, sharex=True, sharey="col")
-    longest_s = max(float(entry.latency_s[np.isfinite(entry.latency_s)].max(initial=1e-6)) for _, entry in all_series)
+    longest_s = max(float(entry._drawn_s[np.isfinite(entry._drawn_s)].max(initial=1e-6)) for _, entry in all_series)
     until_s = max(run.duration_s for _, series in all_series for run in series.group.runs)
     named: set[str] = set()
     for (rates, latencies, *more), (source, series) in zip(grid, all_series, strict=True):
@@ -97,6 +105,8 @@ def time_series(results: Results, source: str | None = None) -> style.Picture:
         style.set_time_axis(axes, until_s)
     drawn = ~np.isnan(np.hstack([series.latency_s for _, series in all_series])).all(axis=1)
     lines = [Line2D([], [], label=name, **look) for name, look in compress(QUANTILES.items(), drawn)]
+    if any(series._mean_s is not None for _, series in all_series):
+        lines.append(Line2D([], [], label="mean latency", **_MEAN_LOOK))
     warmup = style.legend_patches({"warm-up": style.PALE} if results.runs[0].warmup_s else {})
     style.draw_legend(figure, results.title, [*style.legend_patches(style.OUTCOME_COLOURS), *reversed(lines), *warmup])
     if has_random_faults(results):
@@ -113,7 +123,11 @@ def group_series(group: PlotGroup, source: str, results: Results) -> GroupSeries
     edges_s, values = class_curves(replace(alone, runs=runs), group.variant, source, names)
     rates = values["goodput"], values["throughput"] - values["goodput"], values[FAILURE_RATE]
     latencies_s = np.array([values[name] for name in QUANTILES])
-    return GroupSeries(group, episodes(alone), (edges_s[:-1] + edges_s[1:]) / 2, np.array(rates), latencies_s)
+    mean_s = None
+    if not np.isfinite(latencies_s).any() and np.nansum(values["throughput"]) > 0.0:
+        mean_s = class_curves(replace(alone, runs=runs), group.variant, source, ["mean"]).values["mean"]
+    at_s = (edges_s[:-1] + edges_s[1:]) / 2
+    return GroupSeries(group, episodes(alone), at_s, np.array(rates), latencies_s, _mean_s=mean_s)
 
 
 def _draw_rates(axes: Axes, series: GroupSeries) -> None:
@@ -130,6 +144,8 @@ def _draw_latencies(axes: Axes, series: GroupSeries, longest_s: float) -> None:
         dots = {"marker": "o", "markersize": look["linewidth"], "markevery": is_alone.tolist()}
         heights = np.minimum(latency_s, FAILURE_HEIGHT * longest_s)
         axes.plot(series.at_s, heights, solid_joinstyle="round", **look, **dots)
+    if series._mean_s is not None:
+        axes.plot(series.at_s, series._mean_s, **_MEAN_LOOK)
 
 
 def _draw_instances(axes: Axes, group: PlotGroup, results: Results) -> None:
@@ -146,10 +162,14 @@ def _draw_instances(axes: Axes, group: PlotGroup, results: Results) -> None:
 
 def _latency_axis(axes: Axes, all_series: Sequence[GroupSeries], longest_s: float) -> None:
     """Set up a logarithmic latency axis with powers of ten, and a tick for requests without a response."""
-    latencies_s = np.concatenate([series.latency_s.ravel() for series in all_series])
+    latencies_s = np.concatenate([series._drawn_s for series in all_series])
     shortest_s = float(latencies_s[latencies_s > 0].min(initial=longest_s))
     decades = range(math.ceil(math.log10(shortest_s / 1.5)), math.floor(math.log10(longest_s * 1.5)) + 1)
     ticks = {10.0**decade: format_configured_duration(10.0**decade) for decade in decades[:: 1 + len(decades) // 4]}
+    if not np.isfinite(latencies_s).any():
+        ticks = {}
+    elif len(ticks) < 2:  # a narrow range has at most one power of ten
+        ticks = {tick_s: format_configured_duration(tick_s) for tick_s in _round_ticks_s(shortest_s, longest_s)}
     top_s = 1.5 * longest_s
     if np.isinf(latencies_s).any():
         top_s = FAILURE_HEIGHT * longest_s
@@ -158,6 +178,17 @@ def _latency_axis(axes: Axes, all_series: Sequence[GroupSeries], longest_s: floa
     axes.yaxis.set_minor_locator(NullLocator())
     axes.set_yticks(list(ticks), list(ticks.values()))
     axes.set_ylim(shortest_s / 1.5, 1.2 * top_s)
+
+
+def _round_ticks_s(shortest_s: float, longest_s: float) -> list[float]:
+    """Return the roundest two to four times around a narrow range of latencies."""
+    decades = range(math.floor(math.log10(shortest_s / 1.5)), math.ceil(math.log10(longest_s * 1.5)) + 1)
+    for digits in reversed(style.TICK_STEPS):
+        round_s = (digit * 10.0**decade for decade in decades for digit in digits)
+        ticks_s = [tick_s for tick_s in round_s if shortest_s / 1.5 <= tick_s <= longest_s * 1.5]
+        if len(ticks_s) > 1:
+            break
+    return ticks_s[:: 1 + len(ticks_s) // 5]
 
 
 def shade_warmup_and_faults(axes: Axes, warmup_s: float, until_s: float, fault_episodes: Sequence[Episode]) -> None:

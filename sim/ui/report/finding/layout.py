@@ -27,6 +27,8 @@ TIMELINE_MARGINS_IN, BAR_MARGINS_IN = 1.25, 0.5
 """The height of the titles and axis labels around the rows, with and without a timeline."""
 BAR_PANEL_IN = 1.45
 """The width of a bar panel beside a timeline."""
+VALUE_TICKS_IN = 0.55
+"""The width of the tick labels between the variants' names and a timeline."""
 NAME_CHARS, CROWDED_ROWS = 22, 12
 """Characters per line of a variant's name, and the number of rows beyond which rows are one line high."""
 
@@ -89,7 +91,7 @@ def _draw_table(part: SubFigure, results: Results, plan: PicturePlan, names: lis
     room_in = style.WIDTH_IN - 0.4 - 0.9 * style.CHAR_WIDTH_IN * longest_name
     widths_in = [BAR_PANEL_IN if plan.timeline else room_in / len(plan.bars) for _ in plan.bars]
     if plan.timeline:
-        widths_in.insert(0, room_in - sum(widths_in))
+        widths_in.insert(0, room_in - VALUE_TICKS_IN - sum(widths_in))
     panels = list(part.subplots(1, len(widths_in), squeeze=False, sharey=True, width_ratios=widths_in)[0])
     if plan.timeline:
         draw_timeline(panels[0], plan.timeline, widths_in[0])

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
+from typing import Literal
 
 import numpy as np
 from matplotlib.axes import Axes
@@ -225,6 +226,23 @@ def draw_timeline(axes: Axes, timeline: Timeline, width_in: float) -> None:
     axes.set_title(f"{label},{separator}{scale}", pad=6 + 1.2 * style.SMALL * lines)
     style.set_time_axis(axes, timeline.until_s)
     axes.grid(visible=False)
+    _draw_value_ticks(axes, timeline)
+
+
+def _draw_value_ticks(axes: Axes, timeline: Timeline) -> None:
+    """Mark the zero line and the full scale of each row. The axes' own ticks name the rows, and move aside."""
+    alignments: dict[float, Literal["bottom", "center", "top"]] = {0.0: "bottom", 1.0: "top"}
+    if len(timeline.rows) == 1:
+        alignments = dict.fromkeys((0.0, 0.5, 1.0), "center")
+    ticks = [(number, level) for number in range(len(timeline.rows)) for level in alignments]
+    labels = [_format_level(level * timeline.full_scale, timeline.unit) if level else "0" for _, level in ticks]
+    scale = axes.secondary_yaxis("left")
+    scale.set_yticks([number + FLOOR - HEIGHT * level for number, level in ticks], labels, fontsize=style.SMALL)
+    for label, (_, level) in zip(scale.get_yticklabels(), ticks, strict=True):
+        label.set_verticalalignment(alignments[level])
+    scale.tick_params(pad=2)
+    scale.spines["left"].set_visible(False)
+    axes.tick_params(axis="y", pad=8 + 0.6 * style.SMALL * max(map(len, labels)))
 
 
 def _fault_label(name: str, rows: Sequence[TimelineRow]) -> str:
