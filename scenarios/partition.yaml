@@ -15,7 +15,7 @@ look_at: >-
   case, whether its request or the response was lost. If it retries, the work may be processed twice. one_way_ideal: b
   wastes work on some 860 requests, one in 21. With HTTP/1.1 it is only the two on idle connections, because a new
   connection needs both directions. With gRPC it is about 15, as many as the window allows. But one_way_grpc does not
-  recover with the link: its one connection retransmits after 0.2, 0.4, 0.8 s and so on, and next at 45 s. Complete,
+  recover with the link: its one connection retransmits after 0.2, 0.4, 0.8 s and so on, and next at 47 s. Complete,
   partial and one-way (simplex) partitions: Alquraan et al., OSDI 2018.
 
 run: {duration: 1min, warmup: 10s, drain: 10s, replications: 6, seed: 23}

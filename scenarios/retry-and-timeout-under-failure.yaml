@@ -13,7 +13,7 @@ look_at: >-
   Retries alone change nothing, because nothing fails. A timeout alone turns waiting into errors. Both together lose
   0.8 %. A timeout of 30 ms is too short: it gives up on healthy hosts too, even without faults. For Go's client a
   connect timeout is as good as a request timeout, because most requests to the dead host need a new connection. gRPC
-  keeps one connection for each server, and retransmits only when the host has been back for 21 s: it loses 1.3 %. The
+  keeps one connection for each server, and retransmits only when the host has been back for 23 s: it loses 1.4 %. The
   best is least_outstanding, even without a timeout: it avoids hosts with many active requests, and loses 0.03 %.
 
 run: {duration: 3min, warmup: 20s, replications: 6, seed: 8}
