@@ -22,10 +22,13 @@ from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.results import Results
 from sim.model.claims import Claim
+from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario._editing.overrides import set_options
+from sim.search._rare_faults.results import with_long_run
 from sim.search.budget import EventLimitError, RunBudget
 from sim.search.challenges._control_limit import MAX_CONTROL_EVENTS, ControlLimitError, check_control_events
 from sim.search.challenges._memory import MAX_MEMORY_BYTES, MemoryWatch
+from sim.search.challenges._over_months import TEST_NAME, causes_text, claims_over_months
 from sim.search.challenges._test_tables import failure_tables
 from sim.search.challenges.definition import ChallengeDefinition
 from sim.search.challenges.submissions import load_submission
@@ -34,6 +37,7 @@ from sim.search.decisions.fault_trials import FaultTrial, FaultTrials, Timeline,
 from sim.search.disturbances import KINDS
 from sim.search.objectives import claim_holds
 from sim.search.system import LintedSystem
+from sim.search.trials import trial_model
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -50,7 +54,7 @@ _EFFECT_DELAY_METRICS = frozenset({"consistent_mean", "consistent_p99"})
 
 @dataclass(frozen=True, slots=True)
 class GradedTest:
-    """One test of a solution: its budget, its goal without faults, or its goal under one fault."""
+    """One test of a solution: its budget, or its goal without faults, under one fault, or over months."""
 
     name: str
     """`budget`, or a clause such as `zone a is down for 20 s`."""
@@ -216,6 +220,26 @@ def _run_tests(challenge: ChallengeDefinition, trials: FaultTrials) -> Iterator[
             trials.budget.events_per_run = MAX_EVENTS_PER_RUN
             trials.simulate([trial], FURTHER_RUNS, keep_runs=True)
         yield _graded_test(trial, trials, claims)
+    if claims_over_months(challenge):
+        yield _test_over_months(challenge, trials, calm)
+
+
+def _test_over_months(challenge: ChallengeDefinition, trials: FaultTrials, calm: FaultTrial) -> GradedTest:
+    """Judge the availability under the random faults of the challenge's scenario, whatever faults the solution has."""
+    system = trials.system
+    faults = {"failures": to_inline_yaml(challenge.start.value_in_file("failures"))}
+    long_run = trials.budget.long_run(trial_model(system.scenario, system.variant, faults, seed=trials.seed))
+    judged = _judge_claims(with_long_run(trials.results_of(calm), long_run), claims_over_months(challenge))
+    if all(map(claim_holds, judged)):
+        return GradedTest(TEST_NAME, True, _measured_text(judged), long_run.simulations)
+    command = join_command(_run_command(trials))
+    return GradedTest(TEST_NAME, False, _measured_text(judged), long_run.simulations, causes_text(long_run), command)
+
+
+def _run_command(trials: FaultTrials) -> list[str]:
+    system = trials.system
+    variant = ["--variant", system.variant] if len(system.scenario.variants) > 1 else []
+    return ["dsim", "run", system.file, *variant, "--seed", str(trials.seed)]
 
 
 def _judge_claims(results: Results, claims: Sequence[Claim]) -> list[ClaimJudgement]:
@@ -260,10 +284,7 @@ def _graded_test(trial: FaultTrial, trials: FaultTrials, claims: Sequence[Claim]
         return GradedTest(name, True, _measured_text(judged), runs)
     collapse = f"; {trial.collapsed_runs} of {runs} runs are still failing at the end" if trial.collapsed_runs else ""
     cause = _failure_cause(answer(results, system.variant), judged, trial.runs)
-    variant = ["--variant", system.variant] if len(system.scenario.variants) > 1 else []
-    start = join_command(
-        ["dsim", "run", system.file, *variant, "--seed", str(trials.seed), "--replications", str(runs)]
-    )
+    start = join_command([*_run_command(trials), "--replications", str(runs)])
     changes = {"failures": "null"} | trial.changes
     command = f"{start} {join_command(set_options(system.scenario, changes))}"
     changes |= {"run.seed": str(trials.seed), "run.replications": str(runs)}

@@ -18,6 +18,7 @@ from sim.scenario._yaml.reader import read_tree
 from sim.search._counterexamples.plans import workloads_of
 from sim.search._rare_faults.results import runs_only
 from sim.search.challenges._lab_grading import grade_code
+from sim.search.challenges._over_months import claims_over_months
 from sim.search.challenges.challenge import Challenge
 from sim.search.challenges.definition import _parse_challenge
 from sim.search.challenges.grading import GradedTest, grade_text, grading_seed
@@ -91,6 +92,9 @@ def scores(challenge: Challenge, results: Results) -> list[Line]:
     for claim in claims:
         if is_counterexample and claim.metric not in guaranteed:
             found.append({"value": "–", "detail": "not judged in a counterexample", "is_met": None})
+            continue
+        if claim in claims_over_months(challenge.definition):
+            found.append({"value": "–", "detail": "Grade estimates it over months of faults", "is_met": None})
             continue
         judged = judge_claim(runs_only(results), claim, results.variants[0])  # as the grading does
         value, text = judged.value.value, _measured_text(judged)
