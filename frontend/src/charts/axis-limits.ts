@@ -2,6 +2,7 @@
 // idle for a while with no button pressed, so they stay stable during a drag.
 
 import { step } from "../common/drawing";
+import { latencyValues } from "./curves";
 import type { ChartData } from "./time-series";
 
 export interface AxisLimits {
@@ -62,7 +63,7 @@ export function need({ now, before, objectives }: ChartData) {
   const curves = [now, before].filter((series) => series !== null);
   const most = Math.max(0, ...curves.flatMap((series) => series.ended));
   const by = step(1.04 * most, 5);
-  const delays = [...curves.flatMap((series) => [...series.p50_s, ...series.p99_s]), ...objectives].filter(
+  const delays = [...curves.flatMap(latencyValues), ...objectives].filter(
     (value): value is number => value !== null && value > 0,
   );
   const fast = delays.length ? 10 ** Math.floor(Math.log10(Math.min(...delays)) + 1e-9) : 0.001;
@@ -78,7 +79,7 @@ export function need({ now, before, objectives }: ChartData) {
 
 /** Return the end of a linear latency axis that contains the current curves and the objectives. */
 export function linearLimit({ now, objectives }: ChartData) {
-  const delays = [...(now?.p50_s ?? []), ...(now?.p99_s ?? []), ...objectives];
+  const delays = [...(now ? latencyValues(now) : []), ...objectives];
   const most = Math.max(1e-3, ...delays.map((value) => value ?? 0));
   const by = step(most, 5);
   return by * Math.ceil(most / by);

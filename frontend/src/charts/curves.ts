@@ -5,6 +5,9 @@ import type { Period, TimeSeries } from "../data/protocol";
 
 export type Series = ReturnType<typeof curve>;
 
+/** The colour classes of the first and the second line of the latency chart. */
+const LINE_KINDS = ["median", "slow"] as const;
+
 // Extract the plotted data from a time series: rates and latencies per window, and the window positions.
 export function curve(course: TimeSeries, duration_s: number) {
   const { window_s } = course;
@@ -18,8 +21,17 @@ export function curve(course: TimeSeries, duration_s: number) {
   const answered = good.map((value, index) => value + late[index]);
   const ended = answered.map((value, index) => value + failed[index]);
   const [p50_s, p99_s] = [course.p50_s, course.p99_s].map(shown);
-  return { starts_s, ends_s, good, late, failed, answered, ended, p50_s, p99_s };
+  const named = course.means_s ?? Object.entries({ p50: p50_s, p99: p99_s });
+  const latencies = named.map(([name, values_s], index) => ({
+    kind: LINE_KINDS[index],
+    name,
+    values_s: shown(values_s),
+  }));
+  const showsMeans = Boolean(course.means_s);
+  return { starts_s, ends_s, good, late, failed, answered, ended, p50_s, p99_s, latencies, showsMeans };
 }
+
+export const latencyValues = ({ latencies }: Series) => latencies.flatMap(({ values_s }) => values_s);
 
 // Return the index of the window that contains a time, or -1 if there is no data for it yet.
 export function windowAt(series: Series, time_s: number) {

@@ -247,19 +247,19 @@ function drawDelays(scene: SVGElement, frame: ChartLayout, data: ChartData, hori
     svg("path", { class: "objective", d: `M${left} ${delay(objective_s)}H${right}` }, scene);
   const curves = (series: Series, name: string) => {
     const windows = kept(series, room, data.visible);
-    svg("path", { class: `${name} slow`, d: line(series, windows, x, (window) => delay(series.p99_s[window])) }, scene);
-    svg(
-      "path",
-      { class: `${name} median`, d: line(series, windows, x, (window) => delay(series.p50_s[window], 1)) },
-      scene,
-    );
+    for (const { kind, values_s } of [...series.latencies].reverse()) {
+      const d = line(series, windows, x, (window) => delay(values_s[window], kind === "median" ? 1 : 0));
+      svg("path", { class: `${name} ${kind}`, d }, scene);
+    }
   };
   if (before) curves(before, "ghost");
   if (now) curves(now, "delay");
   labelPreviousCurve(scene, frame, data, "grey", (series, window) => delay(series.p99_s[window]));
   labelObjectives(scene, frame, objectives);
-  const lacksReply = ({ starts_s, p50_s, p99_s }: Series) =>
-    starts_s.some((start_s, window) => start_s < horizon_s && Math.min(p50_s[window] ?? 0, p99_s[window] ?? 0) < 0);
+  const lacksReply = ({ starts_s, latencies }: Series) =>
+    starts_s.some(
+      (start_s, window) => start_s < horizon_s && latencies.some(({ values_s }) => (values_s[window] ?? 0) < 0),
+    );
   if ([now, before].some((series) => series && lacksReply(series))) {
     svg("text", { class: "tick end", x: left - 0.5 * rem, y: none + 0.45 * rem }, scene, "no reply");
   }

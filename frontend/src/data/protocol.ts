@@ -230,6 +230,8 @@ export interface TimeSeries {
   failed: number[];
   p50_s: (number | null)[];
   p99_s: (number | null)[];
+  /** In a lesson, the mean latencies of one or two traffic classes, which are drawn instead of the percentiles. */
+  means_s?: [name: string, values_s: (number | null)[]][];
   each: Record<string, number[]>;
 }
 

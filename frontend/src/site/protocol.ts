@@ -103,7 +103,15 @@ export type Prose = (string | { tag: keyof HTMLElementTagNameMap; children: Pros
 
 export interface Step {
   title: string;
-  view: { variant: string; at: number; until: number; speed: number; open: string[]; messages: boolean };
+  view: {
+    variant: string;
+    at: number;
+    until: number;
+    speed: number;
+    open: string[];
+    messages: boolean;
+    show: "services" | "machines";
+  };
   text: Prose;
   answers: { text: string; is_right: boolean }[];
   /** One for each answer. */

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import warnings
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -28,9 +28,12 @@ from sim.ui._site.markdown import MarkdownError, parse_blocks, parse_inline, pla
 
 LESSON_SUFFIXES = (".md", ".markdown")
 BUNDLED = {file.stem: file for file in sorted(COURSE_FOLDER.glob("lessons/*.md"))}
-STEP_KEYS = ("variant", "at", "until", "speed", "open", "messages", "expect", "slider", "scenario", "picture", "axis")
+VIEW_KEYS = ("variant", "at", "until", "speed", "open", "messages", "show", "latency_of")
+STEP_KEYS = (*VIEW_KEYS, "expect", "slider", "scenario", "picture", "axis")
 KEYS_WITHOUT_PICTURE = ("picture", "scenario", "variant", "expect")
 LATENCY_AXES = ("logarithmic", "linear")
+PICTURE_VIEWS = ("services", "machines")
+MAX_LATENCY_LINES = 2
 SLIDER_KEYS = ("label", "variants", "caption")
 WATCH_S = 12.0
 """How long a step plays, unless it sets a speed."""
@@ -48,6 +51,9 @@ class View:
     speed: float
     open: list[str]
     messages: bool = False
+    show: str = PICTURE_VIEWS[0]
+    latency_of: list[str] = field(default_factory=list)
+    """The traffic classes whose mean latencies the chart shows, instead of the percentiles of all traffic."""
 
 
 @dataclass(frozen=True)
@@ -226,7 +232,20 @@ def _read_view(settings: Mapping[str, Any], model: Model) -> View:
         raise DsimError(f"open: {unknown('part', wrong[0], parts)}")
     if not isinstance(messages := settings.get("messages", False), bool) or (messages and not opened):
         raise DsimError(f"messages: got {show(messages)}; must be false, or true together with open")
-    return View(model.variant, at_s, until_s, speed, opened, messages)
+    if (shown := settings.get("show", PICTURE_VIEWS[0])) not in PICTURE_VIEWS:
+        raise DsimError(f"show: got {show(shown)}; must be {' or '.join(PICTURE_VIEWS)}")
+    if shown == "machines" and opened:
+        raise DsimError("open: has no effect with show: machines, which shows all instances; remove one of the two")
+    return View(model.variant, at_s, until_s, speed, opened, messages, shown, _read_latency_classes(settings, model))
+
+
+def _read_latency_classes(settings: Mapping[str, Any], model: Model) -> list[str]:
+    names, known = _texts(settings.get("latency_of", [])), [source.name for source in model.sources]
+    if wrong := [name for name in names if name not in known]:
+        raise DsimError(f"latency_of: {unknown('traffic class', wrong[0], known)}")
+    if len(names) > MAX_LATENCY_LINES:
+        raise DsimError(f"latency_of: got {len(names)} traffic classes; must be at most {MAX_LATENCY_LINES}")
+    return names
 
 
 def _read_slider(settings: Mapping[str, Any], view: View, scenario: Scenario) -> Slider:

@@ -9,11 +9,16 @@ from functools import partial
 
 from markdown_it.tree import SyntaxTreeNode
 
+from sim.answer._budget.wording import downtime_text
 from sim.answer.claims import claim_sentence, space_before_unit
 from sim.core.errors import DsimError
+from sim.core.numbers import format_number
 from sim.experiment import Results, run_scenario
+from sim.experiment._long_run.budget import Subject
 from sim.experiment._verdicts.judging import judge_claim
+from sim.model import Model
 from sim.model.claims import Claim
+from sim.model.forms import unknown
 from sim.scenario import Scenario
 from sim.search.objectives import claim_holds, read_metric
 from sim.ui._site.lesson import CHECKBOX, Lesson, Slider, Step, variant_model
@@ -21,6 +26,7 @@ from sim.ui._site.markdown import MarkdownError, parse_inline, plain_text, to_pr
 from sim.ui.page.session import Line
 
 FIGURE = re.compile(r"\{\{\s*(.*?)(?:\s+of\s+(.*?))?\s*\}\}")
+BUDGET_FIGURE = re.compile(r"missed_periods|downtime(?:\s+from\s+(.+))?", re.DOTALL)
 DIGITS = 2
 
 
@@ -76,8 +82,29 @@ def _checked_step(lesson: Lesson, step: Step, results: Results) -> Line:
     }
 
 
+def _budget_figure(results: Results, model: Model, metric: str, fault: str | None) -> str:
+    """Return a figure of the error budget of all traffic. The downtime from a `fault` leaves out its overlaps."""
+    long_run = results._long_run(model.variant)
+    budget = long_run.budget_of(Subject("source")) if long_run else None
+    if budget is None:
+        raise DsimError(f"{model.variant} has no long-run estimate; give it rare faults, or set run.long_run: always")
+    if metric == "missed_periods":
+        if budget.objective is None:
+            raise DsimError("needs an objective; write slo: {availability: 99.9%, per: 30d} in the traffic class")
+        return f"{format_number(100 * budget.missed_periods.value, DIGITS)} %"
+    if fault is None:
+        return downtime_text(budget.downtime_s.value, budget.downtime_period_s)
+    name, known = " ".join(fault.split()), list(dict.fromkeys(one.cause for one in model.faults))
+    if name not in known:
+        raise DsimError(unknown("fault", name, known))
+    share = sum(estimate.value for cause, estimate in budget.causes.items() if cause.names == (name,))
+    return downtime_text(share * budget.downtime_period_s, budget.downtime_period_s)
+
+
 def _figure(scenario: Scenario, results: Results, metric: str, variant: str) -> str:
     model = variant_model(scenario, variant)
+    if match := BUDGET_FIGURE.fullmatch(metric):
+        return _budget_figure(results, model, metric, match[1])
     measure, source = read_metric(metric, [source.name for source in model.sources], model._consumers)
     claim = Claim(f"{metric} < 1", measure.claim, "<", 1.0, source=source)
     value = judge_claim(results, claim, variant).value.value

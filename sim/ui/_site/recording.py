@@ -14,6 +14,7 @@ from sim.ui.page._canvas import drawing_of
 from sim.ui.page._in_memory import MemorySource
 from sim.ui.page._inside import BEFORE, LIVE_EVENTS, LogWindow, event_log_json
 from sim.ui.page.session import Line, PageSession
+from sim.ui.page.time_series import mean_latencies
 from sim.ui.page.view_data import state_json
 
 
@@ -30,12 +31,16 @@ async def record(scenario: Scenario, views: Sequence[View]) -> list[Line]:
             state.runs.append(await pool.more(state.model, 0, default_tracing(state.model)))
         if view.messages and state.runs[0].sampled:
             raise DsimError(f"{scenario.name}: is sampled, so it has no single messages; set run.sampling: none")
+        result: Line = state_json(state, None, None, 0, 1) | {"cause": None}
+        if view.latency_of:
+            means_s = mean_latencies(state.runs[0], "source")
+            result["course"] = result["course"] | {"means_s": [(name, means_s[name]) for name in view.latency_of]}
         runs.append(
             {
                 "start": {"opening": opening | {"baseline": view.variant}},
                 "draw": {"content": drawing_of(scenario)},
                 "structure": state.system_layout.to_dict() | {"knobs": []},
-                "ask": state_json(state, None, None, 0, 1) | {"cause": None},
+                "ask": result,
                 "events": _events(scenario.name, state.model, view) if view.messages else None,
             }
         )

@@ -102,7 +102,12 @@ def _failure_series(flow: CallFlow) -> Figures:
 
 def service_latencies(run: Run) -> dict[str, list[float | None]]:
     """Return the mean latency of the successful requests at each service, per window."""
-    return {name: _round_for_json(own["latency_mean_s"]) for name, own in run.windows.columns_of_kind("service")}
+    return mean_latencies(run, "service")
+
+
+def mean_latencies(run: Run, kind: str) -> dict[str, list[float | None]]:
+    """Return the mean latency of the successful requests of each scope of a kind, such as `source`, per window."""
+    return {name: _round_for_json(own["latency_mean_s"]) for name, own in run.windows.columns_of_kind(kind)}
 
 
 def cell_series(
