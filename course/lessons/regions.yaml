@@ -8,15 +8,15 @@ services:
   api: {nodes: [eu, us], instances: 2, steps: [{call: db}, {call: db}, {call: db}], calls: {db: {timeout: 500ms}}}
   db: {nodes: eu, shards: 2, io: 2ms}
 traffic:
-  europe: {to: api, from: {region: eu}, arrivals: constant(8/s), key: uniform(1000)}
-  america: {to: api, from: {region: us}, arrivals: constant(12/s), key: uniform(1000)}
+  europe: {to: api, from: {region: eu}, arrivals: constant(40/s), key: uniform(1000)}
+  america: {to: api, from: {region: us}, arrivals: constant(60/s), key: uniform(1000)}
 variants:
   one_region: {services.api.nodes: eu}
   remote_data: {}
   split_data: {services.db.nodes: [eu, us]}
   partition:
     services.db.nodes: [eu, us]
-    failures: {the link fails: {at: 2s, partition: [{region: eu}, {region: us}], for: 10s}}
+    failures: {the link fails: {at: 2s, partition: [{region: eu}, {region: us}]}}
 x-canvas:
   traffic.europe: [0, 0]
   traffic.america: [0, 140]
