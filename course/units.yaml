@@ -1,9 +1,9 @@
 # The units of the course, in order. README.md describes the keys.
 units:
   - title: One queue
-    goal: Predict latency from utilization, and keep a queue short under overload.
-    lessons: [queueing]
-    exercises: [tame-the-queue]
+    goal: Predict latency from the utilization of a server or a link, and keep a queue short under overload.
+    lessons: [queueing, links]
+    exercises: [tame-the-queue, thin-link]
     notebooks: [02-queues-and-the-knee]
 
   - title: Load balancing
@@ -13,9 +13,9 @@ units:
     notebooks: [04-balancing]
 
   - title: Services
-    goal: Compare a monolith with services, and judge how strong the evidence is.
-    lessons: [monolith-or-services]
-    exercises: [split-the-monolith]
+    goal: Compare a monolith with services, place them on machines and in zones, and judge how strong the evidence is.
+    lessons: [monolith-or-services, machines]
+    exercises: [split-the-monolith, place-the-services]
     notebooks: [01-quickstart, 05-how-far-to-trust-a-simulation]
 
   - title: Message queues
@@ -37,9 +37,9 @@ units:
     notebooks: [13-caches]
 
   - title: Failures and discovery
-    goal: Derive how long clients call a dead server, and shorten that time.
-    lessons: [discovery]
-    exercises: [stale-addresses, etcd-discovery]
+    goal: Derive how long clients call a dead server, shorten that time, and keep a month's faults within an error budget.
+    lessons: [discovery, error-budget]
+    exercises: [stale-addresses, etcd-discovery, spend-the-budget]
     notebooks: [06-failures-and-availability, 08-registries-and-stale-views]
 
   - title: Consensus and failover

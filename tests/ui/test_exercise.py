@@ -78,3 +78,10 @@ def test_the_plain_worker_runs_no_code(route: str, tmp_path: Path) -> None:
     with pytest.raises(sim.DsimError, match=r"only in its sandbox|Nothing has been run"):
         last_reply(_bundled_files()["unique-ids"].read_text("utf-8").replace("import sim", code), route, text=code)
     assert not (tmp_path / "ran").exists()
+
+
+def test_the_preview_does_not_judge_an_error_budget_by_its_short_runs() -> None:
+    challenge = sim.challenge("spend-the-budget")
+    availability, *others = challenges.scores(challenge, sim.run(challenge.load_scenario(), replications=2, workers=1))
+    assert availability["is_met"] is None and all(score["is_met"] for score in others)
+    assert choices(challenge.definition, challenge.starting_text)[-1]["label"] == "The call to ads is optional"

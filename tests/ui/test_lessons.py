@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+import math
 from pathlib import Path
 
 import pytest
+from scipy.stats import poisson
 
 import sim
 from sim.ui._site.content import read_entries, stored_content
@@ -52,7 +54,9 @@ def test_figures_come_from_the_simulation(newline: str, encoding: str, tmp_path:
     (step,) = steps_of(LESSON.replace("\n", newline), tmp_path, encoding)
     assert step["text"] == [{"tag": "p", "children": ["It took 30\xa0ms. And now?"]}]
     assert step["answers"] == [{"text": "Longer", "is_right": False}, {"text": "10\xa0ms", "is_right": True}]
-    assert step["view"] == {"variant": "fast", "at": 0, "until": 4, "speed": 4 / 12, "open": ["api"], "messages": False}
+    times = {"at": 0, "until": 4, "speed": 4 / 12}
+    shown = {"open": ["api"], "messages": False, "show": "services", "latency_of": []}
+    assert step["view"] == {"variant": "fast", **times, **shown}
 
 
 @pytest.mark.parametrize("text", ["<script>alert(1)</script>", "<img src=x onerror=a>", "[a](javascript:alert(1))"])
@@ -77,6 +81,11 @@ def test_html_and_scripts_stay_text(text: str, tmp_path: Path) -> None:
         ("open: api", "picture: false", "until: has no effect"),
         ("open: api", "axis: straight", "must be logarithmic or linear"),
         ("open: api", "open: db", "open: .*db"),
+        ("open: api", "show: nodes", "show: got .*nodes.*must be services or machines"),
+        ("until: 4s", "show: machines", "open: has no effect with show: machines"),
+        ("open: api", "latency_of: usres", "latency_of: .*usres.*users"),
+        ("open: api", "latency_of: [users, users, users]", "must be at most 2"),
+        ("users.mean", "downtime", ":16: .*fast has no long-run estimate"),
         ("% of slow", "% of other", "other"),
         ("users.mean", "meen", ":16: .*meen"),
         ("[x]", "[ ]", "the right one"),
@@ -234,3 +243,39 @@ def test_the_stated_delay_is_that_of_the_run_shown(name: str, event: str, delay_
     run = sim.run(read_lesson(BUNDLED[name]).scenario, replications=1, workers=1).runs[0]
     crash_s, reaction_s = (next(e.time_s for e in run.logged(kind) if e.time_s > 0) for kind in ("down", event))
     assert round(reaction_s - crash_s) == delay_s and f"about {delay_s} s" in BUNDLED[name].read_text("utf-8")
+
+
+def test_the_chart_of_regions_has_the_latency_of_each_continent() -> None:
+    (europe, near_s), (america, far_s) = stored("regions")["runs"][0]["ask"]["course"]["means_s"]
+    assert (europe, america) == ("europe", "america")
+    assert max(filter(None, near_s)) < 0.015 and min(filter(None, far_s)) > 0.1
+
+
+@pytest.mark.parametrize("variant, check_timeout_s", [("ttl", 0.0), ("machine_dies", 4.0)])
+def test_the_formula_for_dns_gives_the_mean_time_of_a_stale_view(variant: str, check_timeout_s: float) -> None:
+    checks, interval_s, ttl_s, runs = 3, 10.0, 10.0, 40
+    results = sim.run(
+        BUNDLED["discovery"].with_name("discovery-dns.yaml"), variants=[variant], replications=runs, workers=1
+    )
+    expected_s = (checks - 0.5) * interval_s + ttl_s / 2 + checks * check_timeout_s
+    standard_error_s = math.sqrt((interval_s**2 + ttl_s**2) / 12 / runs)  # of two uniform phases
+    assert results.registry("view")["converge_s"].mean() == pytest.approx(expected_s, abs=3 * standard_error_s)
+    assert f"is {expected_s:g} s" in BUNDLED["discovery"].read_text("utf-8")
+
+
+def test_the_figures_of_an_error_budget_follow_from_the_faults(tmp_path: Path) -> None:
+    scenario = SCENARIO.replace("constant(5/s)", "constant(5/s), slo: {availability: 99.9%, per: 30d}")
+    faults = """failures:
+  short faults: {errors: api, mtbf: exponential(10d), mttr: 10min}
+  long faults: {errors: api, mtbf: exponential(30d), mttr: 20min}
+"""
+    (tmp_path / "speed.yaml").write_text(scenario + faults)
+    lesson = "# Speed\n\n## Budget\n\n{{downtime}}, {{downtime from short\nfaults of fast}}, {{missed_periods}}"
+    (tmp_path / "speed.md").write_text(lesson)
+    (step,) = checked_steps(read_lesson(tmp_path / "speed.md"))
+    missed = 1 - sum(poisson.pmf(long, 1) * poisson.cdf(4 - 2 * long, 3) for long in range(3))
+    figures = [float(text.split()[0]) for text in step["text"][0]["children"][0].split(", ")]
+    assert figures == pytest.approx([50, 30, 100 * missed], abs=1.5)
+    (tmp_path / "speed.md").write_text(lesson.replace("short", "shrot"))
+    with pytest.raises(sim.DsimError, match=r"unknown fault .*short faults"):
+        checked_steps(read_lesson(tmp_path / "speed.md"))

@@ -94,6 +94,8 @@ def choices(challenge: ChallengeDefinition, text: str) -> list[Line]:
             own = [one or _implied_value(path, now) for one in (initial.get(path, ""), value)]
             known = dict.fromkeys(draft.patches, "") if key == "baseline" else _suggestions(key, now)
             fields[key] = _field(key, change, own, known)
+            if path[-1] == "optional" and (callee := next(_matches(now, (*path[:-1], "call")))[1]):
+                fields[key]["label"] = f"The call to {callee} is optional"
     return list(fields.values())
 
 

@@ -26,6 +26,14 @@ AVOID_DEAD = {
     "defaults.calls.retry": "{attempts: 3}",
     "defaults.calls.health": "haproxy",
 }
+INSPECT, REPORTS, UPLOAD = "services.inspect.zone", "services.reports.zone", "traffic.upload.bandwidth"
+BESIDE_THE_DATA = {INSPECT: "factory", REPORTS: "cloud"}
+ZONES, SCORES, REPLAYS = "nodes.main.zones", "services.scores.nodes", "services.replays.nodes"
+SPREAD = {ZONES: "[a, b, c]", SCORES: "main", "services.game.instances": 3, "services.scores.instances": 3}
+WEB, ADS_OPTIONAL = "services.web.calls", "services.web.steps.2.optional"
+SPARE_TOKENS = {"services.tokens.instances": 2, f"{WEB}.tokens.retry": ANOTHER}
+WITHOUT_ADS = {ADS_OPTIONAL: "true", f"{WEB}.ads.timeout": "150ms"}
+OVER_MONTHS = "for months: long-run availability"
 
 
 def lab_solution(name: str) -> str:
@@ -56,6 +64,9 @@ REFERENCE = {
     "calm-the-reconnects": {TOKENS: 100},
     "relieve-the-leader": {READ: "kv.get_stale", SERVERS: 5},
     "tame-the-queue": {**instances(api=5), API_QUEUE: 10},
+    "thin-link": {**BESIDE_THE_DATA, UPLOAD: "40Mbps"},
+    "place-the-services": {**SPREAD, REPLAYS: "extra"},
+    "spend-the-budget": {**SPARE_TOKENS, **WITHOUT_ADS},
 }
 
 WRONG = {
@@ -140,6 +151,28 @@ WRONG = {
         "long queue": (instances(api=5), "as high for 10 s: mean"),
         "queue only": ({API_QUEUE: 10}, "as high for 10 s: errors"),
         "no room for bursts": ({**instances(api=5), API_QUEUE: 1}, "no fault: errors"),
+    },
+    "thin-link": {
+        "add machines": (instances(inspect=2, reports=2), "no fault: cameras.p99"),
+        "rate limit only": ({UPLOAD: "40Mbps"}, "no fault: cameras.p99"),
+        "all in the factory": ({INSPECT: "factory", UPLOAD: "40Mbps"}, "dashboards.p99"),
+        "all in the cloud": ({REPORTS: "cloud", UPLOAD: "40Mbps"}, "no fault: cameras.p99"),
+        "no rate limit": (BESIDE_THE_DATA, "no fault: cameras.p99"),
+        "slow upload": ({**BESIDE_THE_DATA, UPLOAD: "20Mbps"}, "no fault: upload.mean"),
+    },
+    "place-the-services": {
+        "add machines": ({**SPREAD, "nodes.main.count": 6, **instances(game=6)}, BUDGET),
+        "add instances": (instances(game=6, scores=6), "extra-1 is down for 20 s: players.p95"),
+        "isolate only": ({REPLAYS: "extra"}, "extra-1 is down for 20 s: players.p95"),
+        "spread only": (SPREAD, "players.p95"),
+        "two zones": ({**SPREAD, REPLAYS: "extra", ZONES: "[a, b]"}, "zone a is down for 20 s: players.p95"),
+    },
+    "spend-the-budget": {
+        "add machines": (instances(tokens=2, routes=2), BUDGET),
+        "spares and retries": ({**SPARE_TOKENS, f"{WEB}.ads.retry": ANOTHER}, OVER_MONTHS),
+        "no retry": ({**WITHOUT_ADS, **instances(tokens=2)}, OVER_MONTHS),
+        "long timeout": ({**SPARE_TOKENS, ADS_OPTIONAL: "true"}, OVER_MONTHS),
+        "delete the faults": ({"failures": "null"}, OVER_MONTHS),
     },
 }
 """The reason is a part of `NAME OF A FAILED TEST: ITS MEASURED VALUES`."""

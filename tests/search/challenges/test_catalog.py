@@ -14,7 +14,7 @@ WRONG_SOLUTIONS = [(name, mistake) for name, mistakes in WRONG.items() for mista
 
 
 def test_every_challenge_has_its_solutions():
-    assert list(catalog_files()) == list(REFERENCE) == list(WRONG) and len(REFERENCE) == 17
+    assert list(catalog_files()) == list(REFERENCE) == list(WRONG) and len(REFERENCE) == 20
     assert all(len(mistakes) >= 2 and "add machines" in mistakes for mistakes in WRONG.values())
 
 

@@ -15,18 +15,25 @@ import pytest
 import sim
 from sim.search.challenges._memory import MAX_MEMORY_BYTES, resident_bytes
 from tests.search.challenges.solutions import (
+    ADS_OPTIONAL,
     CACHE,
     DB,
+    INSPECT,
     KEY,
     PARTITIONS,
     POLLING,
     POSTGRES,
     READ,
     RECONNECT,
+    REPLAYS,
+    REPORTS,
     SAGA,
+    SCORES,
     STOCK,
     TOKENS,
+    WEB,
     WORKERS,
+    ZONES,
 )
 
 MENUS = {
@@ -69,6 +76,9 @@ LESSONS = {
     "calm-the-reconnects": lambda get: get(TOKENS) == "0" or get(RECONNECT) == "{initial: 30s}",
     "relieve-the-leader": lambda get: get(READ) == "kv.get_stale",
     "lose-a-zone": lambda get: "attempts" in get("defaults.calls.retry") or get("defaults.calls.health") == "haproxy",
+    "thin-link": lambda get: (get(INSPECT), get(REPORTS)) == ("factory", "cloud"),
+    "place-the-services": lambda get: (get(ZONES), get(SCORES), get(REPLAYS)) == ("[a, b, c]", "main", "extra"),
+    "spend-the-budget": lambda get: get(ADS_OPTIONAL) == "true" and "attempts" in get(f"{WEB}.tokens.retry"),
 }
 
 
