@@ -11,6 +11,7 @@ The other modules:
 - `critical_path`: The released division of one request's latency by its spans.
 - `difference_texts`: Released functions that put single differences into words.
 - `kafka`: Released functions with which Kafka's records passed one link after the other.
+- `node_boxes`: The released boxes of nodes in the architecture plot.
 - `outages`: Released functions that simulated the requests in a failure state.
 - `spans`: The released recorder of the requests that ended in parts of a run.
 - `summary_lines`: Lines that the summaries of 0.7.0 and earlier printed.

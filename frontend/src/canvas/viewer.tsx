@@ -2,13 +2,17 @@
 
 import { ReactFlowProvider } from "@xyflow/react";
 import { useEffect, useMemo, useState } from "react";
-import type { Drawing } from "../data/protocol";
+import type { Drawing, MachinePart } from "../data/protocol";
 import type { Page } from "../state/page";
 import { Board } from "./board/board";
 import { useOutcome, usePage, useSize } from "./hooks";
 import { SpaceTime } from "./inside/space-time";
 import type { PressTile } from "./inside/tiles";
+import { MachineBoard } from "./machines/machine-board";
+import { asResource } from "./machines/readings";
+import { ViewChoice } from "./machines/view-choice";
 import { asSelected, graphOf } from "./model/graph";
+import { idOf } from "./model/machines";
 import { equal } from "./model/tree";
 import { SideTabs, useSideTab } from "./panels/side-tabs";
 import { Playback } from "./playback/playback";
@@ -36,6 +40,10 @@ export function Viewer({ page, drawing, hasControls = true, press, isSelectable 
   const selection = parts.find((part) => shown && equal(asSelected(part), shown))?.id;
   const select = (id: string) => page.selectPart(asSelected(parts.find((part) => part.id === id)));
   const outcome = useOutcome(page);
+  const picture = usePage(page, () => page.structure?.machines);
+  const showsMachines = usePage(page, () => page.shown === "machines") && Boolean(picture);
+  const selectBox = (box?: MachinePart) =>
+    box?.meters.length ? page.selectPart(asResource(box)) : select(box ? idOf(design, box) : "");
   const duration_s = outcome ? page.clock.end_s : 0;
   const [track, size] = useSize();
   const bars = inLanes([], outcome?.result.shaded ?? [], duration_s, size?.width);
@@ -44,18 +52,32 @@ export function Viewer({ page, drawing, hasControls = true, press, isSelectable 
       <section className="drawing" aria-label="Canvas">
         <div className="boards">
           <div className="board">
-            <ReactFlowProvider key={variant}>
-              <Board
-                page={page}
-                variant={variant}
-                design={design}
-                outcome={outcome}
-                press={press}
-                isStill={!hasControls}
-                isEmbedded
-                selection={selection}
-                select={isSelectable ? select : undefined}
-              />
+            {hasControls && picture && <ViewChoice page={page} />}
+            <ReactFlowProvider key={`${variant} ${showsMachines}`}>
+              {showsMachines ? (
+                <MachineBoard
+                  page={page}
+                  variant={variant}
+                  picture={picture}
+                  outcome={outcome}
+                  isStill={!hasControls}
+                  isEmbedded
+                  isSelected={({ name }) => Boolean(shown?.isResource) && name === shown?.name}
+                  select={isSelectable ? selectBox : undefined}
+                />
+              ) : (
+                <Board
+                  page={page}
+                  variant={variant}
+                  design={design}
+                  outcome={outcome}
+                  press={press}
+                  isStill={!hasControls}
+                  isEmbedded
+                  selection={selection}
+                  select={isSelectable ? select : undefined}
+                />
+              )}
             </ReactFlowProvider>
           </div>
         </div>

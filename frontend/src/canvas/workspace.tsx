@@ -2,6 +2,7 @@
 
 import { ReactFlowProvider } from "@xyflow/react";
 import { useCallback, useLayoutEffect, useMemo, useState, useSyncExternalStore } from "react";
+import type { MachinePart } from "../data/protocol";
 import { Board, type DropTarget } from "./board/board";
 import { isFoldable } from "./board/folding";
 import { freePosition, positionsOf } from "./board/layout";
@@ -9,13 +10,17 @@ import { ICONS } from "./board/shapes";
 import type { Draft } from "./draft";
 import { useOutcome, usePage, usePointedControl, useReference } from "./hooks";
 import { instancesOf } from "./inside/instances";
+import { MachineBoard } from "./machines/machine-board";
+import { asResource, namesIn } from "./machines/readings";
+import { ViewChoice } from "./machines/view-choice";
 import { type Clipping, copyParts, pasteParts } from "./model/clipboard";
 import { disconnect } from "./model/connections";
 import { addFault, FAULTS, type FaultKind, parseSeconds } from "./model/faults";
 import { asSelected, graphOf } from "./model/graph";
+import { addLink, addMachine, deleteLink, deleteMachines, groupIn, idOf, zonesIn } from "./model/machines";
 import { deletePart } from "./model/parts";
 import { at, equal, LAYOUT, put, remove } from "./model/tree";
-import { CARD, COLUMN, deleteZone, framesOf, NEW_FRAME, type Point } from "./model/zones";
+import { CARD, COLUMN, deleteZone, framesOf, NEW_FRAME, type Point, setZones } from "./model/zones";
 import { Banners } from "./panels/banners";
 import { Inspector } from "./panels/inspector";
 import { addItem, type Item, isFrame, isProxy, Palette } from "./panels/palette";
@@ -68,6 +73,13 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
     for (const entry of automatic(reference)) automatic(variant).set(...entry);
   const positions = isFoldable(graph) ? new Map<string, Point>() : positionsOf(design, graph, automatic(variant));
   const selectedZone = selection.match(/^zones\.(.*)/)?.[1];
+  const showsMachines = usePage(page, () => page.shown === "machines");
+  const picture = usePage(page, () => (draft.isBlank ? undefined : page.structure?.machines));
+  const [clicked, setClicked] = useState<MachinePart>();
+  const selectedBox = clicked && idOf(design, clicked) === selection ? clicked : undefined;
+  const resource = [selectedBox, ...(picture?.parts ?? [])].find(
+    (box) => box?.meters.length && (box === selectedBox || (zonesIn(selection) && idOf(design, box) === selection)),
+  );
 
   function select(id: string) {
     setGroup(id ? [id] : []);
@@ -77,13 +89,27 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
     if (id && !part && tab !== "YAML") showSettings();
   }
 
+  // A machine or a link without settings of its own goes straight to its charts.
+  function selectBox(box?: MachinePart) {
+    const [id, keepsCharts] = [box ? idOf(design, box) : "", page.part && tab === "Charts"];
+    select(id);
+    setClicked(box);
+    if (!box?.meters.length || (id && !keepsCharts)) return;
+    page.selectPart(asResource(box));
+    setTab("Charts");
+  }
+
   function showCharts() {
-    page.selectPart(asSelected(selectedPart));
+    page.selectPart(resource ? asResource(resource) : asSelected(selectedPart));
     setTab("Charts");
   }
 
   // Without a position, an item goes into the column where its kind usually is.
-  function add(item: Item, centre?: Point) {
+  function add(item: Item, centre?: Point, zone?: string) {
+    if (item === "machine") {
+      page.show("machines");
+      return draft.change((next) => select(addMachine(next, zone ?? selectedZone ?? framesOf(design)[0]?.name)));
+    }
     const size = isFrame(item) ? NEW_FRAME : CARD;
     const isFirst = item === "users" || item === "registry";
     const anchors = graph.parts.filter(
@@ -100,7 +126,10 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
     draft.change((next) => {
       for (const [id, { x, y }] of makesRoom ? positions : [])
         if (x > anchor.x) put(next, [LAYOUT, id], [x + COLUMN, y]);
-      select(addItem(next, item, makesRoom ? { x: anchor.x + COLUMN, y: anchor.y } : position));
+      const id = addItem(next, item, makesRoom ? { x: anchor.x + COLUMN, y: anchor.y } : position);
+      const part = graphOf(next).parts.find((one) => one.id === id);
+      if (part && zone && zone !== "default" && !centre) setZones(next, part, [zone]);
+      select(id);
     });
     if (isProxy(item) && !servers.length) draft.say("It needs a service to call, so web was added behind it.", false);
   }
@@ -109,7 +138,12 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
     const [start_s, for_s] = [at_s, Math.min(duration_s / 6, duration_s - at_s)].map((time_s) =>
       snapTime(time_s, duration_s),
     );
-    const { part, zone, instance: chosen } = dropped ?? (selectedZone ? { zone: selectedZone } : { part: target });
+    const {
+      part,
+      zone,
+      machine,
+      instance: chosen,
+    } = dropped ?? (selectedZone ? { zone: selectedZone } : { part: target });
     const instance = chosen ?? (part && outcome && instancesOf(part, outcome.structure)[0]?.name);
     const call =
       !dropped &&
@@ -117,6 +151,8 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
     const times = { at_s: start_s, for_s };
     if (call && (kind === "cut" || kind === "slow"))
       draft.inject({ do: kind === "cut" ? kind : "delay", target: call.name, ...times });
+    else if (machine && ["crash", "pause", "slow"].includes(kind))
+      draft.inject({ do: kind, target: machine, ...times });
     else if (!part) draft.inject({ do: kind === "outage" ? "crash" : kind, target: zone!, ...times });
     else if (kind === "cut" || kind === "loss")
       draft.inject({ do: kind, target: `instance ${instance ?? `${part.name}-1`}`, ...times });
@@ -124,11 +160,21 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
     page.seek(start_s + for_s / 2);
   }
 
-  function drop(item: string, centre: Point, on: DropTarget) {
-    if (Object.hasOwn(ICONS, item)) add(item as Item, centre);
+  function drop(item: string, centre: Point | undefined, on: DropTarget) {
+    if (Object.hasOwn(ICONS, item)) add(item as Item, centre, on.zone);
     else if (Object.hasOwn(FAULTS, item) && (on.part ? on.part.kind !== "users" : on.zone))
       inject(item as FaultKind, undefined, on);
     else draft.say("Drop a fault on a service, a store, a zone or the timeline.");
+  }
+
+  function dropOnBoxes(item: string, boxes: MachinePart[]) {
+    const [zone, machine, tile] = ["zone", "machine", "instance"].map((kind) => boxes.find((box) => box.kind === kind));
+    const [part, instance] = [
+      tile && servers.find(({ id }) => id === idOf(design, tile)),
+      tile && namesIn(tile, "instance")[0],
+    ];
+    const node = machine && !part ? namesIn(machine, "node")[0] : undefined;
+    drop(item, undefined, { part, instance, machine: node, zone: (zone ?? machine)?.zones[0] });
   }
 
   const withGroup = (id: string) => (group.includes(id) ? group : [id]);
@@ -144,6 +190,8 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
         const [part, call] = [parts.find((one) => one.id === id), connections.find((one) => one.id === id)];
         if (part) deletePart(next, part);
         else if (call) disconnect(next, call);
+        else if (groupIn(id)) deleteMachines(next, groupIn(id)!);
+        else if (zonesIn(id)) deleteLink(next, zonesIn(id)!);
         else if (id.startsWith("zones.")) deleteZone(next, id);
         else if (id.startsWith("failures.")) remove(next, ["failures", id.slice("failures.".length)]);
       }
@@ -190,23 +238,45 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
                       <b>{name}</b> <span>{shown?.result.answer.text}</span> <small>{shown?.result.answer.aside}</small>
                     </button>
                   )}
-                  <ReactFlowProvider>
-                    <Board
-                      page={page}
-                      design={draft.design(name)}
-                      isReference={!isSelected}
-                      change={isSelected ? (mutate) => draft.change(mutate) : undefined}
-                      variant={name}
-                      automatic={automatic(name)}
-                      outcome={shown}
-                      comparedWith={isSelected && reference ? draft.design(reference) : undefined}
-                      control={control}
-                      selection={isSelected ? selection : ""}
-                      select={activate}
-                      group={isSelected ? group : []}
-                      setGroup={isSelected ? setGroup : undefined}
-                      drop={drop}
-                    />
+                  {isSelected && <ViewChoice page={page} />}
+                  <ReactFlowProvider key={String(showsMachines)}>
+                    {showsMachines ? (
+                      <MachineBoard
+                        page={page}
+                        variant={name}
+                        picture={isSelected ? picture : shown?.structure.machines}
+                        outcome={shown}
+                        zones={isSelected ? framesOf(design).map((frame) => frame.name) : []}
+                        isSelected={(box) =>
+                          isSelected &&
+                          (selectedBox
+                            ? box.name === selectedBox.name
+                            : Boolean(selection) && box.kind !== "instance" && idOf(design, box) === selection)
+                        }
+                        select={isSelected ? selectBox : () => activate("")}
+                        link={
+                          isSelected ? (...zones) => draft.change((next) => select(addLink(next, zones))) : undefined
+                        }
+                        drop={isSelected ? dropOnBoxes : undefined}
+                      />
+                    ) : (
+                      <Board
+                        page={page}
+                        design={draft.design(name)}
+                        isReference={!isSelected}
+                        change={isSelected ? (mutate) => draft.change(mutate) : undefined}
+                        variant={name}
+                        automatic={automatic(name)}
+                        outcome={shown}
+                        comparedWith={isSelected && reference ? draft.design(reference) : undefined}
+                        control={control}
+                        selection={isSelected ? selection : ""}
+                        select={activate}
+                        group={isSelected ? group : []}
+                        setGroup={isSelected ? setGroup : undefined}
+                        drop={drop}
+                      />
+                    )}
                   </ReactFlowProvider>
                 </div>
               );
@@ -235,7 +305,7 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
               selection={selection}
               select={select}
               deleteSelection={() => deleteItem(selection)}
-              showCharts={selectedPart && outcome ? showCharts : undefined}
+              showCharts={(selectedPart || resource) && outcome ? showCharts : undefined}
             />
           )}
         </section>

@@ -1,5 +1,6 @@
 // The charts of one part, from the time series of the displayed run.
 
+import { meterSeries } from "../canvas/machines/readings";
 import type { DesignChart, Result, Structure } from "../data/protocol";
 import type { SelectedPart } from "../state/page";
 import { partsOfColumn } from "../state/view";
@@ -7,7 +8,9 @@ import { partsOfColumn } from "../state/view";
 const total = (values: number[]) => values.reduce((sum, value) => sum + value, 0);
 
 /** Charts that would show nothing but 0 are left out. */
-export function partCharts({ name, isSource }: SelectedPart, result: Result, { cells, columns }: Structure) {
+export function partCharts({ name, isSource, isResource }: SelectedPart, result: Result, structure: Structure) {
+  if (isResource) return resourceCharts(name, result, structure);
+  const { cells, columns } = structure;
   const { starts_s, window_s, each } = result.course;
   const isOwn = (column: string) => partsOfColumn(column).includes(name);
   const chart = (title: string, unit: DesignChart["unit"], value: (window: number) => number | null): DesignChart => ({
@@ -30,7 +33,7 @@ export function partCharts({ name, isSource }: SelectedPart, result: Result, { c
     own.map((cell) => result.cells[key][cell]?.[window] ?? 0);
   const isQueue = columns.some((column) => column.name === name && column.kind === "queue");
   const charts = [
-    chart("Utilization, busiest machine", "share", (window) => Math.max(0, ...ofCells("busy", window))),
+    chart("Its share of a machine's cores, at most", "share", (window) => Math.max(0, ...ofCells("busy", window))),
     chart("Mean latency", "time", (window) => result.latencies_s?.[name]?.[window] ?? null),
     chart("Calls per second", "count", (window) => (count("calls", window) - count("hits", window)) / window_s),
     failed,
@@ -40,6 +43,16 @@ export function partCharts({ name, isSource }: SelectedPart, result: Result, { c
     ...designed,
   ];
   return charts.filter(hasValues);
+}
+
+function resourceCharts(name: string, result: Result, { machines }: Structure): DesignChart[] {
+  const [part, series = []] =
+    (machines && [...meterSeries(machines, result.machines)].find(([one]) => one.name === name)) ?? [];
+  return series.map((percents, index) => ({
+    title: part!.meters[index].title,
+    unit: "share",
+    values: result.course.starts_s.map((_, window) => (percents[window] ?? 0) / 100),
+  }));
 }
 
 const hasValues = ({ values }: DesignChart) => values.some(Boolean);

@@ -203,7 +203,52 @@ export interface CallFlow extends Omit<Call, "name"> {
   tries: number;
 }
 
+/** A box of the view of machines, or a link. Written by sim/ui/report/_picture/parts.py. */
+export interface MachinePart {
+  kind: "region" | "zone" | "vertex" | "link" | "machine" | "instance" | "clients";
+  name: string;
+  title: string;
+  aside: string;
+  /** What it stands for, such as `node app-1` or `link a → b`. */
+  subjects: string[];
+  meters: { label: string; title: string }[];
+  box: [x: number, y: number, width: number, height: number] | null;
+  path: [x: number, y: number][];
+  /** The zone of a zone or a machine, or the two zones of a link. */
+  zones: string[];
+}
+
+export interface MachinePicture {
+  width: number;
+  height: number;
+  parts: MachinePart[];
+  captions: string[];
+}
+
+/** A fault, a saturated resource or a stale list of servers, with its periods at each subject. */
+export interface PictureNote {
+  tone: "fault" | "saturated" | "stale";
+  word: string;
+  text: string;
+  spans: Record<string, Period[]>;
+}
+
+/** Series have one percentage for each window of `Result.course`. */
+export interface MachineReadings {
+  /** One series for each meter, in the order of the parts. */
+  meters: number[][];
+  /** By the name of a tile: its instance's share of the calls, or the lowest and highest share of several. */
+  shares: Record<string, number[][]>;
+  notes: PictureNote[];
+  /** The view that shows the run's faults and saturated resources. */
+  show: PictureView;
+}
+
+export type PictureView = "services" | "machines";
+
 export interface Structure {
+  machines?: MachinePicture;
+  balancers?: [caller: string, by_source: boolean, callee: string, policy: string][];
   duration_s: number;
   warmup_s: number;
   rows: Machine[];
@@ -358,6 +403,7 @@ export interface Result {
   /** The owner of each cache, with its hits and lookups in the measured part of the run. */
   caches?: [string, number, number][];
   flows: CallFlow[];
+  machines?: MachineReadings;
   peak_backlogs?: Record<string, number>;
   charts?: DesignChart[];
   messages: Messages;

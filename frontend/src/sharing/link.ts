@@ -33,7 +33,12 @@ export async function writeLink(page: Page) {
   const label = ({ key, positions }: Control) => [key, positions.find(({ value }) => value === state.set[key])?.label];
   const labels = Object.fromEntries(structure?.knobs.map(label) ?? []);
   const { open, hiddenTopics } = page.inside;
-  const shown = { open: String([...open]), hide: String([...hiddenTopics]), speed: String(clock.speed) };
+  const shown = {
+    show: page.shown,
+    open: String([...open]),
+    hide: String([...hiddenTopics]),
+    speed: String(clock.speed),
+  };
   const link = {
     version: VERSION,
     file: info.file,

@@ -3,6 +3,7 @@
 import type {
   PartialResult,
   Period,
+  PictureView,
   Query,
   Reply,
   Result,
@@ -43,6 +44,8 @@ export interface SelectedPart {
   name: string;
   /** Whether it is a traffic class, which may have the name of a service. */
   isSource: boolean;
+  /** Whether it is a machine or a link, with the name of a `MachinePart`. */
+  isResource?: boolean;
 }
 
 const same = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
@@ -74,6 +77,8 @@ export class Page {
   notices = new Map<string, string>(); // topic → sentence
   reducedMotion = matchMedia("(prefers-reduced-motion: reduce)").matches;
 
+  #chosenView: PictureView | null = null;
+  #openingView: { view: PictureView; variant: string } | null = null;
   #listeners: Partial<Record<PageEvent, (() => void)[]>> = {};
   #past: UndoStep[] = [];
   #future: UndoStep[] = [];
@@ -96,6 +101,17 @@ export class Page {
 
   get can() {
     return this.info?.can ?? {};
+  }
+
+  // The view of the picture: the user's choice, or else the one that shows the trouble of the first result.
+  get shown(): PictureView {
+    return this.#chosenView ?? this.#openingView?.view ?? "services";
+  }
+
+  show(view: PictureView) {
+    this.#chosenView = view;
+    if (view === "machines" && this.inside.open.size) this.inside.show([]);
+    this.emit("inside");
   }
 
   on(event: PageEvent, f: () => void) {
@@ -308,9 +324,8 @@ export class Page {
 
   #dropMissingSelections() {
     const { period, part, structure } = this;
-    const names = part?.isSource
-      ? structure.sources.map(({ name }) => name)
-      : structure.columns.flatMap(({ name }) => partsOfColumn(name));
+    const named = part?.isSource ? structure.sources : part?.isResource && (structure.machines?.parts ?? []);
+    const names = named ? named.map(({ name }) => name) : structure.columns.flatMap(({ name }) => partsOfColumn(name));
     if (period && period[1] > structure.duration_s) this.selectPeriod(null);
     if (part && !names.includes(part.name)) this.selectPart(null);
   }
@@ -333,6 +348,10 @@ export class Page {
     if (update.busy) return;
     if (!update.error && !update.growing) [this.last, this.#lastState] = [update, state];
     this.result = update.growing ? update : this.last;
+    // While the user edits, the view stays. In a stored run, each variant opens in its own.
+    const isNew = !this.#openingView || (!this.can.act && this.#openingView.variant !== state.variant);
+    if (this.last && this.#lastState === state && isNew)
+      this.#openingView = { view: this.last.machines?.show ?? "services", variant: state.variant };
     this.setStructure(structure);
     if (this.result && this.structure) this.emit("result");
     if (this.structure) this.clock.keepWithinRun();

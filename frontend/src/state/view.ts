@@ -1,7 +1,7 @@
 // What the picture shows. A view comes from a caller, from `x-canvas.view` in the scenario, or from a URL fragment such
 // as `#variant=fencing&at=4.9&speed=0.1&open=worker,locks&until=8.3`.
 
-import type { Structure } from "../data/protocol";
+import type { PictureView, Structure } from "../data/protocol";
 import type { Page } from "./page";
 
 /** Whatever is left out stays as it is. */
@@ -11,6 +11,8 @@ export interface View {
   at?: number;
   /** Simulated seconds per second: 1 is real time, and 0 pauses. */
   speed?: number;
+  /** The view of the picture. It is `services` if a part is open, and otherwise the one that shows the run's trouble. */
+  show?: PictureView;
   /** The parts that show their instances, by name. All others close. */
   open?: string[];
   /** The topics of the event log that are not drawn. */
@@ -20,7 +22,7 @@ export interface View {
 }
 
 /** Show a view. It plays if it has a `speed` or an `until`; `at` alone pauses. Resolve when its run is on screen. */
-export async function showView(page: Page, { variant, at, speed, open, hide, until }: View) {
+export async function showView(page: Page, { variant, at, speed, show, open, hide, until }: View) {
   const { clock, inside } = page;
   if (!page.info) await page.answered();
   if (variant && !page.info.variants.includes(variant))
@@ -30,6 +32,7 @@ export async function showView(page: Page, { variant, at, speed, open, hide, unt
   const parts = [...page.structure.sources, ...page.structure.columns].flatMap(({ name }) => partsOfColumn(name));
   const unknown = open?.filter((name) => !parts.includes(name)) ?? [];
   if (unknown.length) page.notice(`This variant has no part called ${unknown.join(" or ")}.`, "view");
+  if (show || open?.length) page.show(show ?? "services");
   if (speed) clock.speed = speed;
   if (at !== undefined || speed === 0) clock.seek(at ?? clock.time_s);
   inside.show(
@@ -61,6 +64,8 @@ export function parseView(parameters: string | Record<string, string>, report = 
   const view: View = {};
   for (const [key, text] of new URLSearchParams(parameters)) {
     if (key === "variant") view[key] = text;
+    else if (key === "show" && (text === "services" || text === "machines")) view[key] = text;
+    else if (key === "show") report(`show: got “${text}”; must be services or machines.`);
     else if (key === "open" || key === "hide") view[key] = text.split(",").flatMap((name) => name.trim() || []);
     else if (key === "at" || key === "until" || key === "speed") {
       const value = Number(text.replace(/s$/, "") || "none");

@@ -15,6 +15,7 @@ from itertools import pairwise
 from typing import Any, NamedTuple
 
 from sim.engine.observed.control_plane import Span, merge_spans
+from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 from sim.experiment._metrics.replications import Replications
 from sim.model import client_group_names, clients_site
@@ -39,8 +40,7 @@ class _Blockage(NamedTuple):
 class NetworkCuts:
     """The cuts of one run. A caller is an instance, or a client group such as `source:users`."""
 
-    def __init__(self, results: Replications, run: Run) -> None:
-        outline, model = results.models[run.variant], results.origin.models.get(run.variant, {})
+    def __init__(self, outline: Outline, model: PlainData, run: Run) -> None:
         self._nodes = {one.name: one.node for service in outline.services for one in service.all_placed_instances}
         self._sites = {**outline.sites, **dict(_client_sites(model))}
         self._network: PlainData = model.get("network") or {}
@@ -48,6 +48,10 @@ class NetworkCuts:
         self._link_outages = list(_link_outages(run, model))
         self._known_spans: dict[tuple[str, str], list[Span]] = {}
         self._reachable: dict[tuple[str, frozenset[Link]], set[str]] = {}
+
+    @classmethod
+    def of(cls, results: Replications, run: Run) -> NetworkCuts:
+        return cls(results.models[run.variant], results.origin.models.get(run.variant, {}), run)
 
     def spans(self, caller: str, instance: str) -> list[Span]:
         """Return the sorted, disjoint periods in which a caller is cut from an instance, whether or not that is up."""

@@ -39,7 +39,7 @@ async def record(scenario: Scenario, views: Sequence[View]) -> list[Line]:
             {
                 "start": {"opening": opening | {"baseline": view.variant}},
                 "draw": {"content": drawing_of(scenario)},
-                "structure": state.system_layout.to_dict() | {"knobs": []},
+                "structure": state.structure_json() | {"knobs": []},
                 "ask": result,
                 "events": _events(scenario.name, state.model, view) if view.messages else None,
             }

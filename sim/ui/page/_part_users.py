@@ -13,13 +13,16 @@ from sim.core.grid import TextTable
 from sim.core.numbers import format_quantity
 from sim.experiment import Results
 from sim.experiment._selection.activity import Activity, activities, window_lengths_s
-from sim.experiment._selection.holders import MOST_RUNS
+from sim.experiment._selection.holders import MOST_RUNS, Holdings
 from sim.experiment._selection.periods import Span
+from sim.experiment._selection.resources import families_by_key
+from sim.experiment._selection.use import Use
 from sim.experiment.bottleneck import stations
 from sim.experiment.bottleneck._table import ResourceUse
 from sim.experiment.bottleneck.station import MeasuredStation
 from sim.ui.page._flow_table import short_flow_names
 from sim.ui.page._table_data import Json, tables_json
+from sim.ui.report._picture.parts import Part
 
 MOST_FLOWS, MOST_RESOURCES = 8, 2
 NEGLIGIBLE = 0.005
@@ -48,8 +51,24 @@ class PartUsers:
         uses = sorted((ResourceUse(station, self._activities) for station in own), key=lambda use: -use.utilization)
         least = max(IDLE, RUNNER_UP * uses[0].utilization) if uses else IDLE
         busiest = [use for use in uses if use.utilization >= least and use.by_flow][:MOST_RESOURCES]
-        tables = [*(_holders_grid(use, self._names) for use in busiest), *self._calls_grid(services)]
+        holders = (_holders_grid(use, use.station.what, use.utilization, self._names) for use in busiest)
+        tables = [*holders, *self._calls_grid(services)]
         return tables_json(tables, [] if tables else ["No request or job used it."])
+
+    def resource_json(self, part: Part) -> Json:
+        """Return `Tables` of `protocol.ts` for a machine or a link: the flows at its busiest resources."""
+        gauges = {gauge for meter in part.meters for gauge in meter.gauges}
+        own = [
+            (value, family, member)
+            for family in families_by_key(self._activities).values()
+            if (members := [name for name in family.members if (family.kind, name) in gauges])
+            for member, value in Use.of(family, self._activities, members).member_values("utilization").items()
+        ]
+        tables = []
+        for value, family, member in sorted(own, key=lambda entry: -entry[0])[:MOST_RESOURCES]:
+            if value >= NEGLIGIBLE and (use := Holdings(Use.of(family, self._activities, [member]))).by_flow:
+                tables.append(_holders_grid(use, str(family.members[member]), value, self._names))
+        return tables_json(tables, [] if tables else ["Requests and jobs hardly used it."])
 
     def _calls_grid(self, services: Sequence[str]) -> Iterator[TextTable]:
         rates = defaultdict[str, float](float)
@@ -72,14 +91,14 @@ def _call_rates(activity: Activity, services: Sequence[str]) -> Iterator[tuple[s
         yield from ((flow, share * per_s) for flow, share in activity.flows_of_calls(calls).items())
 
 
-def _holders_grid(use: ResourceUse, names: Mapping[str, str]) -> TextTable:
+def _holders_grid(use: Holdings, resource: str, utilization: float, names: Mapping[str, str]) -> TextTable:
     shares = {flow: share.held / (use.held or 1.0) for flow, share in use.by_flow.items()}
     rows = [
         [names.get(flow, flow), f"{'≈ ' if use.basis_of(flow) == 'apportioned' else ''}{share * 100:.0f} %"]
         for flow, share in shares.items()
         if share >= NEGLIGIBLE
     ]
-    title = f"{use.station.what}: {use.utilization * 100:.0f} % mean utilization"
+    title = f"{resource}: {utilization * 100:.0f} % mean utilization"
     return TextTable(title, ["held by", "share"], rows[:MOST_FLOWS], caption=_rest_text(len(rows)))
 
 

@@ -173,6 +173,7 @@ class PrecomputedReport:
             entry["log"] = _stored_log(result, initial_time_s(initial_view(self.scenario), entry["point"]))
             users = PartUsers(result.first_runs(len(result.runs)).results)
             entry["parts"] = {part: users.tables_json(own) for part, own in _services_of_parts(result.model).items()}
+            entry["parts"] |= {part.name: users.resource_json(part) for part in result.machines.parts if part.meters}
             self.states.append(entry)
 
     def simulate_positions(
@@ -218,7 +219,7 @@ class PrecomputedReport:
         """Return the report's data for one combination of variant and slider positions. It is compared with `file`: a
         variant with the baseline, and moved sliders with their variant as written."""
         runs = len(result.runs)
-        structure = {**result.system_layout.to_dict(), "knobs": result.knobs}
+        structure = {**result.structure_json(), "knobs": result.knobs}
         if structure not in self.structures:
             self.structures.append(structure)
         results, point = result.first_runs(runs).results, state_json(result, file, None, None, runs)

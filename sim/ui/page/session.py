@@ -164,7 +164,7 @@ class PageSession:
 
     async def structure(self, state: State, sliders: Mapping[str, int]) -> Line:
         cached = await self._state_cache.find(state)
-        return {**cached.system_layout.to_dict(), "knobs": await self._state_cache.knobs(state["variant"], sliders)}
+        return {**cached.structure_json(), "knobs": await self._state_cache.knobs(state["variant"], sliders)}
 
     async def numbers(self, state: State) -> Line:
         """Return the numbers in the file for which a slider can be added."""
@@ -221,6 +221,8 @@ class PageSession:
         """Return the tables of the flows that use a part."""
         now = await self._state_cache.find(wish.state)
         results, services = _shown_results(now, wish.runs), _services_of_parts(now.model).get(part, [])
+        if drawn := next((one for one in now.machines.parts if one.name == part and one.meters), None):
+            return await asyncio.to_thread(lambda: PartUsers(results, period).resource_json(drawn))
         return await asyncio.to_thread(lambda: PartUsers(results, period).tables_json(services))
 
     async def patch(self, state: State) -> Line:

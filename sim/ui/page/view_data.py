@@ -22,6 +22,7 @@ from sim.experiment import Results
 from sim.experiment._long_run.budget import LongRun
 from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._running.warmup import Warmup
+from sim.experiment._selection.activity import activities
 from sim.experiment._selection.budgets import has_long_run
 from sim.experiment._storage.origin import ResultProvenance
 from sim.model import Model
@@ -41,6 +42,10 @@ from sim.ui.page.request_path import animated_messages
 from sim.ui.page.structure import SystemLayout, build_structure
 from sim.ui.page.time_series import cell_series, service_latencies, successes_per_window, traffic_series
 from sim.ui.page.values import describe_edits
+from sim.ui.report._picture.balancers import balancers
+from sim.ui.report._picture.build import machine_picture
+from sim.ui.report._picture.parts import MachinePicture
+from sim.ui.report._picture.readings import readings_json
 
 Figures = dict[str, Any]
 
@@ -113,7 +118,20 @@ class SimulatedState:
 
     @cached_property
     def outline(self) -> Outline:
-        return outline_of(model_to_plain_data(self.model))
+        return outline_of(self.plain_model)
+
+    @cached_property
+    def plain_model(self) -> Figures:
+        return model_to_plain_data(self.model)
+
+    @cached_property
+    def machines(self) -> MachinePicture:
+        return machine_picture(self.plain_model)
+
+    def structure_json(self) -> Figures:
+        """Return `Structure` of `protocol.ts`, without the controls."""
+        views = {"machines": self.machines.to_dict(), "balancers": balancers(self.plain_model)}
+        return self.system_layout.to_dict() | views
 
 
 def _representative_run(found: StateResults) -> int:
@@ -238,9 +256,16 @@ def run_timeline(simulated: SimulatedState, run: Run) -> Figures:
         "events": control_plane_events(run),
         "moments": moments(run),
         "network_faults": network_faults(run, simulated.model),
+        **_machine_readings(simulated, run),
         "stopped": run.stopped or "",
         **animated_messages(run.sample, simulated.system_layout),
     }
+
+
+def _machine_readings(simulated: SimulatedState, run: Run) -> Figures:
+    """Return the loads of the machines and links; nothing if the run has no time window."""
+    measured = activities([run], simulated.outline)
+    return {"machines": readings_json(simulated.plain_model, simulated.machines, measured[0])} if measured else {}
 
 
 def _cache_lookups(run: Run) -> list[tuple[str, int, int]]:

@@ -32,6 +32,7 @@ class DrawnVertex:
     is_used: bool
     is_group: bool
     inner: float
+    sites: list[str]
 
 
 @dataclass
@@ -86,7 +87,7 @@ def _vertex(sites: nx.Graph, group: list[str], within: float, interface: float) 
         lines.append(f"({shorten(', '.join(dict.fromkeys(sources)), NAME_CHARS, placeholder=' …')})")
     inner = {"within": within, "interface": interface}
     lines += [f"{label} {format_percentage(load)}" for label, load in inner.items() if load >= LEAST_SHOWN]
-    return DrawnVertex(lines, bool(nodes or sources), len(group) > 1, _higher(within, interface))
+    return DrawnVertex(lines, bool(nodes or sources), len(group) > 1, _higher(within, interface), group)
 
 
 def _group_name(group: list[str]) -> str:

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Mapping
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 import networkx as nx
 import numpy as np
-from matplotlib.ticker import MaxNLocator
 
 from sim.model.network._geography import cities_by_name
-from sim.ui.report import style
 from sim.ui.report.arrangement import Positions
-from sim.ui.report.sheet import BEHIND, SMALL, DrawingCanvas
+
+if TYPE_CHECKING:
+    from sim.ui.report.sheet import DrawingCanvas
 
 SPREAD_ROUNDS = 60
 GOLDEN_ANGLE = math.pi * (3.0 - math.sqrt(5.0))
@@ -33,6 +33,11 @@ class Projection(NamedTuple):
 
     def draw_map(self, sheet: DrawingCanvas, low: tuple[float, float], high: tuple[float, float]) -> None:
         """Draw meridians, parallels and the world's cities, which outline the land, between two corners."""
+        from matplotlib.ticker import MaxNLocator  # the page needs the positions too, and may have no Matplotlib
+
+        from sim.ui.report import style
+        from sim.ui.report.sheet import BEHIND, SMALL
+
         cities = {(place.longitude, place.latitude) for named in cities_by_name().values() for _, place in named}
         points = self.apply(np.array(sorted(cities)))
         points = points[((points > low) & (points < high)).all(axis=1)]

@@ -16,6 +16,7 @@ from sim.ui.report.finding.layout import draw_picture
 from sim.ui.report.finding.selection import plan_picture
 from sim.ui.report.finding.title import finding_title
 from sim.ui.report.groups import chosen_sources
+from sim.ui.report.system import system
 
 
 def _harm(results: Results, source: str) -> tuple[float, float]:
@@ -39,8 +40,6 @@ def answer(results: Results, source: str | None = None, *, comparison: Compariso
         comparison: the verdicts that the title states; by default those of `results.compare()`.
     """
     if not results.sources:
-        from sim.ui.report.system import system  # networkx takes long to import
-
         return system(results)
     sources = chosen_sources(results, source)
     is_whole = comparison is None or not comparison.part

@@ -1,18 +1,16 @@
-"""The content of the architecture diagram: boxes for traffic classes, services and shared nodes, and the calls
-between."""
+"""The content of the architecture diagram: boxes for traffic classes and services, and the calls between them."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
-from itertools import groupby
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
 
 import networkx as nx
 
 from sim.core.names import Endpoint
 from sim.core.units import format_duration
 from sim.core.words import truncate_names
-from sim.model import EventLoop, Fault, Model, Node, Recorded, Renewal, Service, Threads
+from sim.model import EventLoop, Fault, Model, Recorded, Renewal, Service, Threads
 from sim.model.steps._process import declared_calls_in
 from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.step import walk_steps
@@ -21,14 +19,10 @@ from sim.scenario.analysis.explanation import StationLoad
 from sim.scenario.analysis.grouping import group_services
 from sim.systems._sharding.router import shard_maps
 
-NAMES_SHOWN = 4
-"""Maximum number of instances listed in a node's box."""
 FAULTS_SHOWN = 4
 SERVICES_APART = 30
 """Number of services above which the architecture diagram collapses them into groups. The interactive page collapses
 sooner, since its groups can be expanded."""
-CELLS_APART = 8
-"""Number of shared nodes above which similar nodes are merged into one box of the architecture diagram."""
 
 
 @dataclass(frozen=True)
@@ -129,15 +123,6 @@ def collapse_groups(
     return shown, small
 
 
-def shared_node_boxes(model: Model, found: Explanation) -> list[DiagramBox]:
-    """Return the boxes of the nodes that services share, ordered by zone; similar ones are merged if there are many."""
-    own = _dedicated_hosts(model)
-    cells = [_node_box(node, model, found) for node in model.nodes if node.name not in own]
-    zones = list(dict.fromkeys(cell.zone for cell in cells))
-    cells.sort(key=lambda cell: zones.index(cell.zone))
-    return cells if len(cells) <= CELLS_APART else list(_merge_similar(cells, model))
-
-
 def add_call(graph: nx.DiGraph, caller: str, callee: str, rate_per_s: float) -> None:
     """Add a call rate to the edge between two boxes, creating the edge if needed."""
     known = graph.get_edge_data(caller, callee, {"rate_per_s": 0.0})["rate_per_s"]
@@ -202,43 +187,6 @@ def _placement_text(service: Service, hosts: set[str]) -> str:
     return f"on {words.compact_name_list(nodes)}"
 
 
-def _node_box(node: Node, model: Model, found: Explanation) -> DiagramBox:
-    speed = "" if node.speed == 1.0 else f", speed {words.format_number(node.speed)}"
-    cores = f"{words.format_number(node.cores)} core{'s' if node.cores != 1 else ''}{speed}"
-    instances = [i.name for service in model.services for i in service.instances if i.node == node.name]
-    broken = _box_lines([_fault_label(fault, "") for fault in model.faults if node.name in fault.nodes], FAULTS_SHOWN)
-    return DiagramBox(
-        node.name,
-        (cores, *(_box_lines(instances, NAMES_SHOWN) or ["idle"])),
-        found.station(node.name),
-        broken,
-        node.zone,
-    )
-
-
-def _merge_similar(cells: Sequence[DiagramBox], model: Model) -> Iterator[DiagramBox]:
-    """Merge adjacent boxes of nodes that host the same services and have the same utilization."""
-    services = {
-        node.name: tuple(s.name for s in model.services for i in s.instances if i.node == node.name)
-        for node in model.nodes
-    }
-
-    def look(box: DiagramBox) -> tuple[object, ...]:
-        assert box.bar is not None
-        busy = words.format_percentage(box.bar.utilization), box.bar.limits
-        return box.zone, box.lines[0], services[box.name], busy, box.broken
-
-    for _, group in groupby(cells, key=look):
-        same = list(group)
-        if len(same) == 1:
-            yield same[0]
-            continue
-        held = services[same[0].name]
-        shown = _box_lines(held, NAMES_SHOWN) or ("idle",)
-        name = f"{same[0].name}, {len(same) - 1} more"
-        yield replace(same[0], name=name, lines=(f"{len(same)} × {same[0].lines[0]}", *shown), count=len(same))
-
-
 def _box_lines(texts: Iterable[str], most: int) -> tuple[str, ...]:
     """Return the distinct texts, truncated to the `most` lines that fit in a box."""
     unique = tuple(dict.fromkeys(texts))
@@ -252,8 +200,3 @@ def _fault_label(fault: Fault, name: str) -> str:
         return f"{name} {fault.condition} as recorded".strip()
     start = "random" if isinstance(fault.when, Renewal) else format_duration(fault.when.at_s)
     return f"{name} {fault.condition} at {start}".strip()
-
-
-def group_boxes_by_zone(items: Iterable[DiagramBox]) -> list[tuple[str, list[DiagramBox]]]:
-    """Group consecutive boxes by zone."""
-    return [(zone, list(group)) for zone, group in groupby(items, key=lambda box: box.zone)]

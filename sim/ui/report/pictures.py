@@ -22,15 +22,19 @@ from sim.ui.report.lag import lag
 from sim.ui.report.latency import latency_ccdf
 from sim.ui.report.overview import overview
 from sim.ui.report.style import Picture
+from sim.ui.report.system import system
 from sim.ui.report.time_series import time_series
 from sim.ui.report.views import variants_with_views, views
+
+MOST_SYSTEM_PICTURES = 8
 
 
 def write_pictures(results: Results, comparison: Comparison, folder: Path) -> list[Path]:
     """Write all plots that apply to the results, and return their paths.
 
-    They are the answer, each traffic class over time, latency, the differences, the overview, queue lag, clients'
-    views, elections and the error budget. Each file is written atomically and replaces an older one.
+    They are the answer, each traffic class over time, latency, the differences, the overview, each variant's
+    system, queue lag, clients' views, elections and the error budget. Each file is written atomically and replaces an
+    older one.
 
     Raises: DsimError if the folder is not writable.
     """
@@ -41,6 +45,8 @@ def write_pictures(results: Results, comparison: Comparison, folder: Path) -> li
         drawings[name] = partial(time_series, results, source)
     drawings |= {"latency.png": partial(latency_ccdf, results), "differences.png": partial(forest, comparison)}
     drawings["overview.png"] = partial(overview, results)
+    for variant, stem in distinct_stems(results.variants[:MOST_SYSTEM_PICTURES]).items():
+        drawings[f"system-{stem}.png" if results.variants[1:] else "system.png"] = partial(system, results, variant)
     if results.has_queues:
         drawings["queues.png"] = partial(lag, results)
     for variant, stem in distinct_stems(variants_with_views(results)).items():

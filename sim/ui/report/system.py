@@ -1,84 +1,83 @@
-"""The call graph plot of a variant's runs, with the root cause highlighted, as in the interactive page's first view."""
+"""The picture of a variant's system, as on the page: its machines and links, or its services and calls."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from dataclasses import replace
-from itertools import pairwise
+import textwrap
+from collections.abc import Sequence
+from typing import Literal
 
-import networkx as nx
-
-from sim.answer.answer import brief_answer
-from sim.answer.cause import RootCause
 from sim.core.errors import DsimError
-from sim.engine.observed.flows import call_flows
-from sim.engine.observed.outline import Outline
-from sim.engine.observed.run import Run
 from sim.experiment import Results
+from sim.experiment._selection.activity import Activity, activities
 from sim.model.forms import unknown
 from sim.ui.report import style
-from sim.ui.report.boxes import DiagramBox, add_call, collapse_groups, service_key, source_key
-from sim.ui.report.topology import ArchitectureDiagram
+from sim.ui.report._machine_plot import PIXELS_PER_INCH, MachineDrawing, NoteList
+from sim.ui.report._picture.balancers import balancers
+from sim.ui.report._picture.build import machine_picture
+from sim.ui.report._picture.notes import Note, notes_of
+from sim.ui.report._picture.parts import MachinePicture, Plain
+from sim.ui.report._picture.readings import StillReadings, mean_shares, mean_utilizations
+from sim.ui.report.sheet import LARGE, DrawingCanvas
+
+_VIEWS = ("services", "machines")
+_MARGIN_IN, _HEADER_IN, _LEAST_WIDTH_IN, _TITLE_CHAR_IN = 0.2, 0.68, 6.0, 0.115
+_MOST_RUNS_SEARCHED = 5
 
 
 @style.styled
-def system(results: Results, variant: str | None = None, unfold: Sequence[str] = ()) -> style.Picture:
-    """Plot the services and calls of a variant (by default the first), with the simulated attempts per second.
+def system(
+    results: Results,
+    variant: str | None = None,
+    unfold: Sequence[str] = (),
+    *,
+    show: Literal["services", "machines"] | None = None,
+) -> style.Picture:
+    """Plot the system of a variant (by default the first) with its simulated loads.
 
-    The culprit has a thick frame, and thick arrows lead to it. In a large system, groups are collapsed except for that
-    path and the services in `unfold`. Services without calls are omitted.
+    Numbered notes mark the faults, the saturated resources and the callers that list dead servers, in one run.
+
+    Args:
+        show: `machines` has the zones, machines, instances and links. `services` has the calls, with a thick frame
+            around the culprit; it omits services without calls. The default is `machines` if a machine, a zone or a
+            link had a fault or was saturated.
+        unfold: the services that stay out of the collapsed groups of a large system. It implies `services`.
 
     Raises: DsimError for an unknown name.
     """
+    if show not in (None, *_VIEWS):
+        raise DsimError(f"show: {unknown('view', str(show), _VIEWS)}")
     variant = results.variants[0] if variant is None else variant
-    runs = results.of(variant)
-    outline, cause = results.models[variant], brief_answer(results, variant).cause
-    boxes = _build_boxes(outline, cause)
-    chain = _cause_path_keys(cause.chain if cause else (), boxes)
-    wanted = [*chain, *(key for key, box in boxes.items() if box.blame), *_expanded_keys(unfold, outline)]
-    graph = _simulated_call_graph(runs, boxes)
-    if graph.edges:
-        graph.remove_nodes_from([key for key in nx.isolates(graph) if key not in wanted and boxes[key].lines])
-    boxes, graph = collapse_groups({key: boxes[key] for key in graph}, graph, wanted)
-    nx.set_edge_attributes(graph, dict.fromkeys(pairwise(chain), True), "is_chain")
-    drawing = ArchitectureDiagram(boxes, graph)
-    drawing.draw()
-    drawing.draw_title(results.title, f"variant {variant}; attempts a second, as simulated")
-    drawing.draw_footnote(f"{cause.sentence}." if cause else "")
-    return drawing.sheet.figure
+    measured, model = activities(results.of(variant), results.models[variant]), results.origin.models.get(variant, {})
+    is_described = "network" in model and bool(measured)
+    if show == "machines" and not is_described:
+        raise DsimError(f"{results.title}: these results do not describe their machines; run the scenario again")
+    shown, notes = _run_with_notes(model, measured) if is_described else (None, [])
+    texts = [note.dated_text(shown.run.end_s) for note in notes] if shown else []
+    readings = StillReadings({}, mean_shares(model, measured) if is_described else {}, notes, texts)
+    if show == "machines" or (show is None and not unfold and any(note.concerns_machines for note in notes)):
+        picture = machine_picture(model)
+        run = f"; notes of run {shown.run.replication + 1}" if shown and notes and measured[1:] else ""
+        readings = readings._replace(utilizations=mean_utilizations(picture, measured))
+        return _machine_plot(picture, readings, results.title, f"variant {variant}; mean utilizations{run}")
+    from sim.ui.report._call_plot import call_plot  # networkx takes long to import
+
+    return call_plot(results, variant, unfold, readings, balancers(model) if is_described else ())
 
 
-def _cause_path_keys(chain: Sequence[str], boxes: dict[str, DiagramBox]) -> list[str]:
-    """Return the keys of the diagram boxes on the call path to a root cause. The path starts at a queue, or at a
-    traffic class, which may have the same name as a service."""
-    first = [source_key(name) for name in chain[:1] if source_key(name) in boxes]
-    return first + [service_key(name) for name in chain[len(first) :]]
+def _run_with_notes(model: Plain, measured: Sequence[Activity]) -> tuple[Activity, list[Note]]:
+    """Return the first run that has any notes, with those."""
+    noted = ((activity, notes_of(model, activity)) for activity in measured[:_MOST_RUNS_SEARCHED])
+    return next(((activity, notes) for activity, notes in noted if notes), (measured[0], []))
 
 
-def _expanded_keys(names: Sequence[str], outline: Outline) -> Iterator[str]:
-    known = [service.name for service in outline.services]
-    for name in [names] if isinstance(names, str) else names:
-        if name not in known:
-            raise DsimError(f"unfold: {unknown('service', name, known)}")
-        yield service_key(name)
-
-
-def _build_boxes(outline: Outline, cause: RootCause | None) -> dict[str, DiagramBox]:
-    boxes = {source_key(source.name): DiagramBox(source.name, ()) for source in outline.sources}
-    for service in outline.services:
-        count = len(service.instances)
-        box = DiagramBox(service.name, (f"{count:,} instance{'' if count == 1 else 's'}",))
-        if cause and service.name in cause.culprits:
-            box = replace(box, blame="cause" if cause.is_confirmed else "suspect" if cause.is_trouble else "slowest")
-        boxes[service_key(service.name)] = box
-    return boxes
-
-
-def _simulated_call_graph(runs: Sequence[Run], boxes: dict[str, DiagramBox]) -> nx.DiGraph:
-    graph = nx.DiGraph()
-    graph.add_nodes_from(boxes)
-    length_s = sum(run.end_s for run in runs)
-    for flow in (flow for run in runs for flow in call_flows(run)):
-        caller = source_key(flow.caller) if flow.by_source else service_key(flow.caller)
-        add_call(graph, caller, service_key(flow.callee), flow.tries / length_s)
-    return graph
+def _machine_plot(picture: MachinePicture, readings: StillReadings, title: str, subtitle: str) -> style.Picture:
+    width_in, height_in = max(picture.width / PIXELS_PER_INCH, _LEAST_WIDTH_IN), picture.height / PIXELS_PER_INCH
+    notes = NoteList(readings, picture.captions, width_in)
+    bottom = -height_in - notes.height_in - 1.5 * _MARGIN_IN
+    sheet = DrawingCanvas(-_MARGIN_IN, bottom, width_in + _MARGIN_IN, _HEADER_IN)
+    title = textwrap.shorten(title, int(width_in / _TITLE_CHAR_IN), placeholder=" …")
+    sheet.draw_text(0.0, _HEADER_IN - 0.22, title, LARGE, weight="bold", color=style.BLACK)
+    sheet.draw_text(0.0, _HEADER_IN - 0.45, subtitle)
+    MachineDrawing(sheet, 0.0, 0.0, readings).draw(picture)
+    notes.draw(sheet, 0.0, -height_in - 0.75 * _MARGIN_IN)
+    return sheet.figure

@@ -1,4 +1,4 @@
-"""The architecture plot: traffic classes on the left, services in layers by call depth, and shared nodes below.
+"""The architecture plot: traffic classes on the left, services in layers by call depth, and the machines below.
 
 Rates, utilizations and the bottleneck come from `sim.scenario.analysis.explain`; nothing is simulated.
 """
@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 import textwrap
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from itertools import pairwise
 from typing import Any
 
@@ -18,16 +18,21 @@ from matplotlib.path import Path
 from matplotlib.textpath import text_to_path
 
 from sim.model import Model
-from sim.scenario.analysis import explain, words
+from sim.scenario.analysis import Explanation, explain, words
+from sim.scenario.resolved import model_to_plain_data
 from sim.ui.report import style
+from sim.ui.report._machine_plot import PIXELS_PER_INCH, MachineDrawing, NoteList
+from sim.ui.report._picture.build import machine_picture
+from sim.ui.report._picture.notes import declared_notes
+from sim.ui.report._picture.parts import MachinePicture, Subject
+from sim.ui.report._picture.readings import StillReadings
 from sim.ui.report.boxes import (
     DiagramBox,
+    _dedicated_hosts,
     _stack_shards,
     call_graph,
     collapse_groups,
     diagram_boxes,
-    group_boxes_by_zone,
-    shared_node_boxes,
     source_key,
 )
 from sim.ui.report.layers import layered_layout
@@ -35,17 +40,17 @@ from sim.ui.report.sheet import LABELS, LARGE, LINES, NORMAL, SMALL, DrawingCanv
 
 Point = tuple[float, float]
 
-BOX_IN, SOURCE_IN, CELL_IN = 1.75, 1.4, 1.45
-COLUMN_GAP_IN, ROW_GAP_IN, CELL_GAP_IN = 1.0, 0.3, 0.13
+BOX_IN, SOURCE_IN = 1.75, 1.4
+COLUMN_GAP_IN, ROW_GAP_IN = 1.0, 0.3
 LINE_IN, PADDING_IN, MARGIN_IN = 0.165, 0.085, 0.3
-HEADER_IN, BAND_IN = 0.75, 0.3
+HEADER_IN = 0.75
 FOOTER_LINE_IN, FOOTER_LINES = 0.17, 3
 BAR_IN, BAR_LINES = 0.055, 1.3
 LEAST_WIDTH_IN = 7.5
 MOST_UNFOLDED = 3
 """Maximum number of bottleneck services that the architecture plot keeps out of collapsed groups, if many saturate at
 the same load."""
-BAND, LINE = "#F1F3F4", "#9AA0A6"
+LINE = "#9AA0A6"
 LABEL_PLACES = (0.5, 0.38, 0.62, 0.28, 0.72)
 """Candidate positions for a label on the last segment of an arrow, the preferred one first."""
 
@@ -57,7 +62,7 @@ def box_height_in(box: DiagramBox) -> float:
 
 @style.styled
 def topology(model: Model) -> style.Picture:
-    """Plot a model's traffic classes, services, calls and nodes, with bars for utilization at the declared load.
+    """Plot a model's services and calls, and below them its machines and links, at the declared load.
 
     The resource that saturates first is vermillion, and targets of faults are marked with a cross. In a large system,
     groups are collapsed except for the path to the bottleneck.
@@ -65,34 +70,61 @@ def topology(model: Model) -> style.Picture:
     found = explain(model)
     boxes, graph = _stack_shards(model, diagram_boxes(model, found), call_graph(model, found))
     full = [key for key, box in boxes.items() if box.is_saturated][:MOST_UNFOLDED]
-    drawing = ArchitectureDiagram(*collapse_groups(boxes, graph, full), shared_node_boxes(model, found))
+    machines, readings = _declared_machines(model, found)
+    width_in, height_in = machines.width / PIXELS_PER_INCH, machines.height / PIXELS_PER_INCH
+    notes = NoteList(readings, machines.captions, max(width_in, LEAST_WIDTH_IN - 2.0 * MARGIN_IN))
+    room_in = width_in, height_in + (notes.height_in + PADDING_IN) * bool(machines.parts)
+    drawing = ArchitectureDiagram(*collapse_groups(boxes, graph, full), room_below_in=room_in)
     drawing.draw()
+    MachineDrawing(drawing.sheet, MARGIN_IN, drawing.foot + room_in[1], readings).draw(machines)
+    notes.draw(drawing.sheet, MARGIN_IN, drawing.foot + notes.height_in)
     below = f"{model.scenario}, variant {model.variant}; attempts a second and utilizations at the declared load"
     drawing.draw_title(model.title or model.scenario, below)
     drawing.draw_footnote(" ".join(found.verdict[:2]))
     return drawing.sheet.figure
 
 
-class ArchitectureDiagram:
-    """A call graph of boxes above rows of node boxes. Coordinates are in inches from the lower left corner.
+def _declared_machines(model: Model, found: Explanation) -> tuple[MachinePicture, StillReadings]:
+    """Return the machines and links at the declared load; none if each instance has its own host, and no link has a
+    bandwidth or joins two zones."""
+    has_links = any(a != b or link.bandwidth_bps for (a, b), link in model.network.links.items())
+    if not has_links and len(_dedicated_hosts(model)) == len(model.nodes):
+        return MachinePicture((), 0.0, 0.0), StillReadings({}, {}, (), ())
+    plain = model_to_plain_data(model)
+    utilizations = {Subject(station.kind, station.name): station.utilization for station in found.stations}
+    notes = declared_notes(plain)
+    return machine_picture(plain), StillReadings(utilizations, {}, notes, [note.text for note in notes])
 
-    Edges have the attribute `rate_per_s`, and `is_chain` if they are on the path to a culprit.
+
+class ArchitectureDiagram:
+    """A call graph of boxes. Coordinates are in inches from the lower left corner.
+
+    Edges have the attribute `rate_per_s`, and `is_chain` if they are on the path to a culprit. `cells` are further
+    boxes without calls. `room_below_in` is a width and a height that stay free between the graph and the footnote.
     """
 
-    def __init__(self, boxes: Mapping[str, DiagramBox], graph: nx.DiGraph, cells: Sequence[DiagramBox] = ()) -> None:
+    def __init__(
+        self,
+        boxes: Mapping[str, DiagramBox],
+        graph: nx.DiGraph,
+        cells: Sequence[DiagramBox] = (),
+        *,
+        room_below_in: Point = (0.0, 0.0),
+    ) -> None:
+        if others := {f"node {cell.name}": cell for cell in cells}:
+            boxes, graph = {**boxes, **others}, nx.compose(graph, nx.empty_graph(others, nx.DiGraph))
         roots = frozenset(key for key, box in boxes.items() if key == source_key(box.name))
         layout = layered_layout(graph, {key: box_height_in(box) for key, box in boxes.items()}, ROW_GAP_IN, roots)
-        self.boxes, self.graph, self.layout, self.cells = boxes, graph, layout, cells
+        self.boxes, self.graph, self.layout = boxes, graph, layout
         columns = max(layout.layer.values(), default=0)
-        self.width = max(LEAST_WIDTH_IN, self._layer_left_x(columns + 1) - COLUMN_GAP_IN + MARGIN_IN)
-        self.bands = list(self._zone_bands())
-        self.cells_height = sum(height for _, height in self.bands)
+        right = max(self._layer_left_x(columns + 1) - COLUMN_GAP_IN, MARGIN_IN + room_below_in[0])
+        self.width = max(LEAST_WIDTH_IN, right + MARGIN_IN)
         tops = [y + box_height_in(boxes[key]) / 2.0 for key, y in layout.y.items()]
         bottoms = [y - box_height_in(boxes[key]) / 2.0 for key, y in layout.y.items()]
         lanes = [y for lane in layout.lanes.values() for y in lane]
         self.graph_height = max([*tops, *lanes]) - min([*bottoms, *lanes]) + (ROW_GAP_IN if layout.back else 0.0)
         self.foot = FOOTER_LINE_IN * FOOTER_LINES + 0.1
-        self.height = HEADER_IN + self.graph_height + 0.3 + self.cells_height + self.foot
+        self.height = HEADER_IN + self.graph_height + 0.3 + room_below_in[1] + self.foot
         self.middle = self.height - HEADER_IN - max([*tops, *lanes])
         self.sheet = DrawingCanvas(0.0, 0.0, self.width, self.height)
         self.taken: list[tuple[float, float, float]] = []
@@ -114,7 +146,6 @@ class ArchitectureDiagram:
                 width,
                 round_=self.layout.layer[key] == 0,
             )
-        self._draw_cells()
 
     def draw_title(self, text: str, below: str) -> None:
         room = self.width - 2.0 * MARGIN_IN
@@ -165,44 +196,6 @@ class ArchitectureDiagram:
         self.sheet.draw_band(left, low, width, BAR_IN, style.PALE, LABELS)
         share = min(busy, 1.0) if math.isfinite(busy) else 1.0
         self.sheet.draw_band(left, low, width * share, BAR_IN, colour, LABELS)
-
-    # Nodes
-
-    def _zone_bands(self) -> Iterator[tuple[list[tuple[str, list[DiagramBox]]], float]]:
-        """Yield the rows of zones with their node boxes, and the height of each row."""
-        room = self.width - 2.0 * MARGIN_IN
-        most = max(1, int((room - CELL_GAP_IN) / (CELL_IN + CELL_GAP_IN)))
-        row: list[tuple[str, list[DiagramBox]]] = []
-        for zone, cells in group_boxes_by_zone(self.cells):
-            for start in range(0, len(cells), most):
-                piece = cells[start : start + most]
-                if row and sum(_zone_width(c) + CELL_GAP_IN for _, c in row) + _zone_width(piece) > room:
-                    yield row, self._band_height(row)
-                    row = []
-                row.append((zone, piece))
-        if row:
-            yield row, self._band_height(row)
-
-    def _band_height(self, row: list[tuple[str, list[DiagramBox]]]) -> float:
-        return max(box_height_in(box) for _, cells in row for box in cells) + BAND_IN + 2.0 * CELL_GAP_IN
-
-    def _draw_cells(self) -> None:
-        top = self.foot + self.cells_height
-        named = len({cell.zone for cell in self.cells}) > 1
-        for row, height in self.bands:
-            left = MARGIN_IN
-            for zone, cells in row:
-                self._draw_zone(f"zone {zone}" if named else "nodes", cells, left, top, height - CELL_GAP_IN)
-                left += _zone_width(cells) + CELL_GAP_IN
-            top -= height
-
-    def _draw_zone(self, name: str, cells: list[DiagramBox], left: float, top: float, height: float) -> None:
-        width = _zone_width(cells)
-        self.sheet.draw_band(left, top - height, width, height, BAND)
-        self.sheet.draw_text(left + CELL_GAP_IN, top - BAND_IN / 2.0 - 0.02, name, NORMAL)
-        for number, cell in enumerate(cells):
-            at = left + CELL_GAP_IN + number * (CELL_IN + CELL_GAP_IN)
-            self._draw_box(cell, at, top - BAND_IN - box_height_in(cell) / 2.0, CELL_IN)
 
     # Arrows
 
@@ -310,10 +303,6 @@ def _truncate(text: str, width: float, size: float = SMALL, weight: str = "norma
         return text
     fits = next(n for n in range(len(text) - 1, -1, -1) if _width_in(text[:n] + "…", size, weight) <= width)
     return text[:fits] + "…"
-
-
-def _zone_width(cells: Sequence[DiagramBox]) -> float:
-    return len(cells) * (CELL_IN + CELL_GAP_IN) + CELL_GAP_IN
 
 
 def _point_on_curve(before: Point, after: Point, t: float) -> Point:

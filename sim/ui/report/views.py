@@ -76,7 +76,7 @@ def views(
     variant = results.variants[0] if variant is None else variant
     journal = journal_of(results, variant, replication)
     run = results.run_of(variant, replication)
-    cuts = NetworkCuts(results, run)
+    cuts = NetworkCuts.of(results, run)
     service = _select_service(journal, cuts, service)
     end_s = journal.end_s if until_s is None else min(until_s, journal.end_s)
     if not from_s < end_s:

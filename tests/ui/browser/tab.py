@@ -33,6 +33,13 @@ PATIENCE_S = 180
 """For a kernel that has to be compiled first."""
 AXE = Path(sys.prefix) / "axe" / "node_modules" / "axe-core" / "axe.min.js"
 """Where `make browser` puts the checker of accessibility."""
+CHOOSE_VIEW = """(view) => Object.defineProperty(window, "page", {
+  configurable: true,
+  set(page) {
+    Object.defineProperty(window, "page", { value: page, writable: true });
+    page.show(view);
+  },
+})"""
 
 
 def short_quickstart() -> str:
@@ -106,12 +113,14 @@ def opened(
     dark: bool = False,
     motion: bool = True,
     browser: Browser | None = None,
+    show: str | None = "services",
 ) -> Iterator[tuple[Page, list[str]]]:
     """Open a tab with an empty profile, in `browser` or in a new one.
 
     Yields the tab, and everything that went wrong so far in it and in further tabs of `tab.context`: errors and
     warnings of the console, and requests to other places. If there is any in the end, the test fails.
     Without `motion`, the page does not replay its run over and over, which keeps a core busy.
+    `show` is chosen as the picture's view, as by its button; with None, the page chooses.
     """
     wrong: list[str] = []
     with nullcontext(browser) if browser else launched() as running:
@@ -125,6 +134,8 @@ def opened(
             lambda said: wrong.append(f"{said.text} at {said.location}") if said.type in ("error", "warning") else None,
         )
         tabs.on("weberror", lambda error: wrong.append(str(error.error)))
+        if show:
+            tabs.add_init_script(f"({CHOOSE_VIEW})({json.dumps(show)})")
         own = ("/".join(address.split("/")[:4]), "data:", "blob:", "file:")
         tabs.on("request", lambda request: None if request.url.startswith(own) else wrong.append(request.url))
         tabs.set_default_timeout(1000 * PATIENCE_S)  # Playwright's 30 s are too short on a loaded machine

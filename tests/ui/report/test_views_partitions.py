@@ -88,18 +88,18 @@ def test_a_window_names_only_its_own_faults(partitioned: sim.Results) -> None:
 )
 def test_which_faults_cut_a_caller(fault: str, unreachable: list[str]) -> None:
     results = run(fault)
-    cuts, instances = NetworkCuts(results, results.runs[0]), ["api-1", "api-2", "api-3"]
+    cuts, instances = NetworkCuts.of(results, results.runs[0]), ["api-1", "api-2", "api-3"]
     for caller in ("web-1", "source:users"):
         assert [cuts.unreachable(caller, instances, at_s) for at_s in (19.0, 20.0, 45.0)] == [[], unreachable, []]
 
 
 def test_a_role_cuts_the_node_that_had_it() -> None:
     results = run("partition: {leader: registry}")
-    cuts = NetworkCuts(results, results.runs[0])
+    cuts = NetworkCuts.of(results, results.runs[0])
     (leader,) = cuts.unreachable("web-1", ["etcd-1", "etcd-2", "etcd-3", "api-1"], 30.0)
     assert leader.startswith("etcd") and cuts.spans(leader, leader) == []
 
 
 def test_links_of_a_graph_cut_only_when_no_path_remains() -> None:
     results = sim.run(sim.load_text(RING, "ring"), workers=1)
-    assert NetworkCuts(results, results.runs[0]).spans("source:users", "api-1") == [(4.0, 7.0)]
+    assert NetworkCuts.of(results, results.runs[0]).spans("source:users", "api-1") == [(4.0, 7.0)]

@@ -11,7 +11,6 @@ import {
   useReactFlow,
   useViewportStore,
 } from "@xyflow/react";
-import { Maximize, Minus, Plus } from "lucide-react";
 import { type CSSProperties, type DragEvent, type ReactNode, useMemo, useState } from "react";
 import type { Page } from "../../state/page";
 import { type Outcome, usePage } from "../hooks";
@@ -21,7 +20,7 @@ import type { Part } from "../model/graph";
 import { movePart } from "../model/parts";
 import { type Design, LAYOUT, put } from "../model/tree";
 import { CARD, type Frame, framesOf, type Point, setFrame, zoneAt } from "../model/zones";
-import { DRAGGED, IconButton } from "../panels/buttons";
+import { DRAGGED } from "../panels/buttons";
 import { DiscoveryArrows } from "./discovery";
 import { callEdges, partNodes } from "./elements";
 import { type Fold, isFoldable } from "./folding";
@@ -31,6 +30,7 @@ import { ReadingsContext, readingsAt } from "./readings";
 import { CallArrow, PartCard, ToggleContext, ZoneFrame, type ZoneNode } from "./shapes";
 import { MIN_ZOOM, useFit } from "./use-fit";
 import { type SceneProps, useScene } from "./use-scene";
+import { ZoomButtons } from "./zoom-buttons";
 
 const NODE_TYPES = { part: PartCard, zone: ZoneFrame };
 const EDGE_TYPES = { call: CallArrow };
@@ -42,6 +42,7 @@ const CLOSE_UP = 1.333; // the largest automatic zoom
 export interface DropTarget {
   part?: Part;
   instance?: string;
+  machine?: string;
   zone?: string;
 }
 
@@ -86,6 +87,7 @@ export function Board(props: Props) {
   function toggle(part: Part, fold?: Fold) {
     setVisited(part.id);
     release();
+    page.show("services"); // the next variant must not close the part
     fold ? toggleFold(fold) : page.inside.toggle(part.name);
   }
 
@@ -245,9 +247,7 @@ export function Board(props: Props) {
             />
           )}
           <Panel position="bottom-left" className="zoom" hidden={props.isStill}>
-            <IconButton icon={Minus} label="Zoom out" onClick={() => flow.zoomOut()} />
-            <IconButton icon={Plus} label="Zoom in" onClick={() => flow.zoomIn()} />
-            <IconButton icon={Maximize} label="Fit the drawing" onClick={fit} />
+            <ZoomButtons fit={fit} />
             {select && isFoldable(whole) && (
               <select
                 aria-label="Go to a part"

@@ -1,4 +1,4 @@
-// The dotted arrows of service discovery: from services to the registry that lists them, and from there to the users.
+// The dotted arrows of service discovery: from services to the registry that lists them, and from there to their callers.
 
 import { ViewportPortal } from "@xyflow/react";
 import { textWidth } from "../../common/text";
@@ -40,14 +40,13 @@ export function discoveryLinks(
   }
 
   const services = [...new Set(listed.map(({ id }) => standIns.get(id)!))];
-  const users = parts.filter(
-    (part) => part.kind === "users" && connections.some(({ from, to }) => from === part && services.includes(to)),
-  );
+  const callers = parts.filter((part) => connections.some(({ from, to }) => from === part && services.includes(to)));
+  const isBoth = (part: Part) => callers.includes(part) && services.includes(part);
   return [
-    ...few(services).map(({ id }) =>
+    ...few(services.filter((part) => !isBoth(part))).map(({ id }) =>
       link(id, "registry", services.length > MAX_ARROWS ? `${listed.length} listed` : "listed"),
     ),
-    ...few(users).map(({ id }) => link("registry", id, "addresses")),
+    ...few(callers).map((part) => link("registry", part.id, isBoth(part) ? "listed; addresses" : "addresses")),
   ];
 }
 

@@ -94,7 +94,8 @@ function marksOf({ condition, directions }: NetworkFault, scene: Scene) {
   });
   const fences: { frame: Frame; text: string }[] = zones.map((zone) => ({ frame: padded(zone, 1), text }));
   for (const box of boxesOf(smaller).filter((one) => !zones.some((zone) => contains(zone, centreOf(one))))) {
-    const all = members.get(box)!;
+    const servers = members.get(box)!.filter(({ isHelper }) => !isHelper);
+    const all = servers.some(({ name }) => smaller.has(name)) ? servers : members.get(box)!;
     const count = all.filter(({ name }) => smaller.has(name)).length;
     fences.push({ frame: padded(box, 5), text: count < all.length ? `${count} of ${all.length} ${text}` : text });
   }

@@ -4,6 +4,8 @@ import { createContext } from "react";
 import type { CallFlow, Interval, Outage, Result } from "../../data/protocol";
 import { partsOfColumn as partsOf } from "../../state/view";
 import type { Outcome } from "../hooks";
+import { naturalOrder } from "../inside/instances";
+import { activeNotes, namesIn, noteOn, sharesOf } from "../machines/readings";
 import type { Part } from "../model/graph";
 
 export type Readings = ReturnType<typeof readingsAt>;
@@ -111,8 +113,31 @@ export function readingsAt({ result, structure }: Outcome, time_s: number, compa
     return chart ? { ratio: chart.values[index] } : { ratio: sum(1) / sum(2), isMean: true };
   }
 
+  /** Return the policies by which a service is called, and the shares of its tiles in the view of machines. */
+  function balancing({ name, kind }: Part) {
+    const own = (structure.balancers ?? []).filter(([, , callee]) => callee === name && kind === "service");
+    const tiles = own.length
+      ? (structure.machines?.parts ?? []).filter((one) => namesIn(one, "service")[0] === name)
+      : [];
+    const shares = tiles
+      .map((tile) => ({ name: namesIn(tile, "instance")[0], percents: sharesOf(tile, result, index) }))
+      .filter((tile) => tile.percents.length && (tile.percents.length > 1 || states.get(tile.name) !== "off"))
+      .sort((a, b) => naturalOrder(a.name, b.name));
+    return { policies: [...new Set(own.map(([, , , policy]) => policy))], shares };
+  }
+
+  const staleNotes = activeNotes(result, time_s).filter(({ note }) => note.tone === "stale");
+
+  /** Return the note of a caller that lists a server which cannot answer. */
+  function staleList({ name, kind }: Part) {
+    const instances = (staleNotes.length && servers.get(name)?.instances) || [];
+    return noteOn(kind === "users" ? [`clients ${name}`] : instances.map((one) => `instance ${one}`), staleNotes);
+  }
+
   return {
     window: index,
+    balancing,
+    staleList,
     backlog,
     backlogScale: (part: Part) => Math.max(10, ...compared.map((one) => one?.peak_backlogs?.[part.name] ?? 0)),
     hitRatio,

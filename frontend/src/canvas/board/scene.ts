@@ -20,9 +20,10 @@ import { type Route, route, separateLabels } from "./routing";
 export const MARGIN = 18;
 const OPEN = { header: 38, padding: 10 };
 const MESSAGE_ROOM = 30; // beside an open part
+const BALANCING_HEIGHT = 28;
 const GUEST = { margin: 14, header: 34 };
 
-/** What a card holds. `guests` are its instances in other zones' frames. */
+/** What a card holds. While it is open, `guests` are its instances in other zones' frames. */
 export interface Contents extends Size {
   part: Part;
   summary: string;
@@ -57,14 +58,19 @@ export function contentsOf(part: Part, input: SceneInput): Contents {
   );
   const home = zoneAt(design, input.positions.get(part.id)!);
   const framed = part.kind === "users" ? [] : framesOf(design).flatMap(({ name }) => (name === home ? [] : name));
-  const guests = shown.filter(({ zone }) => framed.includes(zone)).map((instance) => ({ ...instance, ...size }));
+  const guests = shown
+    .filter(({ zone }) => isOpen && framed.includes(zone))
+    .map((instance) => ({ ...instance, ...size }));
   const isPartial = isOpen && shown.length < all.length;
   const listed = part.kind === "registry" ? listedServices(design, input.whole, structure).length : 0;
   const text = more ? `+${more} more` : isPartial ? partialSummary(shown, all) : summary(design, part, all, listed);
   const name = (font: number) => textWidth(part.name, font, true);
   if (!isOpen) {
     const width = Math.max(CARD.width, name(18) + 64, name(24) + 22, textWidth(text, 12.5) + 66);
-    return { part, summary: text, isPartial, guests, block: null, width: Math.ceil(width), height: CARD.height };
+    const isBalanced =
+      !more && part.kind === "service" && structure?.balancers?.some(([, , callee]) => callee === part.name);
+    const height = CARD.height + (isBalanced ? BALANCING_HEIGHT : 0);
+    return { part, summary: text, isPartial, guests, block: null, width: Math.ceil(width), height };
   }
   const arePeers = part.kind !== "service" || graph.connections.some(({ from, to }) => from === part && to === part);
   const block = arrangeTiles(

@@ -16,6 +16,7 @@ import {
   Columns3,
   Database,
   Globe,
+  HardDrive,
   Layers,
   Maximize2,
   Minimize2,
@@ -33,6 +34,7 @@ import { partsOfColumn } from "../../state/view";
 import type { Connection, Part } from "../model/graph";
 import { regionOfZone } from "../model/regions";
 import { CARD, type Frame } from "../model/zones";
+import { Balancing } from "./balancing";
 import type { Fold } from "./folding";
 import { arrowhead, pathOf } from "./geometry";
 import { ReadingsContext } from "./readings";
@@ -48,6 +50,7 @@ export const ICONS = {
   cache: Zap,
   queue: Layers,
   registry: BookMarked,
+  machine: HardDrive,
   zone: SquareDashed,
   region: Globe,
 };
@@ -73,6 +76,7 @@ export function PartCard({ data: { part, summary, isPartial, isChanged, isOpen, 
     part.kind !== "users" && cause?.is_confirmed && cause.culprits.flatMap(partsOfColumn).includes(part.name);
   const Icon = ICONS[part.role ?? part.kind];
   const zones = part.zones.join(", ");
+  const stale = readings?.staleList(part);
   return (
     <div
       className={`card kind-${part.kind} ${isCulprit ? "culprit" : ""} ${isOpen ? "open" : ""} ${fold?.more ? "group" : ""}`}
@@ -84,10 +88,16 @@ export function PartCard({ data: { part, summary, isPartial, isChanged, isOpen, 
       <b>{part.name}</b>
       <small className={isPartial ? "essential" : ""}>{summary}</small>
       {!isOpen && !fold?.more && (part.kind === "users" ? <Traffic part={part} /> : <Load part={part} />)}
+      {!isOpen && !fold?.more && <Balancing part={part} />}
       {readings && part.kind !== "users" && !fold?.more && <Opener part={part} isOpen={isOpen} />}
       {fold && <Opener part={part} isOpen={!fold.more} fold={fold} />}
       <span className="badges">
         {isCulprit && <span className="cause">cause</span>}
+        {stale && (
+          <span className="stale" title={stale.text}>
+            {stale.word}
+          </span>
+        )}
         {isChanged && <span className="changed">changed</span>}
         {part.regions.map(({ name, number }) => (
           <span
@@ -185,7 +195,7 @@ function Load({ part }: { part: Part }) {
                 className="utilization"
                 title={
                   hits === undefined
-                    ? "Utilization on its busiest machine"
+                    ? "Its share of the cores on the machine where that is highest"
                     : `Hit ratio ${hits.isMean ? "of the whole run" : "at this time"}`
                 }
               >

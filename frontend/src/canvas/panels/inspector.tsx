@@ -1,6 +1,6 @@
 // The settings of the selected part, call, fault or zone, or else of the scenario.
 
-import { ArrowRight, Flame, GitBranch, type LucideIcon, Settings, Trash2 } from "lucide-react";
+import { ArrowLeftRight, ArrowRight, Flame, GitBranch, type LucideIcon, Settings, Trash2 } from "lucide-react";
 import { type ReactNode, useRef } from "react";
 import type { Path } from "../../data/protocol";
 import { childSchema, keysOf, schemaAt } from "../../editor/schema";
@@ -10,12 +10,14 @@ import { Field, Fields } from "../forms/fields";
 import { Form, TextInput, useForm } from "../forms/form";
 import { addCall, connect, obstacle } from "../model/connections";
 import { type Connection, endpointsOf, graphOf, type Part, refersTo } from "../model/graph";
+import { addLink, groupIn, zonesIn } from "../model/machines";
 import { accessOf, addOutbox, directPublishes, holdConnections, setWriteShare } from "../model/patterns";
 import { profileKeys } from "../model/profiles";
 import { REGIONS, regionOfZone } from "../model/regions";
 import { at, isMapping, LAYOUT, names, put, remove, strings } from "../model/tree";
-import { framesOf, setZones, zonesOf } from "../model/zones";
+import { setZones, zonesOf } from "../model/zones";
 import { IconButton, Menu } from "./buttons";
+import { LinkSettings, MachineSettings } from "./machine-settings";
 import { PartSettings, Policy } from "./part-settings";
 
 interface Props {
@@ -35,8 +37,19 @@ export function Inspector(props: Props) {
   const { parts, connections } = graphOf(design, draft.page.last?.flows);
   const part = parts.find(({ id }) => id === selection);
   const call = connections.find(({ id }) => id === selection);
-  const zone = framesOf(design).find(({ id }) => id === selection);
-  const region = regionOfZone(zone?.name);
+  const zone = zonesOf(design).find((name) => `zones.${name}` === selection);
+  const region = regionOfZone(zone);
+  const nodeGroup = names(design.nodes).find((name) => name === groupIn(selection));
+  const linked = zonesIn(selection);
+  const chartsButton = (
+    <button type="button" className="pattern" disabled={!showCharts} onClick={showCharts}>
+      {part?.kind === "users" ? "Show its charts" : "Show its charts and who uses it"}
+    </button>
+  );
+  function linkTo(other: string) {
+    draft.page.show("machines");
+    draft.change((next) => select(addLink(next, [zone!, other])));
+  }
   const fault = names(design.failures).find((name) => `failures.${name}` === selection);
 
   function nameInput(section: string, old: string) {
@@ -55,9 +68,7 @@ export function Inspector(props: Props) {
           <Heading icon={ICONS[part.role ?? part.kind]} kind={part.kind} onDelete={deleteSelection}>
             {part.kind === "registry" ? <h2>Registry</h2> : nameInput(String(part.path[0]), part.name)}
           </Heading>
-          <button type="button" className="pattern" disabled={!showCharts} onClick={showCharts}>
-            {part.kind === "users" ? "Show its charts" : "Show its charts and who uses it"}
-          </button>
+          {chartsButton}
           <PartSettings draft={draft} id={part.id} />
           {part.kind === "users" && !at(design, ...part.path, "long_lived") && (
             <button
@@ -91,6 +102,22 @@ export function Inspector(props: Props) {
           </Heading>
           <Fields path={["failures", fault]} />
         </>
+      ) : nodeGroup ? (
+        <>
+          <Heading icon={ICONS.machine} kind="machine" onDelete={deleteSelection}>
+            <h2>Machines {nodeGroup}</h2>
+          </Heading>
+          {chartsButton}
+          <MachineSettings draft={draft} group={nodeGroup} />
+        </>
+      ) : linked ? (
+        <>
+          <Heading icon={ArrowLeftRight} kind="link" onDelete={deleteSelection}>
+            <h2>Link {linked.join(" ↔ ")}</h2>
+          </Heading>
+          {chartsButton}
+          <LinkSettings draft={draft} zones={linked} />
+        </>
       ) : region ? (
         <>
           <Heading icon={ICONS.region} kind="zone" onDelete={deleteSelection}>
@@ -106,11 +133,16 @@ export function Inspector(props: Props) {
       ) : zone ? (
         <>
           <Heading icon={ICONS.zone} kind="zone" onDelete={deleteSelection}>
-            <h2>Zone {zone.name}</h2>
+            <h2>Zone {zone}</h2>
           </Heading>
           <p className="soft">Drag a part into the frame to run it in this zone.</p>
+          <Menu
+            label="Link to"
+            options={zonesOf(design).flatMap((value) => (value === zone ? [] : { value }))}
+            choose={linkTo}
+          />
           <h3>Network between all zones</h3>
-          <Fields path={["network", "across_zones"]} featured={["latency", "loss"]} />
+          <Fields path={["network", "across_zones"]} featured={["latency", "bandwidth", "loss"]} />
         </>
       ) : (
         <ScenarioSettings draft={draft} />

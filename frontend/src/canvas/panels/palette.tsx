@@ -13,12 +13,14 @@ const HINTS: Partial<Record<Item, string>> = {
   balancer: "A load balancer between the users and what they call",
   cdn: "A cache of responses in each region, in front of what the users call",
   shards: "A database that is split by key",
+  machine: "A machine on which services can run",
   region: "A distant location; latencies are estimated",
 };
 const COLOURS: Partial<Record<Item, Item>> = {
   balancer: "service",
   cdn: "service",
   shards: "database",
+  machine: "zone",
   region: "zone",
 };
 
@@ -26,7 +28,7 @@ export const isFrame = (item: Item) => item === "zone" || item === "region";
 export const isProxy = (item: Item) => item === "balancer" || item === "cdn";
 
 /** Return the new item's id. */
-export function addItem(design: Design, item: Item, position: Point) {
+export function addItem(design: Design, item: Exclude<Item, "machine">, position: Point) {
   if (isFrame(item)) return (item === "zone" ? addZone : addRegion)(design, position);
   return isProxy(item) ? addProxy(design, item, position) : addPart(design, item, position);
 }
