@@ -177,3 +177,30 @@ variants: {three: {}, six: {services: {processor: {instances: 6}}}}
     found = state_json(now, before, None, None, 3)["changed"]
     assert found["verdict"] == "better"
     assert re.fullmatch(r"p\d\d for “stream.readings → processor.main” falls from \S+ s to \S+ ms", found["text"])
+
+
+THIN_LINK = """
+scenario: api
+run: {duration: 20s, warmup: 2s, seed: 3}
+network: {across_zones: {latency: 1ms, bandwidth: 10Mbps}}
+nodes: {office: {zones: [a]}}
+services: {api: {zone: b, cpu: 1ms, response: 50kB}}
+traffic: {users: {to: api, from: {zone: a}, arrivals: poisson(30/s), timeout: 1s}}
+failures: {api fails: {at: 3s, errors: api, for: 4s}}
+"""
+
+
+@pytest.mark.parametrize(
+    "changes, is_named",
+    [
+        ({}, True),
+        ({"traffic.users.timeout": "60s", "traffic.users.slo.latency": "100ms"}, True),
+        ({"network.across_zones.bandwidth": "1Gbps"}, False),
+        ({"traffic.users.timeout": "60s"}, False),  # the link is saturated, but only the fault fails requests
+    ],
+)
+def test_a_saturated_link_is_named_if_harmed_requests_waited_for_it(changes: dict[str, str], is_named: bool) -> None:
+    state = made(changes, 1, THIN_LINK)
+    state.runs = list(sim.run(sim.load_text(THIN_LINK, "api").changed(changes), replications=1, workers=1).runs)
+    cause = state_json(state, None, None, None, 1)["cause"]
+    assert cause["is_trouble"] and ("link b → a" in cause["sentence"]) == is_named
