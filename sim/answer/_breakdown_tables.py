@@ -51,10 +51,15 @@ def shown_rows(rows: Rows, most: int, negligible: float = 0.0) -> Iterator[tuple
 
 
 def heading(subject: SubjectBreakdown, rows: Rows) -> str:
+    return "{} ({})".format(*heading_parts(subject, rows))
+
+
+def heading_parts(subject: SubjectBreakdown, rows: Rows) -> tuple[str, str]:
+    """Return what the rows show, and which items they cover."""
     if rows.cohort is None:
         has_unfinished = any(label.activity == UNFINISHED for label in rows.labels)
-        return f"Where {subject.noun}s fail{' or remain' if has_unfinished else ''} (share of all)"
-    return f"Where a {subject.noun} spends its time ({rows.cohort.description})"
+        return f"Where {subject.noun}s fail{' or remain' if has_unfinished else ''}", "share of all"
+    return f"Where a {subject.noun} spends its time", rows.cohort.description
 
 
 def rows_table(
@@ -62,8 +67,9 @@ def rows_table(
 ) -> TextTable:
     """Return a column for each variant. A single variant, or the difference between two, has its 95 % interval."""
     variants, parts, scale = list(rows.values), list(shown_rows(rows, most, negligible)), _scale_of(rows)
-    parts = parts[:1] + [one for one in parts[1:] if any(scale.shows(rows.value(name, one[1])) for name in variants)]
     compared = variants[1:] if len(variants) == 2 else []
+    scale = scale.limited_by([rows.difference(variant, part) for variant in compared for _, part in parts])
+    parts = parts[:1] + [one for one in parts[1:] if any(scale.shows(rows.value(name, one[1])) for name in variants)]
     cells = [
         [
             name,
@@ -89,6 +95,13 @@ class Scale(NamedTuple):
 
     unit: DisplayUnit
     decimals: int
+
+    def limited_by(self, estimates: Sequence[Estimate]) -> Scale:
+        """Return the scale without the decimals that would give the widest interval more than two digits."""
+        widest = max((one.half_width for one in estimates if one.has_interval), default=0.0) / self.unit.scale
+        if not 0.0 < widest < math.inf:
+            return self
+        return self._replace(decimals=min(self.decimals, max(1 - math.floor(math.log10(widest)), 0)))
 
     def shows(self, estimate: Estimate) -> bool:
         """Return whether a value does not round to zero."""

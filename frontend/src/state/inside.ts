@@ -42,6 +42,7 @@ export class Inside {
 
   toggle(part: string) {
     this.show(toggled(this.open, part));
+    if (this.open.has(part)) this.#goToStoredWindow();
   }
 
   toggleTopic(topic: string) {
@@ -161,6 +162,17 @@ export class Inside {
     clearTimeout(this.#timer);
     if (this.isLoading && page.isAnswered && !this.#request)
       this.#timer = setTimeout(() => this.#load(page.clock.time_s), SETTLE_MS);
+  }
+
+  /** A report stores one window of the log. At any other time, the tiles of an opened part would be blank. */
+  async #goToStoredWindow() {
+    const page = this.#page;
+    const isLive = Boolean(page.source.visit);
+    if (isLive || !page.isAnswered) return;
+    if (!this.isCurrent) await this.#load(page.clock.time_s);
+    if (!this.log || this.#logRun !== this.#run || this.shownLog) return;
+    page.clock.play(false);
+    if (!this.isCurrent) page.seek((this.log.from_s + this.log.until_s) / 2);
   }
 
   async #load(at_s: number) {

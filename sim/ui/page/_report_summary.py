@@ -1,4 +1,4 @@
-"""The first section of an HTML report: the question, each verdict against the baseline, and its breakdown."""
+"""The first section of an HTML report: the slide, and below it the tables behind each verdict."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from sim.answer._breakdowns import outcome_breakdowns, verdict_breakdowns
 from sim.answer._budget.wording import labelled_as_simulated
 from sim.answer._outcome import outcome_sentence, shown_alerts
 from sim.answer._overview.headline import ranked_verdicts
+from sim.answer._overview.overview import Overview
 from sim.answer.claims import claim_lines
 from sim.answer.unknowns import comparison_lines
 from sim.core.grid import TextTable
@@ -22,26 +23,28 @@ from sim.ui.page._report_html import labelled_html, paragraphs_html, table_html
 from sim.ui.report._details import titled_as_simulated
 from sim.ui.report._labelled_lines import first_lines_html, worst_period_lines
 from sim.ui.report._scorecard import further_notes, scorecard_grid
+from sim.ui.report._slide.slide import Slide
 from sim.ui.report._variants_table import variants_grid
+from sim.ui.report.columns import latency_caption
 from sim.ui.report.comparison import baseline_sentence
 
 MOST_OPEN = 4
 """The breakdowns of further variants are folded."""
 GUIDE = (
-    "In the picture, click a part for its charts and who uses it, or drag over a chart to select a period. "
+    "In the picture below, click a part for its charts and who uses it, or drag over a chart to select a period. "
     "The tables over time, of resources and of all requests and jobs are at the end."
 )
+WITH_FAILURES = "Percentiles without “ok”, as in the verdicts, are higher: they rank failed requests as the slowest."
 FIGURES = ("Answer", "Load", "Latency", "Availability")
 
 
 def summary_html(results: Results, found: Sequence[Answer], texts: Mapping[str, str]) -> str:
-    """Return the section. `texts` are the scenario's question and its author's explanation, if it has them."""
-    parts = [f"<h1>{escape(results.title)}</h1>"]
-    if question := texts.get("question"):
-        parts.append(f'<p class="question">{escape(question)}</p>')
+    """Return the section. `texts` has the explanation of the scenario's author, if there is one."""
+    comparison = results.compare() if found[1:] else None
+    slide = Slide(Overview(results, comparison), has_links=True)
     alerts = (f"{one.variant}: {alert}" if found[1:] else alert for one in found for alert in shown_alerts(one))
-    parts.append(paragraphs_html(alerts, "alert"))
-    parts += _comparison_parts(results, found) if found[1:] else _outcome_parts(results, found[0])
+    parts = [slide.html(), slide.all_variants_html(), paragraphs_html(alerts, "alert")]
+    parts += _comparison_parts(results, comparison, found) if comparison else _outcome_parts(results, found[0])
     if claims := claim_lines(results):
         parts += ["<h2>What the scenario expects</h2>", paragraphs_html(claims, "claim")]
     if explanation := texts.get("look_at"):
@@ -61,15 +64,9 @@ def _outcome_parts(results: Results, answer: Answer) -> Iterator[str]:
     yield _side_by_side(outcome_breakdowns(results, answer.variant))
 
 
-def _comparison_parts(results: Results, found: Sequence[Answer]) -> Iterator[str]:
-    comparison = results.compare()
+def _comparison_parts(results: Results, comparison: Comparison, found: Sequence[Answer]) -> Iterator[str]:
     verdicts = ranked_verdicts(comparison)
     yield f"<h2>{escape(baseline_sentence(comparison).rstrip(':'))}</h2>"
-    items = (
-        f"<li>{_chip(verdict.word)}<b>{escape(variant)}</b><span>{escape(verdict.text)} {_link(variant)}</span></li>"
-        for variant, verdict in verdicts
-    )
-    yield f'<ul class="verdicts">{"".join(items)}</ul>' if verdicts else ""
     outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
     yield first_lines_html([*worst_period_lines(found), *comparison_lines(comparison, outlooks)])
     yield paragraphs_html(further_notes(comparison), "soft")
@@ -79,7 +76,12 @@ def _comparison_parts(results: Results, found: Sequence[Answer]) -> Iterator[str
         if body := _variant_html(comparison, variant, breakdowns[variant]):
             heading = f"<summary>{_chip(verdict.word)}<b>{escape(variant)}</b></summary>"
             yield f'<details class="variant"{" open" if position < MOST_OPEN else ""}>{heading}{body}</details>'
-    yield "<h2>All variants</h2>" + table_html(titled_as_simulated(variants_grid(found), results))
+    yield "<h2>All variants</h2>" + table_html(titled_as_simulated(_all_variants_grid(found), results))
+
+
+def _all_variants_grid(found: Sequence[Answer]) -> TextTable:
+    grid = variants_grid(found)
+    return replace(grid, caption=f"{grid.caption}. {WITH_FAILURES}") if latency_caption(grid.headers) else grid
 
 
 def _variant_html(comparison: Comparison, variant: str, breakdowns: Sequence[TextTable]) -> str:

@@ -13,11 +13,19 @@ from sim.ui.report._details import verdict_grids
 from sim.ui.report._scorecard import scorecard_grid
 
 
-def comparison_blocks(comparison: Comparison) -> list[Block]:
-    """Return the output of `dsim compare`; for a selection, the verdicts with the cells that differ."""
+def whole_overview(comparison: Comparison) -> Overview | None:
+    """Return the overview of a comparison of whole runs; None for that of a selection, or one without its runs."""
     source = comparison._paths
     if source and not comparison.part and isinstance(source.results, Results):
-        return Overview(source.results, comparison).blocks()
+        return Overview(source.results, comparison)
+    return None
+
+
+def comparison_blocks(comparison: Comparison) -> list[Block]:
+    """Return the output of `dsim compare`; for a selection, the verdicts with the cells that differ."""
+    if overview := whole_overview(comparison):
+        return overview.blocks()
+    source = comparison._paths
     unknowns = [Line(label, text) for label, text in comparison_lines(comparison)]
     notes = labelled("", verdict_remarks(comparison))
     return [

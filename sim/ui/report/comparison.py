@@ -23,7 +23,7 @@ from sim.experiment._verdicts.robustness import overall_verdict
 from sim.scenario._editing.pairing import ScenarioPair
 from sim.ui.report._blocks import blocks_html, print_blocks
 from sim.ui.report._causes import known_causes
-from sim.ui.report._comparison_blocks import comparison_blocks
+from sim.ui.report._comparison_blocks import comparison_blocks, whole_overview
 from sim.ui.report._details import resource_grids, titled_as_simulated, verdict_grids
 from sim.ui.report._flows import compared_jobs_grid
 from sim.ui.report._labelled_lines import job_lines, print_first_lines
@@ -202,5 +202,9 @@ def _interval_gain(difference: Difference) -> str:
 
 
 def comparison_html(comparison: Comparison) -> str:
-    """Return the verdicts of a comparison as HTML, for a notebook."""
+    """Return a comparison as a slide for a notebook, with the tables folded below it; that of a selection as tables."""
+    from sim.ui.report._slide.slide import notebook_html  # matplotlib takes long to import
+
+    if overview := whole_overview(comparison):
+        return notebook_html(overview, overview.blocks())
     return blocks_html(comparison_blocks(comparison))

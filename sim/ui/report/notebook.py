@@ -97,11 +97,11 @@ def _plot_result(result: NotebookDisplay) -> Figure:
 def render_result_html(result: NotebookDisplay) -> str:
     """Render a result object with the renderer of its class, or of its nearest base class."""
     html = next(RENDERERS[base] for base in type(result).__mro__ if base in RENDERERS)(result)
-    return re.sub(r"(?<=>)[^<>]+(?=<)", _with_python_advice, html)
+    return re.sub(r"(?s)<style>.*?</style>|(?<=>)[^<>]+(?=<)", _with_python_advice, html)
 
 
 def _with_python_advice(found: re.Match[str]) -> str:
     """Reword the options in a text of the HTML. A complete command stays, since it works in a terminal."""
-    if "--" not in found[0] or re.search(r"\bdsim [a-z]+ \S* ?--", found[0]):
+    if "--" not in found[0] or found[0].startswith("<style>") or re.search(r"\bdsim [a-z]+ \S* ?--", found[0]):
         return found[0]
     return escape(options_as_arguments(unescape(found[0])))

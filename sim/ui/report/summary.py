@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from html import escape
 
@@ -14,11 +15,12 @@ from sim.answer import Answer, runs_sentence
 from sim.answer._overview.overview import Overview
 from sim.answer.cause import RootCause
 from sim.answer.claims import claim_lines
+from sim.core.errors import DsimError
 from sim.core.grid import html_paragraph
 from sim.core.words import listed
 from sim.experiment import Results
 from sim.scenario.notes import summarize_notes
-from sim.ui.report._blocks import blocks_html, print_blocks
+from sim.ui.report._blocks import print_blocks
 from sim.ui.report._causes import cause_html, known_causes, print_fixes, print_why
 from sim.ui.report._details import print_run_details
 from sim.ui.report._labelled_lines import (
@@ -144,11 +146,18 @@ def print_claims(results: Results, console: Console) -> None:
 
 
 def results_html(results: Results) -> str:
-    """Return the summary as HTML for a notebook. It has causes and fixes once `sim.why` has tested them."""
-    overview = Overview(results)
+    """Return the results as a slide for a notebook, with the tables folded below it.
+
+    It has causes and fixes once `sim.why` has tested them.
+    """
+    from sim.ui.report._slide.slide import notebook_html  # matplotlib takes long to import
+
+    overview = compared = Overview(results)
+    with suppress(DsimError):  # a single variant, or variants with different replications
+        compared = Overview(results, results.compare(corners=False))
     causes = known_causes(results, overview.answers, (), with_untested=False)
-    parts = [f"<h4>{escape(results.title)}</h4>", blocks_html(overview.blocks())]
+    parts = [notebook_html(compared, overview.blocks())]
     for name, cause in causes.items():
         parts.append((f"<h5>{escape(name)}</h5>" if results.variants[1:] else "") + cause_html(cause))
     parts += [html_paragraph([str(note)]) for note in results.notes]
-    return "".join(parts) + html_paragraph([*claim_lines(results), runs_sentence(results)])
+    return "".join(parts) + (html_paragraph(claims) if (claims := claim_lines(results)) else "")

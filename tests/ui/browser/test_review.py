@@ -70,10 +70,22 @@ def width_of(tab: Page, selector: str) -> float:
     return float(tab.locator(selector).first.evaluate("(element) => element.getBoundingClientRect().width"))
 
 
-def test_the_first_screen_has_the_question_the_verdicts_and_a_breakdown(tab: Page) -> None:
-    lowest = "(all) => Math.max(...all.map((one) => one.getBoundingClientRect().bottom))"
-    assert tab.locator(".verdicts li").count() == 3
-    assert tab.locator(".question, .verdicts li, .variant:first-of-type th:visible").evaluate_all(lowest) < LAPTOP[1]
+@pytest.mark.parametrize("size", [(1440, 900), LAPTOP])
+def test_all_parts_of_the_slide_lie_in_the_first_screen(browser: Browser, report: str, size: tuple[int, int]) -> None:
+    parts = {".headline": 1, ".question": 1, ".word": 4, ".verdict": 4, "img": 1, ".plot": 1, ".plot path": 4}
+    with opened(report, size, motion=False, browser=browser) as (tab, _):
+        wait_for_runs(tab, 3)
+        slide = tab.locator(".dsim-slide .screen")
+        assert {part: slide.locator(part).count() for part in parts} == parts
+        assert slide.locator(".changes").last.inner_text().startswith("adds ")
+        assert slide.locator(".bars td div").count() >= 4
+        boxes = slide.locator("*").evaluate_all("(all) => all.map((one) => one.getBoundingClientRect().toJSON())")
+        assert all(0 <= box["left"] <= box["right"] <= size[0] for box in boxes)
+        assert all(0 <= box["top"] <= box["bottom"] <= size[1] for box in boxes)
+        assert slide.locator("img").evaluate("(image) => image.naturalWidth > 0 && image.width > innerWidth / 2.2")
+
+
+def test_the_summary_is_accessible_and_scrolls_only_downwards(tab: Page) -> None:
     assert tab.evaluate(
         "[...document.querySelectorAll('.text-table, html')].every((e) => e.scrollWidth <= e.clientWidth)"
     )
@@ -87,7 +99,7 @@ def test_the_badge_compares_with_the_baseline_whatever_was_shown_before(tab: Pag
         show_run(tab, variant)
         item = tab.locator(".verdicts li", has=tab.locator(f"[data-variant={variant}]"))
         assert tab.inner_text("#change b") == f"normal → {variant.replace('_', ' ')}"
-        assert tab.inner_text("#change .chip") == item.locator(".chip").inner_text()
+        assert tab.inner_text("#change .chip") == item.locator(".word").inner_text()
         assert tab.evaluate("page.last.changed.text") in item.inner_text()
         assert tab.evaluate("page.before.shaded.length") == 0  # the grey curves are the baseline's
     assert abs(tab.evaluate("document.getElementById('header').getBoundingClientRect().top")) < 2
@@ -104,6 +116,14 @@ def test_a_click_on_a_part_shows_its_charts_and_who_uses_it(tab: Page) -> None:
     check_access(tab, "#picture")
     tab.get_by_label("Close the part").click()
     assert tab.is_hidden("#part")
+
+
+def test_opening_a_part_goes_to_the_stored_messages(tab: Page) -> None:
+    show_run(tab, "with_crash")
+    tab.evaluate("page.seek(19.9)")
+    tab.get_by_label("Look inside db").press("Enter")
+    wait_until(tab, "page.inside.shownLog")
+    assert tab.evaluate("page.clock.time_s") < 19.9
 
 
 def test_a_drag_zooms_in_and_gives_the_figures_of_a_selection(tab: Page) -> None:
