@@ -31,7 +31,7 @@ from sim.ui.report.comparison import baseline_sentence
 MOST_OPEN = 4
 """The breakdowns of further variants are folded."""
 GUIDE = (
-    "In the picture below, click a part for its charts and who uses it, or drag over a chart to select a period. "
+    "In the interactive picture, click a part for its charts and who uses it, or drag over a chart to select a period. "
     "The tables over time, of resources and of all requests and jobs are at the end."
 )
 WITH_FAILURES = "Percentiles without “ok”, as in the verdicts, are higher: they rank failed requests as the slowest."

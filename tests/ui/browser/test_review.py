@@ -82,7 +82,8 @@ def test_all_parts_of_the_slide_lie_in_the_first_screen(browser: Browser, report
         boxes = slide.locator("*").evaluate_all("(all) => all.map((one) => one.getBoundingClientRect().toJSON())")
         assert all(0 <= box["left"] <= box["right"] <= size[0] for box in boxes)
         assert all(0 <= box["top"] <= box["bottom"] <= size[1] for box in boxes)
-        assert slide.locator("img").evaluate("(image) => image.naturalWidth > 0 && image.width > innerWidth / 2.2")
+        assert slide.locator("img").evaluate("(image) => image.naturalWidth > 0")
+        assert width_of(tab, ".dsim-slide .image") > size[0] / 2
 
 
 def test_the_summary_is_accessible_and_scrolls_only_downwards(tab: Page) -> None:

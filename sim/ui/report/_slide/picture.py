@@ -4,21 +4,26 @@ from __future__ import annotations
 
 from base64 import b64encode
 from collections.abc import Sequence
+from contextlib import suppress
 from html import escape
 from io import BytesIO
 
 from matplotlib.figure import Figure
-from PIL import Image
+from matplotlib.text import Text
+from PIL import Image, ImageOps
 
 from sim.answer._outcome import outcome_sentence
 from sim.answer._overview.overview import Overview
 from sim.answer._overview.resources import resource_lines
+from sim.core.errors import DsimError
+from sim.experiment import Results
 from sim.ui.report import style
+from sim.ui.report.sheet import LARGE
 from sim.ui.report.system import system
 
-WIDTH_PX, COLOURS = 1500, 64
+WIDTH_PX, MOST_DPI, COLOURS = 1400, 200.0, 128
 """The width is about twice that on the slide, for dense screens. The palette reduces the file to a third."""
-MOST_ENLARGED = 1.4
+MOST_ENLARGED = 1.5
 """A small picture is shown at no more than this multiple of its nominal size."""
 
 
@@ -31,18 +36,28 @@ def troubled_variant(overview: Overview, variants: Sequence[str]) -> str:
     return next(harmed, None) or next(saturated, None) or next(disturbed, variants[0])
 
 
-def picture_html(overview: Overview, variant: str) -> str:
+def picture_html(overview: Overview, variant: str, *, is_about_budget: bool) -> str:
     """Return the picture, with a caption that names its variant and the saturated resources."""
-    figure = system(overview.results, variant)
-    width_px, height_px = (round(MOST_ENLARGED * style.SCREEN_DPI * inches) for inches in figure.get_size_inches())
+    figure = _figure(overview.results, variant, is_about_budget=is_about_budget)
+    dpi = min(WIDTH_PX / max(figure.get_size_inches()), MOST_DPI)
+    image = _cropped_image(figure, dpi)
+    width_px, height_px = (round(MOST_ENLARGED * style.SCREEN_DPI * pixels / dpi) for pixels in image.size)
     title = f"The system in {variant}" if overview.variants[1:] else "The system"
     resources = escape(_resources_text(overview, variant))
-    source = f"data:image/png;base64,{b64encode(_small_png(figure)).decode()}"
     return (
         f'<div class="system"><p><b>{escape(title)}</b></p><p class="detail" title="{resources}">{resources}</p>'
         f'<div class="image"><img alt="{escape(title)}" style="--width:{width_px}px;--height:{height_px}px" '
-        f'src="{source}"></div></div>'
+        f'src="{_data_url(image)}"></div></div>'
     )
+
+
+def _figure(results: Results, variant: str, *, is_about_budget: bool) -> Figure:
+    """Return the default view. The runs may miss rare faults, so an error budget chooses it by the faults' targets."""
+    kinds = {fault.target[0] for fault in results.models[variant].faults}
+    if is_about_budget and not kinds <= {"service", "instance"}:
+        with suppress(DsimError):  # results of an older version
+            return system(results, variant, show="machines")
+    return system(results, variant)
 
 
 def _resources_text(overview: Overview, variant: str) -> str:
@@ -53,8 +68,18 @@ def _resources_text(overview: Overview, variant: str) -> str:
     return f"Resources: {'; '.join(line.text for line in lines)}."
 
 
-def _small_png(figure: Figure) -> bytes:
-    full, reduced = BytesIO(), BytesIO()
-    figure.savefig(full, format="png", dpi=WIDTH_PX / max(figure.get_size_inches()), pil_kwargs={"compress_level": 0})
-    Image.open(full).convert("RGB").quantize(COLOURS, Image.Quantize.MAXCOVERAGE).save(reduced, "png")
-    return reduced.getvalue()
+def _cropped_image(figure: Figure, dpi: float) -> Image.Image:
+    """Render the figure without its margins and its title, which the slide has already."""
+    for text in figure.findobj(Text):
+        if text.get_fontsize() == LARGE:
+            text.set_visible(False)
+    rendered = BytesIO()
+    figure.savefig(rendered, format="png", dpi=dpi, pil_kwargs={"compress_level": 0})
+    image = Image.open(rendered).convert("RGB")
+    return image.crop(ImageOps.invert(image).getbbox())
+
+
+def _data_url(image: Image.Image) -> str:
+    reduced = BytesIO()
+    image.quantize(COLOURS, Image.Quantize.MAXCOVERAGE).save(reduced, "png")
+    return f"data:image/png;base64,{b64encode(reduced.getvalue()).decode()}"

@@ -35,9 +35,11 @@ QUESTION_CHARS = 140
 """The characters in a line of the question, which has at most three lines."""
 FEW_VARIANTS = 4
 """With more variants, the text of each is cut to one line."""
-ROOM_LINES, CHART_LINES, VARIANT_LINES, REMARK_LINES = 43.0, 14.0, 2.4, 1.3
+ROOM_LINES, CHART_LINES, VARIANT_LINES, REMARK_LINES = 47.0, 14.0, 2.4, 1.3
 """Heights in bars, on a screen of 1440 by 900 pixels: of all that is below the question, of the chart over time, of a
 variant with two lines of text, and of a line of text."""
+TALL_CHART_LINES, THICKEST = 22.0, 1.6
+"""If there is room beside a chart of this height, bars become up to this many times as thick."""
 
 
 class Slide:
@@ -62,7 +64,7 @@ class Slide:
             f'<p class="question" title="{question}">{question}</p>' if question else "",
             self._verdicts_html() if self._lines[1:] else self._outcome_html(),
             *self._remarks,
-            f'<div class="figures">{picture_html(self._overview, self._troubled)}{self._charts_html()}</div>',
+            f'<div class="figures">{self._figures_html()}</div>',
         ]
         classes = "screen" if self._lines[1:] else "screen single"
         return f'<style>{sheet}</style><div class="dsim-slide"><div class="{classes}">{"".join(parts)}</div></div>'
@@ -105,16 +107,20 @@ class Slide:
             found.append(("detail", f"{line.label}: {line.text}" if line.label else line.text))
         return [f'<p class="caveat {kind}" title="{escape(text)}">{escape(text)}</p>' for kind, text in found]
 
-    def _charts_html(self) -> str:
+    def _figures_html(self) -> str:
         per_variant = VARIANT_LINES if len(self._listed) <= FEW_VARIANTS else REMARK_LINES + 0.2
         room_lines = ROOM_LINES - per_variant * len(self._listed) - REMARK_LINES * len(self._remarks)
         room_lines -= REMARK_LINES * min(len(self._question) // QUESTION_CHARS, 2)
         chart, panels = "", self._budget_panels(room_lines)
+        picture = picture_html(self._overview, self._troubled, is_about_budget=bool(panels))
         if not panels:
             chart = time_chart_html(self._overview, self._charted)
             panels = breakdown_panels(self._sections(), room_lines - CHART_LINES)
         bars = "".join(panel_html(panel, self._charted) for panel in panels)
-        return f'<div class="charts">{chart}<div class="panels">{bars}</div></div>'
+        spare_lines = room_lines - (TALL_CHART_LINES if chart else 0.0)
+        thickness = min(max(spare_lines / max(sum(panel.lines for panel in panels), 1.0), 1.0), THICKEST)
+        bars = f'<div class="panels" style="--bar:{thickness:.2f}">{bars}</div>'
+        return f'{picture}<div class="charts">{chart}{bars}</div>'
 
     def _sections(self) -> list[Section]:
         """Return the breakdowns of the verdicts; if none has one, those of the charted variants side by side."""

@@ -14,6 +14,7 @@ from matplotlib.ticker import MaxNLocator
 from sim.answer._overview.overview import Overview
 from sim.core.numbers import Kind, format_configured_duration, format_number, format_percentage
 from sim.core.words import truncate_names
+from sim.experiment._verdicts.concerns import NOTABLE_SHARE
 from sim.ui.report._slide.bars import legend_html
 from sim.ui.report._slide.variants import colour_class
 from sim.ui.report.finding.indicators import capitalized
@@ -55,7 +56,7 @@ def time_chart_html(overview: Overview, charted: Sequence[str]) -> str:
         for variant, row in zip(variants, timeline.rows, strict=True)
     )
     title = capitalized(timeline.label) + (" over time, log scale" if upwards.is_logarithmic else " over time")
-    legend = legend_html(list(dict.fromkeys(variants)), charted) if charted[1:] else ""
+    legend = legend_html([name for name in charted if name in variants], charted) if charted[1:] else ""
     notes = escape(" ".join(_notes(timeline, variants)))
     return (
         f'<div class="chart"><p><b>{escape(title)}</b> {legend}</p>'
@@ -176,9 +177,11 @@ def _notes(timeline: Timeline, variants: Sequence[str]) -> Iterator[str]:
     if names:
         yield f"Shaded: {'; '.join(truncate_names(names, MOST_NAMED, least_hidden=2))}."
     layers = (dict(zip(timeline.colours, row.layers, strict=True)) for row in timeline.rows)
-    if any((own["late"] > 0.0).any() for own in layers if "late" in own):
+    if any((own["late"] > NOTABLE_SHARE).any() for own in layers if "late" in own):
         yield "Late requests count as unsuccessful."
     if any(np.isinf(row.layers).any() for row in timeline.rows):
         yield "A curve has gaps where too many requests failed."
+    if len(set(variants)) < len(variants):
+        yield "A bimodal outcome has a curve for each group of runs."
     if timeline.note:
         yield timeline.note
