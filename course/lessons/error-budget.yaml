@@ -12,20 +12,20 @@ failures:
 variants:
   calm: {}
   three_machines: &crash
-    failures.app-1 is down: {at: 10s, crash: app-1, for: 20s}
+    failures.a sample outage: {at: 10s, crash: app-1, for: 20s}
   six_machines: {<<: *crash, nodes.app.count: 6, services.shop.instances: 6}
   retry: {<<: *crash, traffic.users.retry: &retry {attempts: 2, server: another}}
   one_zone:
     traffic.users.retry: *retry
     failures.zones: {outage: {zone: a}, mtbf: exponential(180d), mttr: 4h}
     failures.releases: &releases {errors: shop, mtbf: exponential(10d), mttr: 10min}
-    failures.zone a is down: &outage {at: 10s, outage: {zone: a}, for: 20s}
+    failures.a sample outage: &outage {at: 10s, outage: {zone: a}, for: 20s}
   three_zones: &three_zones
     nodes.app.zones: [a, b, c]
     traffic.users.retry: *retry
     failures.zones: {outage: [{zone: a}, {zone: b}, {zone: c}], mtbf: exponential(180d), mttr: 4h}
     failures.releases: *releases
-    failures.zone a is down: *outage
+    failures.a sample outage: *outage
   fast_rollback:
     <<: *three_zones
     failures.releases: {errors: shop, mtbf: exponential(10d), mttr: 2min}

@@ -83,13 +83,13 @@ class Player {
   }
 
   async #mount(run: Lesson["runs"][0]) {
-    const { variant, at, until, speed, open } = this.#view;
+    const { variant, at, until, speed, open, show } = this.#view;
     this.#picture?.unmount();
     this.#picture = undefined;
     this.#explore.hidden = !run;
     document.body.classList.toggle("text-only", !run);
     if (!run) return place("charts").replaceChildren();
-    this.#picture = await mountPicture(place("stage"), run, { view: { at, open }, hasControls: true });
+    this.#picture = await mountPicture(place("stage"), run, { view: { at, open, show }, hasControls: true });
     this.#picture.page.clock.speed = speed;
     const isAskedLater = this.#lesson.steps
       .slice(this.#index + 1)
@@ -97,7 +97,7 @@ class Player {
     showCharts(this.#picture.page, isAskedLater ? until : undefined, (root, page, horizon_s) =>
       allCharts(root, page, horizon_s, this.#step.axis),
     );
-    const view = new URLSearchParams({ variant, at: String(at), speed: String(speed), open: String(open) });
+    const view = new URLSearchParams({ variant, at: String(at), speed: String(speed), open: String(open), show });
     this.#explore.href = `play.html${await fileFragment(run.start.opening.file)}&${view}`;
   }
 

@@ -1,7 +1,7 @@
 // The stored files of a site, and the messages between its pages and their worker. sim/ui/_site writes both.
 
 import type { LatencyAxis } from "../charts/axis-limits";
-import type { Drawing, ScenarioFile, ScenarioInfo, StoredRun, Table } from "../data/protocol";
+import type { Drawing, PictureView, ScenarioFile, ScenarioInfo, StoredRun, Table } from "../data/protocol";
 
 /** The number of the message that says why the worker has stopped. */
 export const FAILED = -1;
@@ -110,7 +110,7 @@ export interface Step {
     speed: number;
     open: string[];
     messages: boolean;
-    show: "services" | "machines";
+    show: PictureView;
   };
   text: Prose;
   answers: { text: string; is_right: boolean }[];

@@ -110,5 +110,5 @@ def _figure(scenario: Scenario, results: Results, metric: str, variant: str) -> 
     value = judge_claim(results, claim, variant).value.value
     if not math.isfinite(value):
         raise DsimError(f"is {'not measured' if math.isnan(value) else measure.infinite} in {variant}")
-    is_nearly_all = measure.unit == "share" and 0.99 < value < 1.0  # which must not be rounded to 100 %
-    return space_before_unit(measure.exact(value, math.ceil(-math.log10(1.0 - value)) + 1 if is_nearly_all else DIGITS))
+    is_nearly_all = measure.unit == "share" and 0.99 < value < 1.0  # its distance from 100 % gets DIGITS digits
+    return space_before_unit(measure.exact(value, DIGITS + 1 if is_nearly_all else DIGITS))
