@@ -16,7 +16,9 @@ faults:
   - {kind: node_crash, for: 20s}
   - {kind: zone_outage, for: 20s}
 prediction:
-  question: The machine extra-1 is down for 20 of the 80 measured seconds. What share of the players' requests fails?
+  question: >-
+    game runs on two of the three machines of the group main, and scores on extra-1. That machine is down for 20 of the
+    80 measured seconds. What share of the players' requests fails?
   metric: players.errors
   explanation: >-
     It runs the only instance of scores, which every request needs. So all requests fail for a quarter of the time,

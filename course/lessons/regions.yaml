@@ -1,6 +1,6 @@
 title: Two shards in two regions
 run: {duration: 12s, warmup: 2s, window: 1s, replications: 2}
-network: {regions: {us: [us-a], eu: [eu-a]}, across_regions: {latency: 50ms}}
+network: {regions: {eu: [eu-a], us: [us-a]}, across_regions: {latency: 50ms}}
 nodes:
   eu: {zones: [eu-a]}
   us: {zones: [us-a]}
