@@ -1,0 +1,118 @@
+"""The view of machines and links: in reports, for the whole gallery, and on the canvas."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from pathlib import Path
+
+import pytest
+import yaml
+
+pytest.importorskip("playwright", reason="needs Playwright: pip install playwright")
+
+from playwright.sync_api import Browser, Page
+
+from sim.scenario import Scenario
+from sim.scenario.gallery import gallery_scenarios
+from sim.ui._site.lesson import View
+from sim.ui._site.recording import record
+from tests.ui.browser.canvas import Canvas
+from tests.ui.browser.picture import SCREEN, TWO_FRAMES, UNREADABLE
+from tests.ui.browser.tab import Server, check_access, chromium, opened, wait_for_runs, wait_until, write_report
+
+pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+
+HIDDEN_TROUBLE = Path(__file__).with_name("hidden_trouble.js").read_text("utf-8")
+WITH_MACHINES = [
+    name
+    for name, path in gallery_scenarios().items()
+    if any(key in path.read_text("utf-8") for key in ("nodes:", "bandwidth:"))
+]
+SHOP = """
+run: {duration: 20s, warmup: 2s, replications: 1}
+services: {web: {instances: 2, cpu: 1ms, response: 50kB}}
+traffic: {users: {to: web, arrivals: constant(100/s), timeout: 1s}}
+failures: {dies: {at: 10s, crash: web-2}}
+"""
+
+
+def part(tab: Page, name: str):
+    return tab.locator(f"[data-part='{name}']")
+
+
+def part_text(tab: Page, name: str) -> str:
+    return " ".join(part(tab, name).locator("text").all_text_contents())
+
+
+def test_the_report_of_a_backup_opens_with_its_full_link(browser: Browser, tmp_path: Path) -> None:
+    write_report("backup", "--replications", "1", "--out", str(file := tmp_path / "backup.html"))
+    with opened(f"{file.as_uri()}#at=12", SCREEN, motion=False, browser=browser, show=None) as (tab, _):
+        wait_until(tab, "page.clock.time_s === 12")
+        link = "link office ↔ remote"
+        assert part_text(tab, link) == "link, 1 ms saturated → 100Mbps 100 % ← 100Mbps 0 %"
+        assert "archive" in tab.get_by_role("application").first.inner_text()
+        part(tab, link).click()
+        tab.locator("#part table").first.wait_for()
+        assert tab.locator("#part tbody tr").first.inner_text().split() == ["backup", "≈", "99", "%"]
+        assert tab.locator("#part .title").first.text_content() == "Utilization, office → remote"
+        check_access(tab, "#canvas")
+        tab.get_by_role("button", name="Services and calls").click()
+        assert tab.locator(".card").count() == 4 and not part(tab, link).count()
+
+
+@pytest.mark.parametrize("name", WITH_MACHINES)
+def test_the_opening_picture_shows_each_fault_and_saturated_resource(
+    browser: Browser, server: Server, bundled: dict[Path, Scenario], name: str
+) -> None:
+    """It draws the baseline, and the first other variant with faults of its own."""
+    scenario = bundled[gallery_scenarios()[name]]
+    faults = {variant: {fault.name for fault in model.faults} for variant, model in scenario.models.items()}
+    others = [variant for variant in faults if faults[variant] - faults[scenario.baseline]]
+    views = [View(variant, 0.0, 0.0, 1.0, [], False) for variant in [scenario.baseline, *others[:1]]]
+    runs = json.dumps(asyncio.run(record(scenario, views)))
+    with opened(server.address, SCREEN, motion=False, browser=browser) as (tab, _):
+        found = tab.evaluate(f"(runs) => ({HIDDEN_TROUBLE})(runs, {UNREADABLE}, () => {TWO_FRAMES})", runs)
+    assert found["problems"] == [] and found["labels"] > 3 * len(views)
+
+
+def test_a_card_shows_its_policy_its_shares_and_a_stale_list(browser: Browser, server: Server) -> None:
+    server.show(SHOP)
+    with opened(f"{server.address}#at=5", SCREEN, motion=False, browser=browser, show=None) as (tab, _):
+        wait_for_runs(tab, 1)
+        wait_until(tab, "page.clock.time_s === 5")
+        assert tab.locator(".balancing").inner_text().split() == ["50", "50", "round", "robin"]
+        assert not tab.locator(".badges .stale").count()
+        tab.evaluate("page.seek(15)")
+        assert tab.locator("[data-id='traffic.users'] .stale").get_attribute("title") == (
+            "the clients of users still list web-2, which cannot answer"
+        )
+
+
+def test_a_student_adds_machines_and_fills_a_thin_link(browser: Browser, server: Server) -> None:
+    server.show(SHOP.partition("failures")[0])
+    with opened(server.address, SCREEN, motion=False, browser=browser, show="machines") as (tab, _):
+        canvas = Canvas(tab)
+        wait_for_runs(tab, 1)
+        for zone in "ab":
+            canvas.click("Add zone")
+            canvas.drag(canvas.button("Add machine"), f"[data-part='zone {zone}'] .frame", 60, 60)
+            part(tab, f"machine machine{'2' * (zone == 'b')}-1").wait_for()
+        canvas.click("Run web here")
+        canvas.click(part(tab, "clients of users"))
+        canvas.click("Zone a")
+        wait_for_runs(tab, 1)
+        canvas.drag(tab.locator(".link-handle[data-zone='a'] circle"), "[data-part='zone b'] .frame", 30, 8)
+        canvas.enter("bandwidth", "30Mbps")
+        written = yaml.safe_load(canvas.text())
+        assert written["network"] == {"between": [{"zones": ["a", "b"], "latency": "1ms", "bandwidth": "30Mbps"}]}
+        assert written["services"]["web"]["nodes"] == "machine2"
+        wait_until(tab, "page.isAnswered && page.last.machines.notes.length")
+        tab.evaluate("page.seek(10)")
+        assert "saturated" in part_text(tab, "link a ↔ b")
+        canvas.click("Show its charts and who uses it")
+        tab.locator("#part table").first.wait_for()
+        assert "link b → a" in tab.locator("#part").inner_text()
+        canvas.click("Settings")
+        canvas.click("Delete the link")
+        assert "network" not in yaml.safe_load(canvas.text())
