@@ -1,4 +1,4 @@
-"""`make pictures`: the film at the top of README.md, and three pictures of the page for docs/guide/page.md.
+"""`make pictures`: a film and three pictures of the page for docs/guide/page.md.
 
 Needs Chromium. Another machine has other fonts, and so other pictures.
 """

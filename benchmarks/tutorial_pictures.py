@@ -1,4 +1,4 @@
-"""Part of `make pictures`: run the commands of the tutorial, and keep the picture that each step shows."""
+"""Part of `make pictures`: draw the plots of the README and the guide, and that of each step of the tutorial."""
 
 from __future__ import annotations
 
@@ -9,6 +9,9 @@ import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from matplotlib.figure import Figure
+
+import sim
 from benchmarks.gallery import shrink
 
 DOCS = Path(__file__).resolve().parents[1] / "docs"
@@ -17,9 +20,40 @@ STEP = re.compile(
 )
 PLOTS = {"nodes": "latency", "registry": "views-consul"}
 """The plot of each step that shows another one than `answer`."""
+THIN_LINK = """
+title: Photos behind a thin link
+run: {duration: 60s, warmup: 5s, replications: 3}
+nodes: {app: {count: 3, zones: [a, b, c]}}
+network:
+  across_zones: {latency: 1ms, bandwidth: 1Gbps}
+  between: [{zones: [a, b], latency: 2ms, bandwidth: 50Mbps}]
+services: {api: {nodes: app, instances: 3, cpu: exponential(10ms), response: 200kB}}
+traffic: {users: {to: api, from: {zone: a}, arrivals: poisson(100/s), timeout: 1s}}
+failures: {zone c is lost: {at: 30s, for: 10s, partition: [{zone: c}, {zone: [a, b]}]}}
+"""
+
+
+def save(figure: Figure, name: str) -> None:
+    with TemporaryDirectory() as folder:
+        figure.savefig(path := Path(folder, name), dpi=144)
+        shrink(path, DOCS / "pictures" / name)
+
+
+def two_designs() -> Figure:
+    results, figure = sim.run(sim.load("quickstart")), Figure(figsize=(11.0, 5.3))
+    for position, variant in enumerate(results.variants[:2]):
+        axes = figure.add_axes((position / 2, 0.0, 0.5, 1.0), anchor="N")
+        results.plot.system(variant, ax=axes)
+        title, subtitle = axes.texts[:2]
+        title.set_text(variant.capitalize())
+        failed = 1.0 - results.select(variant=variant).table("availability").value.item()
+        subtitle.set_text(f"{100 * failed:.1f} % of the requests fail or are late")
+    return figure
 
 
 def main() -> None:
+    save(two_designs(), "designs.png")
+    save(sim.run(sim.load_text(THIN_LINK, "photos")).plot.system(), "machines.png")
     for step in STEP.finditer((DOCS / "guide/tutorial.md").read_text("utf-8")):
         name = step["name"]
         with TemporaryDirectory() as folder:

@@ -17,7 +17,7 @@ NOTE_LINE_IN, NOTE_CHAR_IN, NOTE_INDENT_IN = 0.19, 0.072, 0.24
 MOST_NOTES = 6
 HIGH, FULL = 0.7, 0.9
 """The utilizations from which a bar is orange and vermillion, as on the page."""
-LABEL_ROOM, FIGURE_ROOM = 7.0 * 6.2, 40.0
+FIGURE_ROOM = 40.0
 FILLS = {"region": "#E3E7EB", "zone": "#F1F3F5", "vertex": "#F1F3F5", "instance": "#E4EFF9", "clients": "#FAFAFA"}
 EDGE, LINK = "#B4BAC0", "#8A9199"
 TONE_COLOURS = {"fault": style.VERMILLION, "saturated": "#B0006E", "stale": "#9A6700"}
@@ -60,6 +60,7 @@ class MachineDrawing:
             linewidth=(1.2 + 4.0 * min(load, 1.0)) * self._sheet.scale,
             linestyle=(0, (2.5, 1.5)) if is_cut else "solid",
             solid_joinstyle="round",
+            solid_capstyle="butt",
             zorder=LINES,
         )
         if notes and not link.box:

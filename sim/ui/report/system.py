@@ -20,7 +20,7 @@ from sim.ui.report._picture.readings import StillReadings, mean_shares, mean_uti
 from sim.ui.report.sheet import LARGE, DrawingCanvas
 
 _VIEWS = ("services", "machines")
-_MARGIN_IN, _HEADER_IN, _LEAST_WIDTH_IN, _TITLE_CHAR_IN = 0.2, 0.68, 6.0, 0.115
+_MARGIN_IN, _HEADER_IN, _LEAST_WIDTH_IN, _TITLE_CHAR_IN = 0.2, 0.68, 5.6, 0.115
 _MOST_RUNS_SEARCHED = 5
 
 

@@ -43,8 +43,13 @@ def test_nothing_is_written_outside_and_boxes_do_not_overlap() -> None:
     figure.canvas.draw()
     (axes,) = figure.axes
     boxes = [patch.get_window_extent() for patch in axes.patches if type(patch).__name__ == "FancyBboxPatch"]
-    assert len(boxes) == 5 + 4
-    assert not any(one.overlaps(other) for one, other in itertools.combinations(boxes, 2))
+    outermost = [
+        box
+        for box in boxes
+        if not any(other.fully_contains(*box.min) and other.fully_contains(*box.max) for other in boxes)
+    ]
+    assert len(outermost) == 5 + 3 + 3  # the users and the services, the zones, and their links
+    assert not any(one.overlaps(other) for one, other in itertools.combinations(outermost, 2))
     for text in axes.texts:
         extent = text.get_window_extent()
         assert figure.bbox.x0 <= extent.x0 and extent.x1 <= figure.bbox.x1, text.get_text()

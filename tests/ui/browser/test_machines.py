@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -70,7 +71,8 @@ def test_the_opening_picture_shows_each_fault_and_saturated_resource(
     faults = {variant: {fault.name for fault in model.faults} for variant, model in scenario.models.items()}
     others = [variant for variant in faults if faults[variant] - faults[scenario.baseline]]
     views = [View(variant, 0.0, 0.0, 1.0, [], False) for variant in [scenario.baseline, *others[:1]]]
-    runs = json.dumps(asyncio.run(record(scenario, views)))
+    with ThreadPoolExecutor(1) as thread:  # Playwright's event loop runs in this one
+        runs = json.dumps(thread.submit(asyncio.run, record(scenario, views)).result())
     with opened(server.address, SCREEN, motion=False, browser=browser) as (tab, _):
         found = tab.evaluate(f"(runs) => ({HIDDEN_TROUBLE})(runs, {UNREADABLE}, () => {TWO_FRAMES})", runs)
     assert found["problems"] == [] and found["labels"] > 3 * len(views)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from matplotlib.colors import to_hex
 from matplotlib.figure import Figure
@@ -26,7 +28,8 @@ def test_the_culprit_and_the_path_to_it_are_marked() -> None:
     figure = sim.run(sim.load_text(STOREFRONT, "f.yaml"), workers=1).plot.system()
     written = texts(figure)
     assert written.count("suspect") == 1
-    assert written[written.index("suspect") - 2] == "recommend"
+    assert written[written.index("recommend") :][:4] == ["recommend", "1 instance", "✕ saturated (1)", "suspect"]
+    assert written[written.index("web") :][:4] == ["web", "4 instances", "by round robin", "25 : 25 : 25 : 25 %"]
     assert marked_arrows(figure) == 3
     rates = sorted(float(text.removesuffix("/s")) for text in written if text.endswith("/s"))
     assert rates[-5:] == pytest.approx([80, 80, 80, 80, 160], rel=0.03)  # recommend is tried twice
@@ -37,7 +40,7 @@ def test_a_large_system_is_collapsed_except_for_the_path_to_its_culprit() -> Non
     results = sim.run(scenario, workers=1)
     for figure in (results.plot.system(), plots.topology(scenario.resolve("baseline"))):
         written = texts(figure)
-        names = [text for text in written if text.removeprefix("service-").isdecimal()]
+        names = [text for text in written if re.fullmatch(r"service-\d+", text)]
         assert {"service-2", "service-9", "service-30"} <= set(names) and "service-39" not in names
         assert len(names) + sum(int(text.split()[0]) for text in written if text.startswith("+")) == 40
     assert "service-39" in texts(results.plot.system(unfold=["service-39"]))

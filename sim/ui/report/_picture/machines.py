@@ -151,7 +151,7 @@ def _hardware(nodes: Sequence[Plain]) -> str:
     cores, speed = kinds.pop()
     if kinds:
         return ""
-    return f"{cores:g} core{'' if cores == 1 else 's'}" + ("" if speed == 1.0 else f" × {speed:g}")
+    return f"{cores:g} core{'' if cores == 1 else 's'}" + ("" if speed == 1.0 else f" at {speed:g}×")
 
 
 def _meters(nodes: Sequence[Plain], hosted: Sequence[Hosted]) -> Iterator[Meter]:

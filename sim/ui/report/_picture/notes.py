@@ -157,32 +157,41 @@ def _resource_text(family: Family, members: Sequence[str]) -> str:
 # Stale lists of servers
 
 
+class StaleEntry(NamedTuple):
+    """A period in which a caller listed an instance that was down, paused or unreachable."""
+
+    caller: Subject
+    server: str
+    span: Span
+
+
 def _stale_notes(model: Plain, activity: Activity) -> Iterator[Note]:
-    """Yield a note for the callers of each service that list an instance which is down, paused or unreachable."""
+    """Yield a note for each episode, or one for a service that has many. Services share a note if their callers and
+    periods are the same."""
+    episodes = []
+    for service, entries in _stale_entries(model, activity):
+        own = grouped(sorted(entries, key=lambda entry: entry.span), lambda entry: entry.span[0])
+        if own[MOST_SPANS:]:
+            yield _stale_note(entries, f"instances of {service} that cannot answer")
+        else:
+            episodes += own
+    for alike in grouped(episodes, lambda episode: frozenset((entry.caller, entry.span) for entry in episode)):
+        entries = [entry for episode in alike for entry in episode]
+        yield _stale_note(entries, f"{_some(entry.server for entry in entries)}, which cannot answer")
+
+
+def _stale_entries(model: Plain, activity: Activity) -> Iterator[tuple[str, list[StaleEntry]]]:
     run, servers = activity.run, balanced_services(model)
     if not run.faults:
         return
     journal, cuts = read_journal(run, activity.outline.instances), NetworkCuts(activity.outline, model, run)
     for views in grouped((view for view in journal.views if view.service in servers), lambda view: view.service):
-        service = views[0].service
-        stale = [
+        entries = [
             StaleEntry(_caller(view.client), name, span)
-            for view, name in product(views, servers[service])
+            for view, name in product(views, servers[views[0].service])
             for span in _stale_spans(view, name, journal, cuts)
         ]
-        episodes = grouped(sorted(stale, key=lambda entry: entry.span), lambda entry: entry.span[0])
-        if episodes[MOST_SPANS:]:
-            yield _stale_note(stale, f"instances of {service} that cannot answer")
-        else:
-            yield from (
-                _stale_note(own, f"{_some(one.server for one in own)}, which cannot answer") for own in episodes
-            )
-
-
-class StaleEntry(NamedTuple):
-    caller: Subject
-    server: str
-    span: Span
+        yield views[0].service, entries
 
 
 def _stale_note(entries: Sequence[StaleEntry], servers_text: str) -> Note:
