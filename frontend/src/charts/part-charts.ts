@@ -33,7 +33,7 @@ export function partCharts({ name, isSource, isResource }: SelectedPart, result:
     own.map((cell) => result.cells[key][cell]?.[window] ?? 0);
   const isQueue = columns.some((column) => column.name === name && column.kind === "queue");
   const charts = [
-    chart("Its share of a machine's cores, at most", "share", (window) => Math.max(0, ...ofCells("busy", window))),
+    chart("Utilization, busiest instance", "share", (window) => Math.max(0, ...ofCells("busy", window))),
     chart("Mean latency", "time", (window) => result.latencies_s?.[name]?.[window] ?? null),
     chart("Calls per second", "count", (window) => (count("calls", window) - count("hits", window)) / window_s),
     failed,

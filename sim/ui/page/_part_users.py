@@ -57,7 +57,7 @@ class PartUsers:
 
     def resource_json(self, part: Part) -> Json:
         """Return `Tables` of `protocol.ts` for a machine or a link: the flows at its busiest resources."""
-        gauges = {gauge for meter in part.meters for gauge in meter.gauges}
+        gauges = {gauge for meter in part.meters for gauge in meter.resources}
         own = [
             (value, family, member)
             for family in families_by_key(self._activities).values()

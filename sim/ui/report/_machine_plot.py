@@ -44,7 +44,7 @@ class MachineDrawing:
 
     def _notes_on(self, part: Part) -> dict[int, Note]:
         """Return the notes about a part, by their numbers in the list."""
-        own = {*part.subjects, *(gauge for meter in part.meters for gauge in meter.gauges)}
+        own = {*part.subjects, *(gauge for meter in part.meters for gauge in meter.resources)}
         return {number: note for number, note in enumerate(self._readings.notes, 1) if not own.isdisjoint(note.spans)}
 
     def _at(self, x: float, y: float) -> tuple[float, float]:

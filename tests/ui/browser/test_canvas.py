@@ -185,8 +185,8 @@ def test_names_in_a_link_stay_text_and_its_positions_are_kept(canvas: Canvas) ->
     tab.goto("about:blank")
     tab.goto(link)
     canvas.click(canvas.item("services.__proto__"))
-    canvas.enter("instances", "3")
-    assert "instances: 3" in canvas.text() and tab.evaluate("({}).instances") is None
+    canvas.enter("cores", "3")
+    assert "cores: 3" in canvas.text() and tab.evaluate("({}).cores") is None
     assert canvas.item("services.__proto__").evaluate("(card) => card.style.transform") == position
     assert all(markup in tab.inner_text(place) for place in ("h1", ".fault-bar", ".zone-name"))
     assert tab.locator("img").count() == canvas.button("Save").count() == 0

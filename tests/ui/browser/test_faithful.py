@@ -100,7 +100,7 @@ def test_every_simulated_call_to_a_named_shard_has_an_arrow_that_can_be_edited(v
 def test_the_registry_is_joined_only_to_the_services_that_it_lists(visit: Visit, registries: tuple[str, str]) -> None:
     tab = visit(REGISTRY % registries)
     links = tab.locator(".discovery").evaluate_all("(all) => all.map(({ dataset }) => dataset.link)")
-    assert links == ["services.api>registry"]
+    assert links == ["services.api>registry", "registry>services.web"]
     assert tab.text_content(".card.kind-registry > small") == "lists 1 service"
 
 

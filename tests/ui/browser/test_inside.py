@@ -208,13 +208,14 @@ def test_the_address_and_links_set_the_view(visit: Visit) -> None:
 def test_a_replica_is_drawn_in_its_own_zone_and_faults_have_targets(visit: Visit) -> None:
     canvas = Canvas(tab := visit(Path(__file__).with_name("two-zones.yaml")))
     zone = "[data-id='zones.b']"
-    assert is_within(tab, "[data-place='db-2']", zone)
+    assert not tab.locator(".tile").count()  # a closed part is drawn once
     canvas.drag(canvas.button("Partition"), zone, 100, 50)
     tab.wait_for_selector(".cut .fence")
     canvas.click("Look inside db")
     seek(tab, 5)
     assert "primary" in tile_text(tab, "db-1") and is_within(tab, "[data-place='db-1']", "[data-id='zones.a']")
     assert "standby" in tile_text(tab, "db-2") and is_within(tab, "[data-place='db-2']", ".cut .fence")
+    assert is_within(tab, "[data-place='db-2']", zone)
     canvas.drag(canvas.button("Packet loss"), "[data-place='db-2']", 30, 10)
     wait_until(tab, "page.last.shaded.length === 2")
     canvas.drag(canvas.button("Zone outage"), zone, 100, 50)

@@ -69,7 +69,7 @@ export function contentsOf(part: Part, input: SceneInput): Contents {
     const width = Math.max(CARD.width, name(18) + 64, name(24) + 22, textWidth(text, 12.5) + 66);
     const isBalanced =
       !more && part.kind === "service" && structure?.balancers?.some(([, , callee]) => callee === part.name);
-    const height = CARD.height + (isBalanced ? BALANCING_HEIGHT : 0);
+    const height = CARD.height + (isBalanced && !input.isUpright ? BALANCING_HEIGHT : 0); // a phone has no room
     return { part, summary: text, isPartial, guests, block: null, width: Math.ceil(width), height };
   }
   const arePeers = part.kind !== "service" || graph.connections.some(({ from, to }) => from === part && to === part);

@@ -69,7 +69,10 @@ const MAX_DOTS = 6;
 const FAILING = 0.02;
 const percent = (share: number) => `${Math.round(100 * share)} %`;
 
-export function PartCard({ data: { part, summary, isPartial, isChanged, isOpen, fold } }: NodeProps<PartNode>) {
+export function PartCard({
+  data: { part, summary, isPartial, isChanged, isOpen, fold },
+  height = 0,
+}: NodeProps<PartNode>) {
   const readings = useContext(ReadingsContext);
   const cause = readings?.cause;
   const isCulprit =
@@ -88,7 +91,7 @@ export function PartCard({ data: { part, summary, isPartial, isChanged, isOpen, 
       <b>{part.name}</b>
       <small className={isPartial ? "essential" : ""}>{summary}</small>
       {!isOpen && !fold?.more && (part.kind === "users" ? <Traffic part={part} /> : <Load part={part} />)}
-      {!isOpen && !fold?.more && <Balancing part={part} />}
+      {!isOpen && height > CARD.height && <Balancing part={part} />}
       {readings && part.kind !== "users" && !fold?.more && <Opener part={part} isOpen={isOpen} />}
       {fold && <Opener part={part} isOpen={!fold.more} fold={fold} />}
       <span className="badges">
@@ -195,7 +198,7 @@ function Load({ part }: { part: Part }) {
                 className="utilization"
                 title={
                   hits === undefined
-                    ? "Its share of the cores on the machine where that is highest"
+                    ? "Utilization of its busiest instance"
                     : `Hit ratio ${hits.isMean ? "of the whole run" : "at this time"}`
                 }
               >

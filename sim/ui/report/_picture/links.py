@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable, Sequence
+from itertools import permutations
 from typing import NamedTuple
 
 from sim.core.numbers import format_configured_duration
 from sim.core.units import format_bit_rate
 from sim.scenario.analysis.words import format_percentage
 from sim.ui.report._picture.faults import declared_targets
+from sim.ui.report._picture.machines import client_sites, site_of
 from sim.ui.report._picture.parts import Meter, Part, Plain, Subject, link_between
 
 LABEL_WIDTH = 168.0
@@ -28,7 +30,7 @@ class Direction(NamedTuple):
         return sum(self.link.get(key) or 0.0 for key in ("latency_mean_s", "jitter_mean_s"))
 
     @property
-    def gauges(self) -> list[Subject]:
+    def resources(self) -> list[Subject]:
         """Its own gauge or the one that it shares, and that of its trunk; none without a bandwidth."""
         ends = self.link.get("shared_as") or (self.sender, self.receiver), self.link.get("trunk")
         return [link_between(*pair) for pair in ends if pair and self.link.get("bandwidth_bps")]
@@ -36,15 +38,13 @@ class Direction(NamedTuple):
 
 def directions_of(model: Plain) -> list[Direction]:
     """Return the links that delay, limit or lose messages, and those that a fault acts on."""
-    targets = {subject for subject in declared_targets(model, with_links=True) if subject.kind == "link"}
-    links = {link_between(link["from"], link["to"]): link for link in model["network"]["links"]}
-    if not model["network"].get("routed"):  # zones are connected even if the scenario has no network
-        links = {target: {} for target in sorted(targets)} | links
-    found = []
-    for subject, link in links.items():
-        sender, _, receiver = subject.name.partition(" → ")
-        found.append(Direction(sender, receiver, link, subject in targets))
-    return [one for one in found if _matters(one) or model["network"].get("routed")]
+    targets, is_routed = declared_targets(model, with_links=True), model["network"].get("routed")
+    links = {(link["from"], link["to"]): link for link in model["network"]["links"]}
+    if not is_routed:  # sites are connected even if the scenario has no network
+        sites = dict.fromkeys([*map(site_of, model["nodes"]), *(site for site, _ in client_sites(model) if site)])
+        links = {pair: {} for pair in permutations(sites, 2) if link_between(*pair) in targets} | links
+    found = [Direction(*pair, link, link_between(*pair) in targets) for pair, link in links.items()]
+    return found if is_routed else list(filter(_matters, found))
 
 
 def _matters(one: Direction) -> bool:
@@ -54,7 +54,7 @@ def _matters(one: Direction) -> bool:
 def link_part(name: str, title: str, directions: Sequence[Direction], meters: Iterable[Meter | None]) -> Part:
     """Return the part for some directions. Its subjects include their gauges, by which saturations find it."""
     own = [link_between(one.sender, one.receiver) for one in directions]
-    subjects = tuple(dict.fromkeys([*own, *(gauge for one in directions for gauge in one.gauges)]))
+    subjects = tuple(dict.fromkeys([*own, *(gauge for one in directions for gauge in one.resources)]))
     losses = [one.link.get("loss") or 0.0 for one in directions]
     aside = f"{format_percentage(max(losses))} lost" if any(losses) else ""
     title = f"{title} {latency_text(directions)}"
@@ -71,7 +71,7 @@ def latency_text(directions: Sequence[Direction]) -> str:
 def meter_of(directions: Sequence[Direction], arrow: str, title: str) -> Meter | None:
     """Return the meter of some directions, or None if they have no bandwidth."""
     rates = [one.link["bandwidth_bps"] for one in directions if one.link.get("bandwidth_bps")]
-    gauges = tuple(dict.fromkeys(gauge for one in directions for gauge in one.gauges))
+    gauges = tuple(dict.fromkeys(gauge for one in directions for gauge in one.resources))
     if not rates:
         return None
     least = format_bit_rate(min(rates), 3)

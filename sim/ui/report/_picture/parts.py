@@ -36,11 +36,11 @@ def link_between(sender: str, receiver: str) -> Subject:
 
 
 class Meter(NamedTuple):
-    """A bar that shows the highest utilization among some gauges. `title` names its chart."""
+    """A bar that shows the highest utilization among some resources. `title` names its chart."""
 
     label: str
     title: str
-    gauges: tuple[Subject, ...]
+    resources: tuple[Subject, ...]
 
 
 class Box(NamedTuple):

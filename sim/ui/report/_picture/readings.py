@@ -26,11 +26,11 @@ class StillReadings(NamedTuple):
     note_texts: Sequence[str]
 
     def of_meter(self, meter: Meter) -> float:
-        return max((self.utilizations.get(gauge, 0.0) for gauge in meter.gauges), default=0.0)
+        return max((self.utilizations.get(gauge, 0.0) for gauge in meter.resources), default=0.0)
 
 
 def mean_utilizations(picture: MachinePicture, measured: Sequence[Activity]) -> dict[Subject, float]:
-    machines, gauges = Machines(measured), [gauge for meter in _meters(picture) for gauge in meter.gauges]
+    machines, gauges = Machines(measured), [gauge for meter in _meters(picture) for gauge in meter.resources]
     return {
         Subject(kind, name): value
         for kind in dict.fromkeys(gauge.kind for gauge in gauges)
@@ -59,7 +59,7 @@ def readings_json(model: Plain, picture: MachinePicture, activity: Activity) -> 
     machines, notes = Machines([activity]), notes_of(model, activity)
 
     def percents(meter: Meter) -> list[int]:
-        series = [found for gauge in meter.gauges if (found := machines.series(activity, *gauge)) is not None]
+        series = [found for gauge in meter.resources if (found := machines.series(activity, *gauge)) is not None]
         return _percents(np.max(series, axis=0)) if series else []
 
     return {

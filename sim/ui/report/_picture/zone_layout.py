@@ -109,7 +109,7 @@ def _zone(place: Place, inventory: Inventory, directions: Sequence[Direction], r
         title = f"users in {place.region}"
     cards = inventory.cards(place.sites)
     within = [one for one in directions if one.sender in place.sites and one.receiver in place.sites]
-    if within := [one for one in within if one.gauges or one.is_target]:
+    if within := [one for one in within if one.resources or one.is_target]:
         cards.append(_inner_link(f"links within {title}", "inner links,", within, inventory.card_width))
     zone = Part("zone", title, title, subjects=(Subject("zone", place.name),), children=cards, zones=(place.name,))
     stack(zone, math.ceil(len(cards) / rows), inventory.card_width)
@@ -146,7 +146,7 @@ def _lanes(columns: Sequence[Column], directions: Sequence[Direction], top: floa
     by_ends: dict[tuple[int, int], list[Direction]] = {}
     for one in (one for one in directions if one.sender in column_of and one.receiver in column_of):
         left, right = sorted((column_of[one.sender], column_of[one.receiver]))
-        if left != right and (one.gauges or one.is_target or DEFAULT_ZONE not in one[:2]):
+        if left != right and (one.resources or one.is_target or DEFAULT_ZONE not in one[:2]):
             by_ends.setdefault((left, right), []).append(one)
     ranked = sorted(by_ends, key=lambda ends: _interest(by_ends[ends]))
     shown = sorted(ranked[:MOST_LANE_LINKS], key=lambda ends: (ends[1] - ends[0], ends))
