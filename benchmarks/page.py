@@ -114,7 +114,9 @@ def frames() -> Iterator[Row]:
         with played(file) as address, opened(address) as (tab, _):
             wait_for_runs(tab, 1)
             tab.evaluate("() => { page.clock.speed = 8; page.play(true); }")  # many requests under way
-            yield "100 instances, playing", f"{tab.evaluate(COUNT_FRAMES, FRAMES_S):.0f} frames a second", "≥ 30"
+            for view in ("services", "machines"):
+                tab.evaluate("(view) => page.show(view)", view)
+                yield f"100 instances, as {view}", f"{tab.evaluate(COUNT_FRAMES, FRAMES_S):.0f} frames a second", "≥ 30"
 
 
 def large() -> Iterator[Row]:
@@ -166,7 +168,7 @@ def microservices() -> Iterator[Page]:
     """The quickstart's, after all replications."""
     with (
         played("quickstart", "--set", f"run.replications={REPLICATIONS}") as address,
-        opened(f"{address}#answer") as (tab, _),
+        opened(f"{address}#answer", show=None) as (tab, _),
     ):
         wait_for_runs(tab, REPLICATIONS)
         tab.get_by_role("button", name="microservices").click()

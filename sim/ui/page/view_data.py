@@ -70,6 +70,8 @@ class SimulatedState:
     """The scenario with these page settings, from which the accounting reads its keys."""
     causes: dict[str, Figures] = field(default_factory=dict)
     """The outcome of the reruns that tested the cause, as in `Results.causes`."""
+    machine_readings: dict[int, Figures] = field(default_factory=dict, init=False, repr=False)
+    """By replication. Each further run sends the shown one again."""
     _long_runs: LongRuns | None = field(default=None, init=False, repr=False)
     """None until it is known whether the state has a long run."""
     _results: dict[int, StateResults] = field(default_factory=dict, init=False, repr=False)
@@ -265,8 +267,10 @@ def run_timeline(simulated: SimulatedState, run: Run) -> Figures:
 
 def _machine_readings(simulated: SimulatedState, run: Run) -> Figures:
     """Return the loads of the machines and links; nothing if the run has no time window."""
-    measured = activities([run], simulated.outline)
-    return {"machines": readings_json(simulated.plain_model, simulated.machines, measured[0])} if measured else {}
+    known = simulated.machine_readings
+    if run.replication not in known and (measured := activities([run], simulated.outline)):
+        known[run.replication] = {"machines": readings_json(simulated.plain_model, simulated.machines, measured[0])}
+    return known.get(run.replication, {})
 
 
 def _cache_lookups(run: Run) -> list[tuple[str, int, int]]:

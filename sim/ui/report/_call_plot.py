@@ -99,7 +99,7 @@ def _balancing_lines(service: ServiceOutline, readings: StillReadings, balancers
 
 def _marks(subjects: set[Subject], readings: StillReadings) -> tuple[str, ...]:
     notes = enumerate(readings.notes, 1)
-    return tuple(f"{note.word} ({number})" for number, note in notes if subjects & note.spans.keys())[:MOST_MARKS]
+    return tuple(f"{note.word}, note {number}" for number, note in notes if subjects & note.spans.keys())[:MOST_MARKS]
 
 
 def _simulated_call_graph(runs: Sequence[Run], boxes: dict[str, DiagramBox]) -> nx.DiGraph:

@@ -58,7 +58,8 @@ def system(
         picture = machine_picture(model)
         run = f"; notes of run {shown.run.replication + 1}" if shown and notes and measured[1:] else ""
         readings = readings._replace(utilizations=mean_utilizations(picture, measured))
-        return _machine_plot(picture, readings, results.title, f"variant {variant}; mean utilizations{run}")
+        subtitle = f"variant {variant}; mean utilizations" if results.variants[1:] else "mean utilizations"
+        return _machine_plot(picture, readings, results.title, subtitle + run)
     from sim.ui.report._call_plot import call_plot  # networkx takes long to import
 
     return call_plot(results, variant, unfold, readings, balancers(model) if is_described else ())

@@ -168,9 +168,10 @@ def test_a_partition_cuts_its_links_and_leaves_a_stale_list_until_the_leases_exp
             {"instance etcd-3"},
         ),
         ({"services.api.response": "400kB"}, "machines", {"link c → a"}),
+        ({"network.between": "[{zones: [a, b], latency: 1ms, loss: 2%}]"}, "machines", {"link a → b", "link b → a"}),
         ({"services.proxy.concurrency": "{threads: {workers: 1}}"}, "services", {"instance proxy-1"}),
     ],
-    ids=["node", "instance", "one link", "one machine", "leader", "full link", "workers"],
+    ids=["node", "instance", "one link", "one machine", "leader", "full link", "lossy link", "workers"],
 )
 def test_the_picture_opens_in_the_view_that_shows_the_trouble(changes, show, subjects):
     results = simulate(**changes)

@@ -17,7 +17,7 @@ MOST_GROUPS = 36
 """Above this number of such groups, all machines of a site are drawn as one."""
 MOST_SINGLED_OUT = 8
 """The targets of faults stay outside the groups, unless there are more of them."""
-MOST_TILES = 6
+MOST_TILES, MOST_CLASSES = 6, 3
 ASIDE_WIDTH, NARROWEST, WIDEST = 104.0, 176.0, 260.0
 Item = TypeVar("Item")
 
@@ -46,20 +46,22 @@ class Inventory:
         self._nodes_at = {site_of(nodes[0]): nodes for nodes in grouped(model["nodes"], site_of)}
         self._group_key = self._choose_grouping()
         names = [*self._hosted, *(one.instance for hosted in self._hosted.values() for one in hosted)]
+        names += (source for _, source in self._clients)
         self.card_width = min(max(CHAR_WIDTH * max(map(len, names), default=0) + ASIDE_WIDTH, NARROWEST), WIDEST)
 
     def unplaced_clients(self, left: float, bottom: float) -> list[Part]:
-        """Return the card of the clients without a location, above a height; none if all have one."""
+        """Return the cards of the clients without a location, in a row above a height."""
         cards = self.cards([None])
-        for card in cards:
-            card.move(left, bottom - card.content_top - GAP)
+        for number, card in enumerate(cards):
+            card.move(left + number * (self.card_width + GAP), bottom - card.content_top - GAP)
         return cards
 
     def cards(self, sites: Sequence[str | None]) -> list[Part]:
         """Return the clients and machines at some sites, each with its size."""
         sources = dict.fromkeys(source for site, source in self._clients if site in sites)
         nodes = [node for site in sites if site for node in self._nodes_at.get(site, ())]
-        cards = [self._clients_card(list(sources))] if sources else []
+        classes = [list(sources)] if len(sources) > MOST_CLASSES else [[source] for source in sources]
+        cards = list(map(self._clients_card, classes))
         return cards + [self._machine(group) for group in grouped(nodes, self._group_key)]
 
     def _choose_grouping(self) -> Callable[[Plain], Hashable]:
@@ -78,9 +80,7 @@ class Inventory:
         return "" if self._singled_out.isdisjoint([Subject("node", node["name"]), *instances]) else str(node["name"])
 
     def _clients_card(self, sources: Sequence[str]) -> Part:
-        title = shortened(whole := ", ".join(sources), self.card_width - ASIDE_WIDTH + PADDING)
-        if title != whole and sources[1:]:
-            title = f"{len(sources):,} classes"
+        title = shortened(f"{len(sources):,} classes" if sources[1:] else sources[0], self.card_width - ASIDE_WIDTH)
         subjects = tuple(Subject("clients", source) for source in sources)
         card = Part("clients", f"clients of {', '.join(sources)}", title, "clients", subjects)
         card.box = Box(0.0, 0.0, self.card_width, card.content_top)

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from itertools import product
 from typing import Literal, NamedTuple
 
 import numpy as np
 
 from sim.core.names import SOURCE
+from sim.core.numbers import format_percentage
 from sim.core.words import listed, quoted, truncate_names
 from sim.engine.observed.control_plane import (
     Journal,
@@ -31,11 +32,12 @@ from sim.systems.failures._roles import TARGETED
 from sim.ui.report._picture.balancers import balanced_services
 from sim.ui.report._picture.faults import DeclaredFault, declared_faults, targets_of
 from sim.ui.report._picture.machines import grouped
-from sim.ui.report._picture.parts import Plain, Subject
+from sim.ui.report._picture.parts import Plain, Subject, link_between
 
 MOST_NAMED, MOST_SPANS = 3, 2
 SHORTEST_STALE_S = 0.5
 """Every registry needs a moment to tell its callers. A shorter delay is not noted."""
+NOTABLE_LOSS = 0.005
 STRUCK = ("down", "paused", "stopping")
 MACHINE_KINDS = frozenset({"node", "disk", "link", "zone", "region"})
 Tone = Literal["fault", "saturated", "stale"]
@@ -68,8 +70,9 @@ def _seconds(time_s: float) -> str:
 
 
 def notes_of(model: Plain, activity: Activity) -> list[Note]:
-    """Return the faults, then the saturated resources, then the callers with stale lists."""
-    found = *_fault_notes(model, activity.run), *_saturation_notes(activity), *_stale_notes(model, activity)
+    """Return the faults and lossy links, then the saturated resources, then the callers with stale lists."""
+    faults = *_fault_notes(model, activity.run), *_lossy_links(model, activity.run.end_s)
+    found = *faults, *_saturation_notes(activity), *_stale_notes(model, activity)
     return [note for note in found if note.spans]
 
 
@@ -93,6 +96,15 @@ def _fault_notes(model: Plain, run: Run) -> Iterator[Note]:
                 for subject in _struck_at(fault, run, span[0]) or declared:
                     spans.setdefault(subject, []).append(span)
         yield Note("fault", faults[0].word, _fault_text(faults), spans)
+
+
+def _lossy_links(model: Plain, end_s: float) -> Iterator[Note]:
+    """Yield a note for the links that always lose a notable share of their packets."""
+    lossy = (link for link in model["network"]["links"] if link.get("loss", 0.0) >= NOTABLE_LOSS)
+    for links in grouped(lossy, lambda link: link["loss"]):
+        share, subjects = format_percentage(links[0]["loss"]), [link_between(one["from"], one["to"]) for one in links]
+        text = f"{share} of the packets are lost on {_some(subject.name for subject in subjects)}"
+        yield Note("fault", f"{share} lost", text, {subject: [(0.0, end_s)] for subject in subjects})
 
 
 def declared_notes(model: Plain) -> list[Note]:
@@ -126,21 +138,32 @@ def _struck_at(fault: DeclaredFault, run: Run, start_s: float) -> list[Subject]:
 
 
 def _saturation_notes(activity: Activity) -> Iterator[Note]:
-    instances = {name for names in activity.outline.instances.values() for name in names}
+    """Yield a note for each kind of resource. An instance's CPU has none while its whole machine is saturated."""
+    node_of = {one.name: one.node for service in activity.outline.services for one in service.all_placed_instances}
     starts_s = activity.run.windows.start_s
     windows = np.column_stack([starts_s, starts_s + activity.lengths_s]).round(6)
-    for family in families_by_key([activity]).values():
-        masks = dict(zip(family.members, Use.of(family, [activity]).saturated[0], strict=True))
-        full = [member for member, mask in masks.items() if mask.any()]
+    saturated = {family: _saturated_windows(family, activity) for family in families_by_key([activity]).values()}
+    full_nodes = {
+        node: mask for family in saturated if family.kind == "node" for node, mask in saturated[family].items()
+    }
+    for family, masks in saturated.items():
+        if family.kind == "cpu":
+            masks = {name: mask for name, mask in masks.items() if (mask > full_nodes.get(node_of[name], False)).any()}
         spans: dict[Subject, list[Span]] = {}
-        for member in full:
-            for subject in _users_of(family, member, instances):
-                spans.setdefault(subject, []).extend(merge_spans(map(tuple, windows[masks[member]].tolist())))
-        if full:
-            yield Note("saturated", "saturated", f"{_resource_text(family, full)} saturated", spans)
+        for member, mask in masks.items():
+            for subject in _users_of(family, member, node_of):
+                spans.setdefault(subject, []).extend(merge_spans(map(tuple, windows[mask].tolist())))
+        if masks:
+            yield Note("saturated", "saturated", f"{_resource_text(family, list(masks))} saturated", spans)
 
 
-def _users_of(family: Family, member: str, instances: set[str]) -> list[Subject]:
+def _saturated_windows(family: Family, activity: Activity) -> dict[str, np.ndarray]:
+    """Return the windows in which each member was saturated, for those that ever were."""
+    masks = zip(family.members, Use.of(family, [activity]).saturated[0], strict=True)
+    return {member: mask for member, mask in masks if mask.any()}
+
+
+def _users_of(family: Family, member: str, instances: Container[str]) -> list[Subject]:
     if family.kind in MACHINE_KINDS:
         return [Subject(family.kind, member)]
     if member in instances:
