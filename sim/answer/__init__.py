@@ -2,6 +2,7 @@
 
 The terminal, the web page, notebooks and JSON all show the same `Answer` (see `answer`).
 
+- `_awaited_calls`: Tell a service that is overloaded from one whose requests pile up because they wait for its calls.
 - `backlog_text`: Describe how the backlog of a queue grew.
 - `bimodal`: Sentences about bimodal outcomes: replications that fall into two distinct groups.
 - `cause`: The cause of failed or slow requests as data, and the symptom that their critical paths show.

@@ -75,7 +75,9 @@ def shown_alerts(answer: Answer) -> list[str]:
     if (growth := answer.growth) is None:
         return list(answer.alerts)
     places = listed(truncate_names([growth.service, *growth.others], MOST_PLACES))
-    return [f"Work piles up throughout the run at {places}" if one == growth.sentence else one for one in answer.alerts]
+    waiting = f"; {growth.service} waits for its calls to {growth.waits_for}" if growth.waits_for else ""
+    alert = f"Work piles up throughout the run at {places}{waiting}"
+    return [alert if one == growth.sentence else one for one in answer.alerts]
 
 
 def plain_lines(answer: Answer) -> dict[str, str]:

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from sim.answer._awaited_calls import awaited_callees
 from sim.core.names import CallName
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
@@ -90,11 +91,15 @@ class BacklogGrowth:
     of: str = "requests in flight"
     others: tuple[str, ...] = ()
     """The further services and queues whose backlog grows."""
+    waits_for: str = field(default="", kw_only=True)
+    """The callee for which the requests of the service wait, or "" if they do not mainly wait for calls."""
 
     @property
     def sentence(self) -> str:
         """Return `Overload: db has more and more requests in flight, from 310 to 2,400 during the run`."""
         numbers = f"from {format_quantity(self.first, digits=2)} to {format_quantity(self.last, digits=2)}"
+        if self.waits_for:
+            return f"More and more requests in {self.service} wait for its calls to {self.waits_for}, {numbers}"
         return f"Overload: {self.service} has more and more {self.of}, {numbers} during the run"
 
 
@@ -179,15 +184,16 @@ def hanging_calls_sentence(results: Results, variant: str) -> str:
 def find_backlog_growth(results: Results, variant: str) -> BacklogGrowth | None:
     """Return the largest backlog of a service or queue that grows steadily throughout every run, or None.
 
-    Queues without a consumer are ignored: a dead-letter queue is expected to grow.
+    Queues without a consumer are ignored: a dead-letter queue is expected to grow. A service that waits for a
+    callee with a growing backlog is only listed among the others.
     """
     runs = results.of(variant)
     growing = growing_backlogs(runs, results.models[variant])
     if not growing:
         return None
-    service, most = max(growing.items(), key=lambda item: float(item[1][-1]))
+    awaited = awaited_callees(runs, results.models[variant], growing)
+    service = max(growing, key=lambda name: (awaited.get(name) not in growing, float(growing[name][-1])))
     is_queue = service in queue_names(runs[0])
     items = "messages" if is_queue else "rows" if ("flow", service) in runs[0].scope_of else "requests in flight"
-    return BacklogGrowth(
-        service, float(most[0]), float(most[-1]), items, tuple(name for name in growing if name != service)
-    )
+    sizes, others = growing[service], tuple(name for name in growing if name != service)
+    return BacklogGrowth(service, float(sizes[0]), float(sizes[-1]), items, others, waits_for=awaited.get(service, ""))

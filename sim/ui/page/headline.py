@@ -14,6 +14,7 @@ from sim.answer._outcome import missed_objectives
 from sim.answer.answer import NOT_RECOVERED, Answer, brief_answer, primary_measure_text
 from sim.answer.outlier_groups import group_outcome_text
 from sim.answer.traffic import total_traffic
+from sim.answer.trends import BacklogGrowth
 from sim.core.names import EarlyStop
 from sim.core.numbers import (
     fits_plus_minus,
@@ -35,8 +36,10 @@ from sim.experiment import Results
 from sim.experiment._long_run.budget import ErrorBudget, LongRun, Subject
 from sim.experiment._metrics.estimates import Estimates
 from sim.experiment._selection.budgets import objective_status
+from sim.experiment._selection.levels import link_names
 from sim.experiment._verdicts.scorecard.harm import harm_clauses
 from sim.ui.page._long_run import NOT_ESTIMATED, is_pending
+from sim.ui.page._saturated_link import LinkWait, find_link_wait
 
 Tone = Literal["good", "late", "bad"]
 GOOD, LATE = 0.99, 0.9
@@ -98,6 +101,14 @@ class StateResults:
         return self.results.measured(self.variant, *sources)
 
     @cached_property
+    def link_wait(self) -> LinkWait | None:
+        """The link that the harmed requests have waited for, if any."""
+        if not (self.answer.cause and self.answer.cause.is_trouble and link_names(self.results.runs[0])):
+            return None
+        estimates = {source.name: self.estimates([source.name]) for source in self.sources}
+        return find_link_wait(self.results, self.variant, estimates)
+
+    @cached_property
     def bad_runs(self) -> BadRuns | None:
         """Return the runs with the most serious problem, or None if there is none."""
         if raised := [run.replication for run in self.results.runs if run.stopped and run.logged(RAISED)]:
@@ -139,7 +150,7 @@ def headline(look: StateResults) -> dict[str, Any]:
             judged[0].upper() + judged[1:] if judged[1].isalpha() else judged, aside=in_time, tone=tone
         )
     if answer.growth is not None and share.value < GOOD:
-        return _headline_json(f"{answer.growth.service} cannot keep up", aside=in_time, tone="bad")
+        return _headline_json(_growth_text(answer.growth, look.link_wait), aside=in_time, tone="bad")
     if look.problem:
         return _headline_json(look.problem[0].upper() + look.problem[1:], aside=in_time, tone=tone)
     if long_run and budget:
@@ -152,6 +163,15 @@ def headline(look: StateResults) -> dict[str, Any]:
         figure = group_outcome_text(worst) if worst.slow_p50_s else format_quantity(1.0 - worst.bad_share, "share")
         return _headline_json(in_time, spread, f"{worst.name}: {figure}", availability_tone(share.value, look))
     return _headline_json(in_time, spread, _p99_text(answer), availability_tone(share.value, look))
+
+
+def _growth_text(growth: BacklogGrowth, wait: LinkWait | None) -> str:
+    """Return the headline for a growing backlog. It blames no service that waits for a link or for its calls."""
+    if wait and wait.is_saturated and wait.is_main_harm:
+        return f"The {wait.link} is saturated"
+    if growth.waits_for:
+        return f"Requests pile up: {growth.service} waits for its calls to {growth.waits_for}"
+    return f"{growth.service} cannot keep up"
 
 
 def _budget_headline(look: StateResults, long_run: LongRun, budget: ErrorBudget, text: str) -> dict[str, Any]:

@@ -34,7 +34,7 @@ from sim.ui.page._design_charts import design_charts, flows_with_hits, peak_back
 from sim.ui.page._evidence import measured_lines
 from sim.ui.page._long_run import DeferredLongRuns
 from sim.ui.page._moments import moments, network_faults
-from sim.ui.page._saturated_link import with_saturated_link
+from sim.ui.page._saturated_link import with_link_wait
 from sim.ui.page._scheduled_jobs import job_bands
 from sim.ui.page.difference import MAX_LISTED_CHANGES, change_verdict, describe_state_change, is_undecided
 from sim.ui.page.headline import StateResults, extra_alerts, headline, run_markers
@@ -199,7 +199,7 @@ def _cause_json(found: StateResults, *, is_final: bool) -> Figures | None:
     is_tested = found.variant in found.results.causes
     # The exact check is too slow for the first results, which follow a slider.
     can_be_tested = not is_tested and (needs_reruns(found.results, found.variant) if is_final else cause.is_trouble)
-    brief = replace(cause, sentence=with_saturated_link(_brief_cause(cause, is_tested=is_tested), found))
+    brief = replace(cause, sentence=with_link_wait(_brief_cause(cause, is_tested=is_tested), found.link_wait))
     return asdict(brief) | {"is_tested": is_tested, "can_be_tested": can_be_tested}
 
 

@@ -9,6 +9,8 @@ from typing import Any
 import pytest
 
 import sim
+from sim.answer._outcome import shown_alerts
+from sim.answer.answer import brief_answer
 from sim.core.statistics.paired import sign_test
 from sim.ui.page.view_data import SimulatedState, state_json
 from tests.ui.page.seen import seen
@@ -204,3 +206,55 @@ def test_a_saturated_link_is_named_if_harmed_requests_waited_for_it(changes: dic
     state.runs = list(sim.run(sim.load_text(THIN_LINK, "api").changed(changes), replications=1, workers=1).runs)
     cause = state_json(state, None, None, None, 1)["cause"]
     assert cause["is_trouble"] and ("link b → a" in cause["sentence"]) == is_named
+
+
+THREE_ZONES = """
+run: {duration: 30s, warmup: 5s}
+nodes: {office: {zones: [a]}}
+network:
+  between: [{zones: [b, c], latency: 1ms, bandwidth: 10Mbps}, {zones: [a, b], latency: 1ms, bandwidth: 5Mbps}]
+services:
+  web: {zone: a, steps: [{cpu: 1ms}, {call: api}]}
+  api: {zone: b, cores: 1, steps: [{cpu: 1ms}, {call: stock}]}
+  stock: {zone: c, cpu: 1ms, response: 10kB}
+  archive: {zone: c, cpu: 1ms, response: 250kB}
+traffic:
+  users: {to: web, arrivals: poisson(150/s), timeout: 1s}
+  backups: {to: archive, from: {zone: b}, arrivals: constant(1/s), timeout: 1s}
+"""
+FAST_LINK = {"network.between.0.bandwidth": "1Gbps"}
+
+
+def three_zones(changes: dict[str, str]) -> tuple[dict[str, Any], list[str]]:
+    """Return what the page shows, and the alerts of the terminal."""
+    state = made(changes, 1, THREE_ZONES)
+    results = sim.run(sim.load_text(THREE_ZONES, "api").changed(changes), replications=1, workers=1)
+    state.runs = list(results.runs)
+    return state_json(state, None, None, None, 1), shown_alerts(brief_answer(results, "baseline"))
+
+
+def test_services_that_wait_for_a_full_link_are_not_blamed() -> None:
+    page, alerts = three_zones({})
+    assert page["answer"]["text"] == "The link c → b is saturated"
+    assert (
+        "% of the failed requests of users mainly waited for bandwidth or retransmissions" in page["cause"]["sentence"]
+    )
+    assert page["alerts"][0].startswith("More and more requests in api wait for its calls to stock, from ")
+    assert alerts == ["Work piles up throughout the run at api and web; api waits for its calls to stock"]
+
+
+@pytest.mark.parametrize("concurrency", ["goroutines", "{threads: {workers: 20}}", "event_loop"])
+@pytest.mark.parametrize("slow", ["services.api.steps.0.cpu", "services.stock.cpu"])
+def test_the_overloaded_service_is_named_instead_of_its_callers(slow: str, concurrency: str) -> None:
+    page, alerts = three_zones(FAST_LINK | {slow: "8ms", "services.api.concurrency": concurrency})
+    if "threads" in concurrency and "stock" in slow:  # the pool keeps the queue away from stock
+        assert page["answer"]["text"] == "Requests pile up: api waits for its calls to stock"
+    else:
+        assert page["answer"]["text"] == f"{slow.split('.')[1]} cannot keep up"
+        assert alerts[0].startswith(f"Work piles up throughout the run at {slow.split('.')[1]}")
+
+
+def test_a_link_that_requests_wait_for_is_named_before_it_saturates() -> None:
+    page, _ = three_zones({"traffic.users.arrivals": "poisson(50/s)", "traffic.backups.timeout": "300ms"})
+    expected = r"The link c → b had a mean utilization of \d\d %, and 100 % of the failed requests of backups mainly"
+    assert re.match(expected, page["cause"]["sentence"])
