@@ -24,6 +24,8 @@ TEXT_TYPES = {"string", "number", "integer"}
 BALANCE_REFERENCE = "#/$defs/Balance"
 COMMON_POLICIES = ("round_robin", "least_outstanding", "power_of_two", "random", "weighted_round_robin", "ring_hash")
 """The balancing policies with which the menu begins. The others follow in alphabetical order."""
+OWN_LINES = {"power_of_two": "Of two random instances, the one with the fewest open requests from this client."}
+"""The lines for policies whose description has a parameter. A choice in the menu gives that parameter its default."""
 
 JsonSchema: TypeAlias = dict[str, Any]
 
@@ -97,7 +99,7 @@ def _policy_lines(balance: JsonSchema) -> dict[str, str]:
     policies = with_unversioned_names(POLICIES)
     lines = {}
     for name in dict.fromkeys([*COMMON_POLICIES, *sorted(names)]):
-        text = kind_description(policies[name].name, policies[name]).replace("`", "")
+        text = OWN_LINES.get(name) or kind_description(policies[name].name, policies[name]).replace("`", "")
         text = text.removeprefix(f"{name.replace('_', ' ').capitalize()}: ")  # the entry already shows its name
         lines[name] = text[0].upper() + text[1:] if text.split()[0].islower() else text  # gRPC keeps its case
     return lines

@@ -76,7 +76,7 @@ def _bad_run_counts(before: StateResults, now: StateResults, then: str) -> Itera
 def describe_state_change(
     before: State, now: State, knobs: Sequence[Mapping[str, Any]], faults: Collection[str], faults_now: Collection[str]
 ) -> str:
-    """Describe the difference between two states: `Balancing: round robin → best of two`, or `app-2 dies`.
+    """Describe the difference between two states: `Balancing: round robin → power of two`, or `app-2 dies`.
 
     Args:
         knobs: the knobs of the current state, for their labels.

@@ -43,8 +43,6 @@ GROUPS = ("autoscale", "backoff", "slo")
 """Mappings whose name is part of their keys' labels: `Backoff factor`."""
 TRIES = ("retry", "attempts")
 WORDS = {
-    "power_of_two": "best of two",
-    "least_outstanding": "fewest requests",
     "true": "yes",
     "false": "no",
     "abandon": "keeps working",

@@ -97,6 +97,11 @@ def describe_edits(before: Any, now: Any, path: tuple[str, ...] = ()) -> Iterato
     if before == now or (path and path[0] in UNSIMULATED):
         return
     old, new = _child_entries(before), _child_entries(now)
+    if path == ("network",) and old.get("between") != new.get("between"):
+        yield from _describe_link_edits(old.pop("between", None), new.pop("between", None))
+        for part in {**old, **new}:
+            yield from describe_edits(old.get(part), new.get(part), (*path, part))
+        return
     if len(path) == 2 and path[0] == "services" and old and new:
         if ("steps" in old) != ("steps" in new):
             old, new = _with_steps(old), _with_steps(new)
@@ -132,6 +137,25 @@ def describe_edits(before: Any, now: Any, path: tuple[str, ...] = ()) -> Iterato
 
 
 _HANDLER_KEYS, _NAMED_SECTIONS = ("steps", "endpoints", "calls"), ("services", "stores", "traffic", "failures", "nodes")
+
+
+def _describe_link_edits(before: Any, now: Any) -> Iterator[str]:
+    """Yield the differences between two values of `network.between`, with each link named by its zones."""
+    old, new = _links_by_name(before), _links_by_name(now)
+    for name in {**old, **new}:
+        if name in old and name in new:
+            yield from describe_edits(old[name], new[name], ("links", f"link {name}"))
+        else:
+            yield f"Link {name} {'added' if name in new else 'removed'}"
+
+
+def _links_by_name(links: Any) -> dict[str, Any]:
+    named = {}
+    for number, link in enumerate(_child_entries(links).values(), 1):
+        zones = _child_entries(_child_entries(link).get("zones")).values()
+        name = " ↔ ".join(map(str, zones))
+        named[name if name and name not in named else str(number)] = link
+    return named
 
 
 def _with_steps(service: dict[str, Any]) -> dict[str, Any]:

@@ -112,6 +112,18 @@ def test_an_edit_is_described_value_by_value() -> None:
     assert list(describe_edits(before, now)) == told
 
 
+def test_an_edit_of_a_link_names_its_zones() -> None:
+    thin, other = {"zones": ["b", "c"], "bandwidth": "10Mbps"}, {"zones": ["a", "b"], "latency": "1ms"}
+
+    def told(*ends: list[Any]) -> list[str]:
+        before, now = ({"title": "a"} | ({"network": {"between": links}} if links else {}) for links in ends)
+        return list(describe_edits(before, now))
+
+    assert told([], [thin]) == ["Link b ↔ c added"]
+    assert told([other, thin], [thin]) == ["Link a ↔ b removed"]
+    assert told([thin], [thin | {"bandwidth": "5Mbps"}]) == ["Bandwidth of link b ↔ c: 10 Mbps → 5 Mbps"]
+
+
 def test_faults_are_written_below_those_of_the_file(file: Path) -> None:
     state = {**MORE, "acts": [{"do": "crash", "target": "api-host-1", "at_s": 2.0, "for_s": 1.0}]}
     names = [*save_faults(load(file), state), *save_faults(load(file), state)]

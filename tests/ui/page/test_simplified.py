@@ -61,6 +61,11 @@ def features(document: dict) -> str:
     return " / ".join(entry.feature for entry in simplifications_used([document]))
 
 
+def test_the_line_of_a_common_policy_has_no_unexplained_parameter() -> None:
+    lines = next(node["choices"] for node in json.loads(outline_json()) if "choices" in node)
+    assert lines["power_of_two"].startswith("Of two random instances")
+
+
 def test_every_pattern_selects_keys_of_one_meaning() -> None:
     """If this fails after adding a key, narrow the pattern in `modelled.toml`, or else count the key above."""
     counts: dict[str, int] = {}
