@@ -7,6 +7,7 @@ import type { DraftVersion, Edit, Fault, Gesture, State } from "../data/protocol
 import type { LiveSource } from "../data/source";
 import type { Page } from "../state/page";
 import { draftKey, loadStored, store } from "../state/storage";
+import { moveCardsIntoZones } from "./model/cards";
 import { duplicateVariant } from "./model/parts";
 import {
   at,
@@ -152,6 +153,7 @@ export class Draft {
     try {
       mutate(design);
       updateRegions(design);
+      if (this.page.shown === "machines") moveCardsIntoZones(design);
     } catch (error) {
       if (error instanceof Refusal) return this.say(error.message);
       if (this.isValid) throw error;
@@ -286,7 +288,9 @@ export class Draft {
     const reply = await this.page.request(this.#source.draw(variant, { ...gesture, own }, this.#file(base)));
     if (!reply || reply.error) return reply?.error ?? UNREACHABLE;
     if (mustBeValid && reply.problems.length) return reply.problems[0].text;
-    this.version = { content: this.version.content, ...reply, newId: base.newId };
+    // The picture of an unfinished drawing stays until the first simulation replaces it.
+    const machines = this.isBlank && base.newId === this.version.newId ? this.version.machines : undefined;
+    this.version = { content: this.version.content, machines, ...reply, newId: base.newId };
     return "";
   }
 

@@ -13,11 +13,12 @@ import { instancesOf } from "./inside/instances";
 import { MachineBoard } from "./machines/machine-board";
 import { asResource, namesIn } from "./machines/readings";
 import { ViewChoice } from "./machines/view-choice";
+import { nextFramePosition } from "./model/cards";
 import { type Clipping, copyParts, pasteParts } from "./model/clipboard";
 import { disconnect } from "./model/connections";
 import { addFault, FAULTS, type FaultKind, parseSeconds } from "./model/faults";
 import { asSelected, graphOf } from "./model/graph";
-import { addLink, addMachine, deleteLink, deleteMachines, groupIn, idOf, zonesIn } from "./model/machines";
+import { addLink, addMachine, deleteLink, deleteMachines, groupIn, idOf, toggleHost, zonesIn } from "./model/machines";
 import { deletePart } from "./model/parts";
 import { at, equal, LAYOUT, put, remove } from "./model/tree";
 import { CARD, COLUMN, deleteZone, framesOf, NEW_FRAME, type Point, setZones } from "./model/zones";
@@ -74,7 +75,7 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
   const positions = isFoldable(graph) ? new Map<string, Point>() : positionsOf(design, graph, automatic(variant));
   const selectedZone = selection.match(/^zones\.(.*)/)?.[1];
   const showsMachines = usePage(page, () => page.shown === "machines");
-  const picture = usePage(page, () => (draft.isBlank ? undefined : page.structure?.machines));
+  const picture = usePage(page, () => (draft.isBlank ? draft.version.machines : page.structure?.machines));
   const [clicked, setClicked] = useState<MachinePart>();
   const selectedBox = clicked && idOf(design, clicked) === selection ? clicked : undefined;
   const resource = [selectedBox, ...(picture?.parts ?? [])].find(
@@ -104,8 +105,8 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
     setTab("Charts");
   }
 
-  // Without a position, an item goes into the column where its kind usually is.
-  function add(item: Item, centre?: Point, zone?: string) {
+  // Without a position, an item goes into the column where its kind usually is. `hosts` is a node group for it.
+  function add(item: Item, centre?: Point, zone?: string, hosts?: string) {
     if (item === "machine") {
       page.show("machines");
       return draft.change((next) => select(addMachine(next, zone ?? selectedZone ?? framesOf(design)[0]?.name)));
@@ -121,14 +122,17 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
     };
     const position = centre
       ? { x: 10 * Math.round((centre.x - size.width / 2) / 10), y: centre.y - size.height / 2 }
-      : freePosition({ x: anchor.x + (isFirst ? 0 : COLUMN), y: anchor.y, ...size }, design, positions);
+      : isFrame(item) && showsMachines
+        ? nextFramePosition(design, [...positions.values()])
+        : freePosition({ x: anchor.x + (isFirst ? 0 : COLUMN), y: anchor.y, ...size }, design, positions);
     const makesRoom = isProxy(item) && !centre && !framesOf(design).length;
     draft.change((next) => {
       for (const [id, { x, y }] of makesRoom ? positions : [])
         if (x > anchor.x) put(next, [LAYOUT, id], [x + COLUMN, y]);
       const id = addItem(next, item, makesRoom ? { x: anchor.x + COLUMN, y: anchor.y } : position);
       const part = graphOf(next).parts.find((one) => one.id === id);
-      if (part && zone && zone !== "default" && !centre) setZones(next, part, [zone]);
+      if (part && hosts && part.kind !== "users") toggleHost(next, part, hosts);
+      else if (part && zone && zone !== "default" && !centre) setZones(next, part, [zone]);
       select(id);
     });
     if (isProxy(item) && !servers.length) draft.say("It needs a service to call, so web was added behind it.", false);
@@ -174,7 +178,19 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
       tile && namesIn(tile, "instance")[0],
     ];
     const node = machine && !part ? namesIn(machine, "node")[0] : undefined;
-    drop(item, undefined, { part, instance, machine: node, zone: (zone ?? machine)?.zones[0] });
+    const target = { part, instance, machine: node, zone: (zone ?? machine)?.zones[0] };
+    if (machine && Object.hasOwn(ICONS, item)) addToMachine(item as Item, machine, target.zone);
+    else drop(item, undefined, target);
+  }
+
+  function addToMachine(item: Item, machine: MachinePart, zone?: string) {
+    const hosts = groupIn(idOf(design, machine));
+    add(item, undefined, zone, hosts);
+    if (!hosts && !isFrame(item) && item !== "users" && item !== "machine")
+      draft.say(
+        `${machine.title} is reserved for one part, so the new part has its own. To share one, add a Machine.`,
+        false,
+      );
   }
 
   const withGroup = (id: string) => (group.includes(id) ? group : [id]);

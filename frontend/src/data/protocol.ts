@@ -120,6 +120,8 @@ export interface DraftVersion {
   content?: Drawing;
   /** What to simulate, with includes merged. Missing if there are problems. */
   file?: ScenarioFile & { id: string };
+  /** The picture of a drawing that only lacks users or a service. */
+  machines?: MachinePicture;
   needs_files?: boolean;
   is_writable?: boolean;
   /** A shared change was written into the selected variant alone. */

@@ -21,6 +21,7 @@ from sim.scenario._variants.patch import value_at_dotted_key
 from sim.scenario._yaml.reader import parse_yaml_value, read_tree
 from sim.scenario._yaml.tree import YamlMapping
 from sim.scenario.loader import Scenario, load_text, load_untrusted_text
+from sim.ui.page._unfinished_picture import unfinished_picture
 from sim.ui.page.injected_faults import state_overrides
 from sim.ui.page.link import MAX_BYTES, LinkContent
 from sim.ui.page.patch import _read_unchanged_file
@@ -136,7 +137,12 @@ def draw(scenario: Scenario, file: LinkContent | None, variant: str, gesture: Ge
         alone = gesture.apply(before, variant, shared=False)
         if alone.text != draft.text and not (again := reader.check(alone.text))["problems"]:
             draft, checked = alone, again | {"is_confined": True}
-    return _describe(draft) | checked
+    described = _describe(draft) | checked
+    if checked["problems"] and "content" in described:
+        designs = dict(described["content"]["variants"])
+        if picture := unfinished_picture(designs.get(variant) or next(iter(designs.values()), {})):
+            described["machines"] = picture.to_dict()
+    return described
 
 
 def with_inherited_sliders(scenario: Scenario, state: dict[str, Any]) -> dict[str, Any]:

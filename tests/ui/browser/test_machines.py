@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import json
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -118,3 +120,78 @@ def test_a_student_adds_machines_and_fills_a_thin_link(browser: Browser, server:
         canvas.click("Settings")
         canvas.click("Delete the link")
         assert "network" not in yaml.safe_load(canvas.text())
+
+
+@contextmanager
+def three_zones(browser: Browser, server: Server) -> Iterator[Canvas]:
+    """Start a new drawing, and add the zones a, b and c with one machine each."""
+    server.show(SHOP)
+    with opened(server.address, SCREEN, motion=False, browser=browser, show="machines") as (tab, _):
+        canvas = Canvas(tab)
+        wait_for_runs(tab, 1)
+        canvas.text()  # waits for the editor
+        tab.evaluate("draft.startNew()")
+        for _ in "abc":
+            canvas.click("Add zone")
+        for zone in "abc":
+            canvas.drag(canvas.button("Add machine"), f"[data-part='zone {zone}'] .frame", 60, 60)
+        yield canvas
+
+
+def drop_on(canvas: Canvas, item: str, name: str) -> None:
+    canvas.drag(canvas.button(f"Add {item}"), f"[data-part='{name}'] .frame", 30, 8)
+
+
+def wait_for_placement(tab: Page, instance: str, machine: str) -> None:
+    """Wait until the picture draws an instance within a machine."""
+    inner, outer = (
+        f"""document.querySelector("[data-part='{name}']")?.getBoundingClientRect()"""
+        for name in (f"instance {instance}", f"machine {machine}")
+    )
+    is_within = "(a, b) => a && b && a.x >= b.x && a.right <= b.right && a.y >= b.y && a.bottom <= b.bottom"
+    wait_until(tab, f"({is_within})({inner}, {outer})")
+
+
+def test_machines_are_drawn_before_anything_is_simulated(browser: Browser, server: Server) -> None:
+    with three_zones(browser, server) as canvas:
+        tab = canvas.tab
+        assert tab.locator(".part-machine").count() == 3 and not tab.locator(".welcome").count()
+        assert [part_text(tab, f"zone {zone}").strip() for zone in "abc"] == ["zone a", "zone b", "zone c"]
+        drop_on(canvas, "service", "machine machine2-1")
+        wait_for_placement(tab, "web-1", "machine2-1")
+        assert tab.locator(".part-machine").count() == 3 and not tab.locator(".part-clients").count()
+
+
+@pytest.mark.parametrize("item, instance", [("database", "db-2"), ("cache", "cache-1"), ("queue", "queue-1")])
+def test_a_store_moves_to_the_chosen_machine(browser: Browser, server: Server, item: str, instance: str) -> None:
+    server.show(SHOP + "nodes: {left: {count: 1, zones: [a]}, right: {count: 1, zones: [b]}}")
+    with opened(server.address, SCREEN, motion=False, browser=browser, show="machines") as (tab, _):
+        canvas = Canvas(tab)
+        wait_for_runs(tab, 1)
+        drop_on(canvas, item, "zone b")
+        for machine in ("left-1", "right-1"):
+            wait_for_runs(tab, 1)
+            part(tab, f"machine {machine}").locator(".title").click()
+            canvas.click(f"Run {instance.partition('-')[0]} here")
+            wait_for_placement(tab, instance, machine)
+        assert list(yaml.safe_load(canvas.text())["nodes"]) == ["left", "right"]
+
+
+def test_parts_dropped_on_machines_lie_in_their_zones_in_both_views(browser: Browser, server: Server) -> None:
+    zones = {"services.web": "a", "services.api": "b", "services.api2": "c", "services.api3": "c", "stores.db": "c"}
+    with three_zones(browser, server) as canvas:
+        tab, machines = canvas.tab, {"a": "machine-1", "b": "machine2-1", "c": "machine3-1"}
+        canvas.click("Add users")
+        for key, zone in zones.items():
+            drop_on(canvas, "database" if key == "stores.db" else "service", f"machine {machines[zone]}")
+            wait_for_placement(tab, f"{key.partition('.')[2]}-1", machines[zone])
+        hint, choice = tab.locator(".banners p"), tab.locator(".view-choice").bounding_box()
+        assert "Connect to" in hint.inner_text() and (box := hint.bounding_box()) and choice
+        assert box["x"] >= choice["x"] + choice["width"]
+        canvas.click("Services and calls")
+        canvas.item("stores.db").wait_for()
+        for key, zone in zones.items():
+            card, frame = canvas.item(key).bounding_box(), canvas.item(f"zones.{zone}").bounding_box()
+            assert card and frame
+            for start, size in (("x", "width"), ("y", "height")):
+                assert frame[start] <= card[start] <= frame[start] + frame[size] - card[size], key

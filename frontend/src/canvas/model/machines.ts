@@ -3,7 +3,7 @@
 import type { MachinePart, Path } from "../../data/protocol";
 import { graphOf, type Part } from "./graph";
 import { at, type Design, names, put, Refusal, remove, strings, unusedName } from "./tree";
-import { releaseHosts, zonesOf } from "./zones";
+import { hostCount, hostsOf, releaseHosts, zonesOf } from "./zones";
 
 const NEW_LINK = { latency: "1ms", bandwidth: "100Mbps" };
 
@@ -41,12 +41,24 @@ export function addMachine(design: Design, zone?: string) {
 const groupsOf = (design: Design, part: Part) => strings(at(design, ...part.settings, "nodes"));
 export const runsOn = (design: Design, part: Part, group: string) => groupsOf(design, part).includes(group);
 
+const machineCount = (design: Design, groups: string[]) =>
+  groups.reduce((sum, group) => sum + (Number(at(design.nodes, group, "count")) || 1), 0);
+
+/** Return the groups that a store keeps when it gets another. Its servers fill the groups in order, so it leaves the
+ * hosts that the canvas gave it, and then its oldest groups, until a server is left for the new one. */
+function keptGroups(design: Design, store: Part) {
+  const groups = groupsOf(design, store).filter((group) => group !== hostsOf(store));
+  const servers = hostCount(store, at(design, ...store.settings));
+  while (groups.length && machineCount(design, groups) >= servers) groups.shift();
+  return groups;
+}
+
 /** Let a part run on a node group too, or no longer. A service has an instance for each of its machines. */
 export function toggleHost(design: Design, part: Part, group: string) {
   const [old, isAdded] = [groupsOf(design, part), !runsOn(design, part, group)];
-  const groups = isAdded ? [...old, group] : old.filter((one) => one !== group);
-  const machines = (list: string[]) =>
-    list.reduce((sum, one) => sum + (Number(at(design.nodes, one, "count")) || 1), 0);
+  const kept = part.kind === "service" ? old : keptGroups(design, part);
+  const groups = isAdded ? [...kept, group] : old.filter((one) => one !== group);
+  const machines = (list: string[]) => machineCount(design, list);
   const instances = Number(at(design, ...part.settings, "instances") ?? 1);
   put(design, [...part.settings, "nodes"], groups.length > 1 ? groups : groups[0]);
   if (isAdded) remove(design, [...part.settings, "zone"], part.settings.length);

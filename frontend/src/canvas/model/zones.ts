@@ -126,15 +126,15 @@ function hostCores(settings: unknown) {
   return Math.ceil(parseFloat(cores) / (cores.endsWith("m") ? 1000 : 1)) || 1;
 }
 
-// One host for each server.
-function hostCount(part: Part, settings: unknown) {
+/** Return the number of a part's servers, each of which needs a host. */
+export function hostCount(part: Part, settings: unknown) {
   const count = (key: string) => Number(at(settings, key)) || 0;
   const shards = count("shards") || Number(at(settings, "shards", "count")) || 1;
   if (part.kind === "service") return ((count("instances") || 1) + count("spare")) * shards;
   const servers = count("members") || count("brokers") || count("servers");
   const usual =
-    part.product === "postgres" ? 2 : ["redis", "memcached", "rabbitmq", "sqs"].includes(part.product) ? 1 : 3;
-  return servers || (count("replicas") ? count("replicas") + 1 : usual) * shards;
+    part.product === "postgres" ? 2 : ["redis", "memcached", "rabbitmq", "sqs", "dns"].includes(part.product) ? 1 : 3;
+  return servers || (typeof at(settings, "replicas") === "number" ? count("replicas") + 1 : usual) * shards;
 }
 
 /** Keep one host for each server of a part with its own node group, unless the user has chosen another count. */

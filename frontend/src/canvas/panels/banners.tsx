@@ -4,7 +4,13 @@ import { MousePointerClick, Wrench, X } from "lucide-react";
 import type { Draft } from "../draft";
 import { usePage } from "../hooks";
 import { graphOf, unconnected } from "../model/graph";
+import { framesOf } from "../model/zones";
 import { IconButton } from "./buttons";
+
+const HOW_TO_CALL = {
+  services: "Drag an arrow to it from the dot of another part.",
+  machines: "Click its caller, and choose “Connect to”.",
+};
 
 export function Banners({ draft, showText }: { draft: Draft; showText: () => void }) {
   const { page, message, version } = draft;
@@ -15,9 +21,11 @@ export function Banners({ draft, showText }: { draft: Draft; showText: () => voi
   const has = (wanted: string) => parts.some(({ kind }) => kind === wanted);
   const missing = draft.isValid ? "" : !has("service") ? "a service" : !has("users") ? "users" : "";
   const loose = draft.isModified && unconnected(graph)[0];
+  const isEmpty = !parts.length && !draft.design().nodes && !framesOf(draft.design()).length;
+  const howToCall = usePage(page, () => HOW_TO_CALL[page.shown]);
   return (
     <>
-      {!parts.length && (
+      {isEmpty && (
         <div className="welcome">
           <MousePointerClick />
           <h2>Draw a system</h2>
@@ -34,7 +42,7 @@ export function Banners({ draft, showText }: { draft: Draft; showText: () => voi
             <IconButton icon={X} label="Dismiss" onClick={() => draft.say("")} />
           </p>
         ) : missing ? (
-          parts.length > 0 && <p>Add {missing} to start the simulation.</p>
+          !isEmpty && <p>Add {missing} to start the simulation.</p>
         ) : draft.isBusy ? null : version.problems.length ? (
           <p className="error">
             <span>Not simulated: {version.problems[0].text}</span>
@@ -45,7 +53,11 @@ export function Banners({ draft, showText }: { draft: Draft; showText: () => voi
         ) : version.needs_files && !draft.isRunning ? (
           <p>This scenario uses a plugin or a data file, so edits are simulated only after you save them to a file.</p>
         ) : (
-          loose && <p>Nothing calls {loose.name} yet. Drag an arrow to it from the dot of another part.</p>
+          loose && (
+            <p>
+              Nothing calls {loose.name} yet. {howToCall}
+            </p>
+          )
         )}
       </div>
       {fix && draft.isValid && draft.isRunning && (
