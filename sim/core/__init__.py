@@ -4,6 +4,7 @@
 `traffic` describe durations and arrivals. `statistics` turns replications into estimates with confidence intervals.
 `plugins` loads users' files, and `moved` keeps old module paths working.
 
+- `_address_space`: Run within a limit on the address space, which counts untouched memory too.
 - `_overrides`: The operators of a `KEY=VALUE` change, which merge or replace a mapping.
 - `cache`: The user's on-disk cache of compiled code and earlier results, stored as checksummed files.
 - `_confinement`: Confine the inputs of this process to one folder.

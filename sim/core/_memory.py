@@ -8,28 +8,37 @@ import mmap
 import platform
 import sys
 import weakref
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from pathlib import Path
-from typing import Any
+from itertools import pairwise
+from typing import TYPE_CHECKING, Any
 
-from sim.core.errors import DsimError
+from sim.core._address_space.limits import MemoryLimitError, is_caused_by_limit, is_limited, memory_advice
+
+if TYPE_CHECKING:
+    import numpy as np
 
 _HAS_GENERIC_FLAGS = sys.platform == "linux" and platform.machine() in ("x86_64", "aarch64")
 MAP_NORESERVE: int = getattr(mmap, "MAP_NORESERVE", 0x4000 if _HAS_GENERIC_FLAGS else 0)
 """Without this flag, Linux refuses a mapping that exceeds RAM plus swap. Python 3.11 lacks the constant; the value is
 that of Linux's `asm-generic/mman.h`."""
 _RARE_COLLECTION_OBJECTS = 20_000
+_SMALL_ARRAY_BYTES = 4 << 20
+"""The size from which NumPy asks for huge pages."""
+_HUGE_PAGE_BYTES = 2 << 20
 
-ADDRESS_SPACE_GB = 6
-"""The address space that one worker needs: the kernel's tables, the traces, the histograms and the libraries."""
 
-
-def reserve_zeroed(size: int, huge_page_ranges: Iterable[tuple[int, int]] = ()) -> mmap.mmap | memoryview:
+def reserve_zeroed(size: int, huge_page_ranges: Sequence[tuple[int, int]] = ()) -> mmap.mmap | memoryview:
     """Return `size` zero bytes, whose pages take memory only once they are touched. Raises: DsimError.
 
     `huge_page_ranges` gives the offset and length of the parts that should get huge pages; the rest gets small ones.
+    Under a limit on the address space, the bytes count against it only as far as they are touched.
     """
+    if _maps_on_demand():
+        from sim.core._address_space.on_demand import reserve_on_demand
+
+        if (memory := reserve_on_demand(size, huge_page_ranges)) is not None:
+            return memory
     for is_retry in (False, True):
         if is_retry:
             gc.collect()  # a cancelled run may hold its tables in a reference cycle
@@ -38,7 +47,31 @@ def reserve_zeroed(size: int, huge_page_ranges: Iterable[tuple[int, int]] = ()) 
         except (MemoryError, OSError) as error:
             if not is_out_of_memory(error):
                 raise
-    raise DsimError(f"cannot reserve {size / 1e9:.2g} GB of address space for the tables of a run: {memory_advice()}")
+    problem = f"cannot reserve {size / 1e9:.2g} GB of address space for the tables of a run"
+    raise MemoryLimitError(f"{problem}: {memory_advice()}")
+
+
+def sparse_zeros(count: int, kind: Any, part_starts: Sequence[int] = (0,)) -> np.ndarray:
+    """Return `np.zeros(count, kind)` for an array of which a run may touch only a small part. Raises: DsimError.
+
+    The array consists of parts that begin at the ascending indices `part_starts`, and fill up from there. Each begins
+    with small pages, so that a few rows do not take a huge page.
+    """
+    import numpy as np  # `dsim --version` imports this module
+
+    row_bytes = np.dtype(kind).itemsize
+    if count * row_bytes < _SMALL_ARRAY_BYTES or sys.platform != "linux":
+        return np.zeros(count, kind)
+    huge_page_ranges = []
+    for first, end in pairwise([*part_starts, count]):
+        start = -(-first * row_bytes // _HUGE_PAGE_BYTES) * _HUGE_PAGE_BYTES + _HUGE_PAGE_BYTES
+        if (length := end * row_bytes - start) >= _HUGE_PAGE_BYTES:
+            huge_page_ranges.append((start, length // _HUGE_PAGE_BYTES * _HUGE_PAGE_BYTES))
+    return np.frombuffer(reserve_zeroed(count * row_bytes, huge_page_ranges), kind)
+
+
+def _maps_on_demand() -> bool:
+    return _HAS_GENERIC_FLAGS and sys.maxsize > 2**32 and is_limited()
 
 
 def _map_zeroed(size: int, huge_page_ranges: Iterable[tuple[int, int]]) -> mmap.mmap | memoryview:
@@ -60,26 +93,8 @@ def _map_zeroed(size: int, huge_page_ranges: Iterable[tuple[int, int]]) -> mmap.
 
 
 def is_out_of_memory(error: BaseException) -> bool:
-    return isinstance(error, MemoryError) or (isinstance(error, OSError) and error.errno == errno.ENOMEM)
-
-
-def memory_advice() -> str:
-    """Return what to do about a failed allocation, naming the limits that are set on this process."""
-    if limits := " and ".join(_memory_limits()):
-        return f"{limits}; raise the limit to {ADDRESS_SPACE_GB} GB for each worker, or use fewer --workers"
-    return "use fewer --workers or a smaller system, or add memory or swap"
-
-
-def _memory_limits() -> Iterator[str]:
-    with suppress(ImportError):  # Windows and Pyodide have no such limits
-        import resource
-
-        for kind, name, flag in (resource.RLIMIT_AS, "address space", "v"), (resource.RLIMIT_DATA, "data size", "d"):
-            if (limit := resource.getrlimit(kind)[0]) != resource.RLIM_INFINITY:
-                yield f"the {name} is limited to {limit / 1e9:.1f} GB (ulimit -{flag})"
-    with suppress(OSError):
-        if Path("/proc/sys/vm/overcommit_memory").read_bytes().strip() == b"2":
-            yield "the system's commit limit counts untouched memory too (vm.overcommit_memory=2)"
+    is_refused = isinstance(error, MemoryError) or (isinstance(error, OSError) and error.errno == errno.ENOMEM)
+    return is_refused or is_caused_by_limit(error)
 
 
 def watch_memory(view: Any) -> weakref.ref[Any]:

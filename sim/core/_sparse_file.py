@@ -1,6 +1,6 @@
 """Zeroed memory that does not count against the commit limit of Windows, because a sparse temporary file backs it.
 
-Windows commits all of an anonymous mapping at once, which would take 2.7 GB of RAM or paging file for each worker. It
+Windows commits all of an anonymous mapping at once, which would take 4 GB of RAM or paging file for each worker. It
 commits nothing for the mapping of a data file (Windows SDK, `CreateFileMappingW`, `SEC_COMMIT`).
 """
 

@@ -6,6 +6,8 @@ import atexit
 import gc
 import os
 
+from sim.core._address_space.limits import ARROW_POOL_VARIABLE, process_limits
+
 GC_THRESHOLDS = 5_000, 5, 3
 """Garbage collector thresholds for simulating. Python's defaults (700, 10, 10) cost a tenth of the time of a run with
 many control messages. With these, the young generation is collected less often, and the oldest equally often."""
@@ -19,6 +21,8 @@ def prepare_for_imports() -> None:
     gc.disable()
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # its idle threads spin, and runs are spread over processes
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "1")  # looking for them reads every installed package
+    if process_limits():
+        os.environ.setdefault(ARROW_POOL_VARIABLE, "system")
     atexit.register(gc.freeze)
 
 

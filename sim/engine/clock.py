@@ -15,6 +15,7 @@ import simpy
 from simpy.core import EmptySchedule, Infinity, StopSimulation
 from simpy.events import URGENT
 
+from sim.core._address_space.on_demand import check_headroom, flagging_growth
 from sim.core.compiled._wasm import IN_BROWSER
 from sim.core.compiled.addresses import address_in_python
 from sim.core.compiled.jit import KERNEL
@@ -225,7 +226,8 @@ class Environment(simpy.Environment):
 
     @contextmanager
     def periodic_interrupts(self) -> Iterator[None]:
-        """Interrupt the kernel periodically for progress reports and Ctrl-C. This affects no result."""
+        """Interrupt the kernel periodically for progress reports and Ctrl-C, and when its tables grow under a limit on
+        the address space. This affects no result."""
         if IN_BROWSER:  # there are no threads; the kernel still returns after each slice
             yield
             return
@@ -238,7 +240,8 @@ class Environment(simpy.Environment):
         thread = Thread(target=recall, daemon=True)
         thread.start()
         try:
-            yield
+            with flagging_growth(recalled.ctypes.data):
+                yield
         finally:
             ended.set()
             thread.join()
@@ -270,6 +273,7 @@ class Environment(simpy.Environment):
         elif status == SPOOL:
             self.on_spool()
         elif status == RECALLED:
+            check_headroom()
             self.on_look()
         elif status == SLICE:
             self._check_progress()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import gc
+import json
 import mmap
 import re
 import subprocess
@@ -13,9 +14,12 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+import numpy as np
 import pytest
 
-from sim.core._memory import ADDRESS_SPACE_GB
+import sim
+from sim.core._address_space.limits import MemoryLimitError
+from sim.core._memory import sparse_zeros
 from sim.engine import Simulation, simulate
 from sim.engine._tables.histograms import LARGE, allocate_histograms
 from sim.engine.observed.blame import default_tracing
@@ -32,6 +36,12 @@ run: {duration: 30s, replications: 20}
 services: {a: {io: 200ms, autoscale: {lambda: {max: 1000}}}}
 traffic: {u: {to: a, arrivals: poisson(5/s)}}
 """
+BACKLOG = """
+run: {duration: 8s, warmup: 0s, drain: 0s, replications: 2, max_in_flight: 1M}
+services: {a: {io: 100s}}
+traffic: {u: {to: a, arrivals: poisson(100k/s)}}
+"""
+"""About 800,000 requests are in flight at its end, and take 400 MB."""
 
 
 def model_named(name: str) -> Model:
@@ -83,29 +93,103 @@ def test_linux_does_not_count_the_tables_against_ram_and_swap() -> None:
     assert accounted_mb() - before < 100
 
 
-def run_with_limit(flag: str, limit_gb: int, workers: int, folder: Path) -> subprocess.CompletedProcess[str]:
-    (file := folder / "a.yaml").write_text(LAMBDA)
-    limited = ["sh", "-c", f'ulimit -{flag} {limit_gb * 10**9 // 1024} && exec "$@"', "sh"]
-    command = [sys.executable, "-m", "sim", "run", file, f"--workers={workers}"]
-    return subprocess.run([*limited, *command], capture_output=True, text=True)
+def python_with_limit(flag: str, limit_gb: float, *arguments: str | Path) -> subprocess.CompletedProcess[str]:
+    limited = ["sh", "-c", f'ulimit -{flag} {int(limit_gb * 1e9) // 1024} && exec "$@"', "sh"]
+    return subprocess.run([*limited, sys.executable, *arguments], capture_output=True, text=True)
+
+
+def run_with_limit(
+    flag: str, limit_gb: float, workers: int, folder: Path, text: str = LAMBDA
+) -> subprocess.CompletedProcess[str]:
+    (file := folder / "a.yaml").write_text(text)
+    return python_with_limit(flag, limit_gb, "-m", "sim", "run", file, f"--workers={workers}")
 
 
 @on_linux
-@pytest.mark.xfail(strict=True, reason="the kernel's tables alone reserve 3.8 GB; in 0.6.0 they reserved 3.1 GB")
 def test_the_limit_that_sufficed_for_0_6_0_still_does(tmp_path: Path) -> None:
     assert run_with_limit("v", 4, 1, tmp_path).returncode == 0
 
 
 @on_linux
-@pytest.mark.parametrize(
-    "flag, limit_gb, workers", [("v", 1, 1), ("v", 2, 1), ("d", 2, 2), ("v", ADDRESS_SPACE_GB, 1), ("v", 8, 2)]
-)
-def test_a_memory_limit_suffices_or_is_named(flag: str, limit_gb: int, workers: int, tmp_path: Path) -> None:
+@pytest.mark.parametrize("flag, limit_gb, workers", [("v", 1, 1), ("v", 2, 1), ("d", 2, 2), ("v", 6, 1), ("v", 8, 2)])
+def test_a_small_run_fits_into_a_memory_limit(flag: str, limit_gb: int, workers: int, tmp_path: Path) -> None:
     done = run_with_limit(flag, limit_gb, workers, tmp_path)
-    if limit_gb >= ADDRESS_SPACE_GB:  # the limit applies to each process
-        assert done.returncode == 0, done.stderr
-    else:
-        assert done.returncode == 2 and f"limited to {limit_gb}.0 GB (ulimit -{flag})" in done.stderr
+    assert done.returncode == 0, done.stderr
+
+
+@on_linux
+@pytest.mark.parametrize("cores, options", [(2, []), (64, []), (2, ["--workers=1"])])
+def test_the_demo_is_saved_within_2_gb(cores: int, options: list[str], tmp_path: Path) -> None:
+    start = f"import os; os.sched_getaffinity = lambda _: range({cores}); from sim.ui.cli import main; main()"
+    done = python_with_limit("v", 2, "-c", start, "compare", "quickstart", "--out", tmp_path / "demo", *options)
+    assert done.returncode == 0, done.stderr
+    assert sim.load_results(tmp_path / "demo").variants
+
+
+@on_linux
+@pytest.mark.parametrize(
+    "flag, limit_gb, workers, text",
+    [
+        ("v", 0.4, 1, LAMBDA),
+        ("v", 0.5, 2, LAMBDA),
+        ("v", 0.8, 1, BACKLOG),
+        ("v", 1, 2, BACKLOG),
+        ("d", 0.4, 1, BACKLOG),
+    ],
+    ids=["libraries", "processes", "growth", "growth in threads", "data size"],
+)
+def test_a_limit_that_is_too_low_is_named_and_the_advised_one_works(
+    flag: str, limit_gb: float, workers: int, text: str, tmp_path: Path
+) -> None:
+    done = run_with_limit(flag, limit_gb, workers, tmp_path, text)
+    advice = re.search(rf"limited to {limit_gb:.1f} GB \(ulimit -{flag}\); raise the limit to (\d+) GB", done.stderr)
+    assert done.returncode == 2 and advice, done.stderr
+    assert "1 error;" in done.stderr and "Traceback" not in done.stderr  # the signal handler did not end the process
+    assert workers > 1 or "--workers" not in done.stderr
+    done = run_with_limit(flag, int(advice[1]), workers, tmp_path, text)
+    assert done.returncode == 0, done.stderr
+
+
+@on_linux
+def test_a_limit_changes_no_bit_of_any_kind_of_run() -> None:
+    """The digests cover every store, registry, fault and policy, and Python processes."""
+    code = "import json; from tests.kernel.digests import *; print(json.dumps([digests(name) for name in names()]))"
+    done = python_with_limit("v", 3, "-c", code)
+    assert done.returncode == 0, done.stderr
+    assert json.loads(done.stdout) == [digests.digests(name) for name in digests.names()]
+
+
+@on_linux
+def test_a_run_that_fills_the_tables_stops_at_the_same_event_under_a_limit() -> None:
+    code = (
+        "import sys, sim; from sim.engine import simulate; "
+        "run = simulate(sim.load_text(sys.argv[1], 'a.yaml').resolve('baseline')); print(run.events, run.stopped)"
+    )
+    text = BACKLOG.replace("8s", "20s").replace("100k/s)", "100k/s), timeout: 1s")
+    run = simulate(load_text(text, "a.yaml").resolve("baseline"))
+    assert "under way" in str(run.stopped)
+    assert python_with_limit("v", 3, "-c", code, text).stdout == f"{run.events} {run.stopped}\n"
+
+
+def test_a_search_does_not_take_a_lack_of_memory_for_a_result(monkeypatch: pytest.MonkeyPatch) -> None:
+    def fail(*arguments: object, **options: object) -> None:
+        raise MemoryLimitError("no room")
+
+    scenario = load_text(FILE, "small.yaml")
+    monkeypatch.setattr(Simulation, "run", fail)
+    with pytest.raises(MemoryLimitError, match=r"^no room$"):
+        sim.capacity(scenario, "p99 < 1s", workers=1)
+
+
+@on_linux
+def test_the_first_rows_of_each_part_of_an_array_take_no_huge_page() -> None:
+    def resident_kb() -> int:
+        return int(Path("/proc/self/status").read_text("utf-8").split("RssAnon:")[1].split()[0])
+
+    starts = range(0, 10**8, 10**6)
+    array, before = sparse_zeros(10**8, np.int64, starts), resident_kb()
+    array[starts] = 1
+    assert resident_kb() - before < 20_000  # with huge pages, 200,000
 
 
 def test_runs_that_nobody_released_are_collected() -> None:

@@ -8,6 +8,7 @@ from typing import Any
 
 import numpy as np
 
+from sim.core._memory import sparse_zeros
 from sim.core.errors import DsimError
 from sim.core.traffic import Trace
 from sim.engine._lowering.filters import resolve_call_filters
@@ -65,7 +66,8 @@ def allocate_cache_tables(S: Any, edges: Sequence[CallEdge], model: Model) -> tu
         S["leader"][:] = NONE
         S["cache"]["reports_ttl"][: S.caches] = S["cache"]["inherits_ttl"][: S.caches].any()
     entries = _add_sessions(S, edges, model, rows, entries)
-    arrays = np.zeros(entries, ENTRY), np.zeros(entries, np.int32)
+    first_entries = S["cache"]["first"][: S.caches].tolist()
+    arrays = sparse_zeros(entries, ENTRY, first_entries), sparse_zeros(entries, np.int32)
     for name, array in zip(("entries", "buckets"), arrays, strict=True):
         set_array(S, name, array)
     return arrays

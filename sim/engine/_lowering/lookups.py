@@ -7,6 +7,7 @@ from typing import Any
 
 import numpy as np
 
+from sim.core._memory import sparse_zeros
 from sim.core.compiled._wasm import table_rows
 from sim.kernel.rpc.hash_tables import ASSOCIATIVITY
 from sim.kernel.state.hooks import set_array
@@ -26,6 +27,6 @@ def reserve_lookup_table(S: Any, kind: type[Policy], params: Mapping[str, Any], 
 def allocate_lookup_tables(S: Any) -> np.ndarray:
     """Allocate and return the array that holds all lookup tables. The caller must keep a reference to it."""
     words = int(S.lookup_words)
-    tables = np.zeros(words * max(WORDS // words, ASSOCIATIVITY) if words else 0, np.int64)
+    tables = sparse_zeros(words * max(WORDS // words, ASSOCIATIVITY) if words else 0, np.int64)
     set_array(S, "lookups", tables)
     return tables

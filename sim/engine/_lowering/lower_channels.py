@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.core._memory import sparse_zeros
 from sim.engine._lowering.filters import RecordTemplate
 from sim.engine._lowering.lookups import reserve_lookup_table
 from sim.engine._lowering.lower_state import TableBuilderState, fill_row
@@ -121,7 +122,7 @@ class BalancerTableBuilder(TableBuilderState):
         if not any(kind.needs_reports() for kind in self.policy_row):
             return ()
         self.state.reports = REPORTS.address(handle_load_reports)
-        reports, vitals = np.zeros(CAPACITY["task"], REPORT), np.zeros(len(self.instances), LOAD_STATS)
+        reports, vitals = sparse_zeros(CAPACITY["task"], REPORT), np.zeros(len(self.instances), LOAD_STATS)
         vitals["deaths"] = NONE
         set_array(self.state, "reported", reports)
         set_array(self.state, "vitals", vitals)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.core._address_space.limits import is_limited
 from sim.core._memory import reserve_zeroed
 from sim.core.compiled._wasm import IN_BROWSER
 from sim.core.compiled.histogram import BINS, latency_bin_index
@@ -26,6 +27,8 @@ def allocate_histograms(histograms: int, instances: int) -> np.ndarray:
             return np.zeros(histograms * BINS, np.uint32)
         return np.frombuffer(reserve_zeroed(size), np.uint32)
     except (MemoryError, DsimError):
+        if is_limited():  # the caller names the limit
+            raise
         raise DsimError(
             f"services: {instances:,} instances need {size / 1e9:.1f} GB of memory for their latencies, which this "
             "system cannot allocate; write fewer instances, each with more cores, or give dsim more memory"

@@ -11,6 +11,7 @@ from hashlib import sha256
 from pathlib import Path
 from threading import Lock
 
+from sim.core._address_space.limits import threads_that_fit
 from sim.core._paths import distinct_stems
 from sim.core._project.libraries import library_versions
 from sim.core.compiled.jit import KERNEL
@@ -157,7 +158,7 @@ def _simulate(jobs: Sequence[ReplicationJob], take: Take[Run], workers: Workers,
         else:
             run_jobs(simulate_remote, remote, take, workers or 1, watch)
     elif not loaded_plugins() and not any(job.model.components for job in jobs):
-        run_jobs(simulate_job, jobs, take, workers or available_cores(), watch, "threads")
+        run_jobs(simulate_job, jobs, take, workers or threads_that_fit(available_cores()), watch, "threads")
     elif workers is not None:
         run_jobs(simulate_job, jobs, take, workers, watch)
     else:

@@ -19,6 +19,7 @@ from typing import Any, Literal, TypeVar
 
 import numpy as np
 
+from sim.core._address_space.limits import memory_advice, process_limits
 from sim.core.errors import DsimError
 from sim.core.plugins import Plugin, _plugin_inputs, load_plugin, loaded_plugins
 from sim.core.startup import enable_garbage_collector
@@ -89,9 +90,8 @@ def run_jobs(
                     _gather_results(_submit(processes, work, jobs, path), take, board, look, are_killed=True)
                 board = np.array(board)  # closes the mapping: Windows cannot delete a mapped file
     except BrokenExecutor:
-        raise DsimError(
-            "a worker process was killed, perhaps for lack of memory; use fewer --workers or a shorter run"
-        ) from None
+        advice = memory_advice() if process_limits() else "use fewer --workers or a shorter run"
+        raise DsimError(f"a worker process was killed, perhaps for lack of memory; {advice}") from None
 
 
 def _run_sequentially(

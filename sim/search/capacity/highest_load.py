@@ -12,6 +12,7 @@ from functools import partial
 import numpy as np
 
 from sim.answer.claims import claim_sentence
+from sim.core._address_space.limits import MemoryLimitError
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.statistics import Estimate
 from sim.core.statistics.crossing import ObjectiveExcess, interpolate_crossing_load
@@ -134,6 +135,8 @@ def find_capacity(
             else:
                 capacity = search(model).find_capacity(first, may_economize=budget is None and replications is None)
             found.append(replace(capacity, outlook=limit))
+        except MemoryLimitError:
+            raise
         except DsimError as error:
             without[name] = str(error)
             is_unfinished |= runs.left <= 0
@@ -168,6 +171,8 @@ def _search_across_unknowns(
             corners[corner] = (
                 found if is_same else search(other, CORNER_EXECUTIONS, is_coarse=True).find_capacity(runs[corner])
             )
+        except MemoryLimitError:
+            raise
         except DsimError:
             if point.trials.budget.left <= 0:
                 return replace(

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from statistics import fmean
 
 from sim.answer.harm import Backlog, _ListedHarm
+from sim.core._address_space.limits import MemoryLimitError
 from sim.core.errors import DsimError
 from sim.scenario._choices import changed_facts
 from sim.search.budget import BudgetSpentError
@@ -52,6 +53,8 @@ class FixTrials:
                 self._remaining[system] = self.reruns.remaining(system) if self._is_allowed(system) else 1.0
             except BudgetSpentError:
                 self.is_cut_short = True
+            except MemoryLimitError:
+                raise
             except DsimError:  # it exceeds a limit of the simulator
                 self._remaining[system] = 1.0
         return self._remaining.get(system, 1.0)

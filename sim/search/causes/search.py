@@ -15,6 +15,7 @@ from itertools import count, islice
 
 from sim.accounting.registry import Candidate
 from sim.answer.harm import Backlog, Latency
+from sim.core._address_space.limits import MemoryLimitError
 from sim.core.errors import DsimError
 from sim.search.budget import BudgetSpentError
 from sim.search.causes.reruns import Counterfactual, Reruns, Step, overrides
@@ -247,6 +248,8 @@ class CauseSearch:
                 try:
                     if self._helps(system, start):
                         return system
+                except MemoryLimitError:
+                    raise
                 except DsimError:  # the relaxed system exceeds a limit of the simulator
                     continue
                 if parent is self.reruns.actual:

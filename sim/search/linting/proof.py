@@ -11,6 +11,7 @@ from functools import partial
 from typing import Any, Literal
 
 from sim.answer.trends import summarize_collapses
+from sim.core._address_space.limits import MemoryLimitError
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.engine.measures.availability import pooled_availability
 from sim.engine.observed.collapse import has_collapsed, source_names
@@ -148,6 +149,8 @@ class TrialRunner:
                 found = DroppedSuspicion(
                     suspicion, "not_tried", OUT_OF_WORK if math.isinf(self.budget.seconds) else OUT_OF_TIME
                 )
+            except MemoryLimitError:
+                raise
             except DsimError as error:
                 first = error.messages[0] if isinstance(error, ScenarioErrors) else str(error)
                 found = DroppedSuspicion(

@@ -13,7 +13,8 @@ from enum import IntEnum
 
 import typer
 
-from sim.core._memory import is_out_of_memory, memory_advice
+from sim.core._address_space.on_demand import out_of_memory_message
+from sim.core._memory import is_out_of_memory
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.ui.cli.interrupt import INTERRUPTED, report_interrupt
 from sim.ui.cli.output import escape_control_characters
@@ -66,12 +67,12 @@ def exit_status(left_out: str = "nothing was run") -> Iterator[CommandStage]:
     except OSError as error:
         print_os_error(error, stage.outcome)
         raise typer.Exit(ExitStatus.BAD_INPUT) from None
-    except MemoryError:
-        _print_memory_error(stage.outcome)
-        raise typer.Exit(ExitStatus.BAD_INPUT) from None
     except typer.Exit:
         raise
-    except Exception:
+    except Exception as error:
+        if is_out_of_memory(error):
+            _print_memory_error(stage.outcome)
+            raise typer.Exit(ExitStatus.BAD_INPUT) from None
         traceback.print_exc()
         print("This is a bug in dsim, not in your input: please report it with the scenario file.", file=sys.stderr)
         raise typer.Exit(ExitStatus.BUG) from None
@@ -98,7 +99,7 @@ def drop_output() -> None:
 
 
 def _print_memory_error(outcome: str) -> None:
-    _print_errors(DsimError(f"there is not enough memory; {memory_advice()}"), outcome)
+    _print_errors(DsimError(out_of_memory_message()), outcome)
 
 
 def _print_errors(error: DsimError, outcome: str) -> None:
