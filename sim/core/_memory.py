@@ -111,6 +111,25 @@ def collect_until_freed(memory: weakref.ref[Any]) -> None:
             gc.collect(generation)
 
 
+def collect_after_run(blocks_before: int) -> None:
+    """Free the reference cycles of a run, which began with `blocks_before` from `sys.getallocatedblocks`.
+
+    Young cycles are cheap to free. Those of a long run have reached the oldest generation, which Python would scan only
+    several runs later. Python's own rule for that scan keeps its cost linear: the heap must have grown by a quarter.
+    """
+    gc.collect(1)
+    if sys.getallocatedblocks() > 1.25 * blocks_before:
+        gc.collect()
+
+
+def trim_heap() -> None:
+    """Return the free pages in glibc's heap to the system. A run's tables cannot reuse them."""
+    import ctypes
+
+    if sys.platform == "linux" and (trim := getattr(ctypes.CDLL(None), "malloc_trim", None)):
+        trim(ctypes.c_size_t(0))
+
+
 @contextmanager
 def rare_garbage_collection() -> Iterator[None]:
     """Collect the youngest generation less often, so that most objects of a run die before they are scanned.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import gc
+import sys
 import time
 from collections.abc import Callable
 from contextlib import nullcontext, redirect_stdout, suppress
@@ -15,7 +15,7 @@ from typing import Any
 import numpy as np
 from simpy.core import StopSimulation
 
-from sim.core._memory import collect_until_freed, rare_garbage_collection, watch_memory
+from sim.core._memory import collect_after_run, collect_until_freed, rare_garbage_collection, trim_heap, watch_memory
 from sim.core.compiled._wasm import IN_BROWSER
 from sim.core.compiled.jit import KERNEL
 from sim.core.errors import DsimError, PluginError
@@ -47,6 +47,7 @@ from sim.engine._recording.unanswered import (
     find_hung_users,
 )
 from sim.engine._tables.connection_rows import peak_open_connections
+from sim.engine._tables.histograms import LARGE
 from sim.engine.behaviours import CustomHandlerRunner
 from sim.engine.clock import SLICE_EVENTS, Environment, Process
 from sim.engine.cluster import Cluster
@@ -138,6 +139,8 @@ class Simulation:
             ClientRecorder(self.cluster)
         self._last_s = tracing.until_s if tracing else np.inf
         self._wall_s, self._aborted_by = 0.0, ""
+        self._may_be_inspected = True
+        """Whether a caller may read the simulated system after `run`."""
         bind_python_hooks(self.env)
         self.env._drive = self._step
         self.env.on_spool = self._flush_record_buffers
@@ -158,6 +161,8 @@ class Simulation:
             self._paths.count_unfinished()
         if self.behaviours._runtime:
             self.behaviours._runtime.close()
+        if not (self._may_be_inspected or self.cluster.checks):  # summarizing would otherwise raise the peak memory
+            self.tables._release_working_memory()
         if self._periods:
             self._periods.count_open_work(self.cluster.effects.waiting_rows if self.cluster.effects else ())
         if sampler:
@@ -440,7 +445,11 @@ def simulate(
 ) -> Run:
     """Run one replication. Raise DsimError if the model cannot run. A run that hits a limit returns normally, with
     `stopped` set."""
+    blocks_before = sys.getallocatedblocks()
     simulation = Simulation(model, replication, requests_path=requests_path, progress=progress, tracing=tracing)
+    simulation._may_be_inspected = False
+    if len(simulation.tables.endpoint_rows) >= LARGE:  # an earlier run's results may have left tens of megabytes
+        trim_heap()
     memory = watch_memory(simulation.tables.state)
     # The runtime of a user's code decides by itself when to collect garbage.
     runs_user_code = simulation.behaviours._runs_user_code
@@ -455,7 +464,7 @@ def simulate(
             simulation.behaviours._close_handlers()
         del simulation
         if has_much_garbage:
-            gc.collect(1)  # the control plane consists of reference cycles, which are cheap to free while young
+            collect_after_run(blocks_before)  # the control plane consists of reference cycles
     collect_until_freed(memory)  # a component may keep a view of a table
     if first_messages and replication == 0:
         _check_repeats(model, first_messages)

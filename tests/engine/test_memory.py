@@ -13,14 +13,17 @@ import weakref
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 import pytest
 
 import sim
 from sim.core._address_space.limits import MemoryLimitError
-from sim.core._memory import sparse_zeros
+from sim.core._memory import collect_after_run, sparse_zeros
 from sim.engine import Simulation, simulate
+from sim.engine._lowering import lower
+from sim.engine._recording import collect
 from sim.engine._tables.histograms import LARGE, allocate_histograms
 from sim.engine.observed.blame import default_tracing
 from sim.experiment.live import follow
@@ -179,6 +182,41 @@ def test_a_search_does_not_take_a_lack_of_memory_for_a_result(monkeypatch: pytes
     monkeypatch.setattr(Simulation, "run", fail)
     with pytest.raises(MemoryLimitError, match=r"^no room$"):
         sim.capacity(scenario, "p99 < 1s", workers=1)
+
+
+@pytest.mark.parametrize("name", ["stores:redis", "stores:memcached"])
+def test_cache_entries_are_freed_before_a_run_is_summarized(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    arrays, allocate, summarize = [], lower.allocate_cache_tables, collect.collect_scopes
+
+    def watch(*arguments: Any) -> Any:
+        tables = allocate(*arguments)
+        arrays.extend(map(weakref.ref, tables))
+        return tables
+
+    def check(*arguments: Any, **options: Any) -> Any:
+        assert [array() is None for array in arrays] == [True, True]
+        return summarize(*arguments, **options)
+
+    monkeypatch.setattr(lower, "allocate_cache_tables", watch)
+    monkeypatch.setattr(collect, "collect_scopes", check)
+    assert simulate(model_named(name)).events
+
+
+def test_the_old_garbage_of_a_large_run_is_collected() -> None:
+    class Cycle:
+        def __init__(self, size: int) -> None:
+            self.itself, self.parts = self, [object() for _ in range(size)]
+
+    gc.collect()
+    blocks = sys.getallocatedblocks()
+    cycle = Cycle(blocks // 2)
+    gc.collect()  # which moves it into the oldest generation
+    kept = weakref.ref(cycle)
+    del cycle
+    collect_after_run(2 * blocks)
+    assert kept() is not None  # too small a share of the heap to pay for a scan
+    collect_after_run(blocks)
+    assert kept() is None
 
 
 @on_linux

@@ -249,15 +249,21 @@ class KernelTables:
         """The functions that drop components' views of the tables, which would keep the memory in use."""
         return []
 
+    def _release_working_memory(self) -> None:
+        """Free the arrays that hold no measurements, such as the entries of caches. No event may follow."""
+        for drop_views in self._on_release:
+            drop_views()
+        release_addresses(*self.kept)
+        self.kept = ()
+
     def release_memory(self) -> None:
         """Free the tables' memory now. A run's other objects form reference cycles, and stay until the next garbage
         collection."""
-        for drop_views in self._on_release:
-            drop_views()
+        self._release_working_memory()
         if "_columns" in vars(self):
             self._columns.release()
         self.state = self.entry = self.wires = self.now = self.recalled = self.signals = None
         self.tasks = self.steps = self.replicas = self.epochs = None
-        release_addresses(self.data, self.bins, *self.kept, *self.broker_tables.values())
+        release_addresses(self.data, self.bins, *self.broker_tables.values())
         self.data = self.bins = np.empty(0)
-        self.kept, self.broker_tables = (), {}
+        self.broker_tables = {}

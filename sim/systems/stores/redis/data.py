@@ -74,6 +74,7 @@ class Dataset:
 
     def _drop_views(self) -> None:
         self._state = self._cache = self._memory = None
+        self._entries = self._buckets = np.empty(0)
 
     def copy(self) -> DatasetSnapshot:
         """Return a snapshot of the dataset. This also works right after a crash, which leaves the entry rows intact."""
