@@ -105,7 +105,8 @@ def _per_instance(
     noun: str, kind: str, service: ServiceOutline, read: MembersReader, divide: Divider | None = None
 ) -> Family:
     members = {name: Resource(noun, name) for name in service.all_instances}
-    return Family(Resource(noun, service.name), kind, members, read, (service.name,), divide)
+    key = Resource(noun, service.name)
+    return Family(key, kind, members, read, (service.name,), divide, cache_key=(kind, key))
 
 
 def cpu_family(service: ServiceOutline) -> Family:
@@ -189,7 +190,7 @@ def _of_nodes(run: Run, outline: Outline) -> Iterator[Family]:
 
 def node_family(key: Resource, members: Mapping[str, Resource], services: tuple[str, ...]) -> Family:
     read, divide = partial(use.node_use, services), partial(served_shares.by_tenants, services)
-    return Family(key, "node", members, read, services, divide)
+    return Family(key, "node", members, read, services, divide, cache_key=("node", services))
 
 
 def disk_family(key: Resource, nodes: Sequence[str], services: tuple[str, ...], outline: Outline) -> Family:
@@ -197,14 +198,16 @@ def disk_family(key: Resource, nodes: Sequence[str], services: tuple[str, ...], 
     working = tuple(name for name in services if outline.service(name).uses_disk)
     users, members = working or services, {node: Resource("disk", node) for node in nodes}
     read, divide = partial(use.disk_use, users), partial(served_shares.by_time_in_own_steps, users)
-    return Family(key, "disk", members, read, services, divide, can_saturate=bool(working))
+    return Family(
+        key, "disk", members, read, services, divide, can_saturate=bool(working), cache_key=("disk", services)
+    )
 
 
 def _of_links_and_queues(run: Run, outline: Outline) -> Iterator[Family]:
     for gauge in run.gauges:
         if gauge.kind == "link":
             key, divide = Resource("link", gauge.name, preposition=""), partial(other_shares.by_bytes, gauge.name)
-            yield _single(key, "link", partial(use.link_use, gauge.name), divide=divide)
+            yield replace(_single(key, "link", partial(use.link_use, gauge.name), divide=divide), cache_key=key)
         elif gauge.kind == "queue":
             yield from consumer_families(run, outline, gauge.name)
     for flow in _outbox_backlogs(run):
@@ -219,7 +222,7 @@ def consumer_families(run: Run, outline: Outline, backlog: str) -> Iterator[Fami
         return
     key = Resource("consumers" if BacklogName.parse(backlog).group else "prefetch", backlog)
     divide = partial(other_shares.by_deliveries, backlog)
-    yield _single(key, "queue", partial(consumer_use, backlog), *services, divide=divide)
+    yield replace(_single(key, "queue", partial(consumer_use, backlog), *services, divide=divide), cache_key=key)
     if has_busiest_consumer(run, outline, backlog):
         key, read = Resource(BUSIEST_CONSUMER, backlog), partial(busiest_consumer_use, backlog)
         divide = partial(other_shares.by_deliveries_to_all, backlog)

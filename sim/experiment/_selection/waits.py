@@ -24,7 +24,8 @@ def mean_wait(noun: str, waiting: np.ndarray, arrivals: np.ndarray, lengths_s: n
     """Return the measure `wait`, given the mean queue and the arrivals. Both may have a row for each member."""
     queues, arrived = np.atleast_2d(waiting), np.atleast_2d(arrivals)
     waited_s = queues * lengths_s
-    before = np.pad(queues, ((0, 0), (1, 0)))[:, :-1]
+    before = np.zeros_like(queues)
+    before[:, 1:] = queues[:, :-1]
     carried = np.minimum(before, (before + queues) / 2.0)  # about the queue at the start of each window
     for row in np.flatnonzero(((carried > FEW_CARRIED * arrived) & (queues > 0.0)).any(axis=1)):
         present = np.maximum(carried[row] + arrived[row], queues[row])
