@@ -114,7 +114,7 @@ class Component(ABC):
         """Create the component's daemons and give clients their initial server lists, before time 0."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, weakref_slot=True)
 class Model:
     scenario: str
     variant: str

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 import numpy as np
 
+from sim.core._recent import RecentValues
 from sim.core.traffic import Closed
 from sim.model import CallPolicy, Model, Service
 from sim.model.filters import FILTERS
@@ -50,6 +51,10 @@ from sim.scenario.analysis.sentences import analysis_caveats, verdict_sentences
 from sim.scenario.analysis.stations import build_stations
 from sim.scenario.analysis.traffic import TrafficFlows
 
+MOST_KEPT = 4
+_RECENT: RecentValues[OperationalAnalysis] = RecentValues(MOST_KEPT)
+"""A command analyses each variant for its notes, for its warning of overload, and for its answer."""
+
 
 def explain(model: Model) -> Explanation:
     """Return the demands, utilizations, bottleneck and saturation load of a model, by operational analysis."""
@@ -78,7 +83,11 @@ def analyse_loads(model: Model) -> Loads:
 
 def analyse_model(model: Model) -> OperationalAnalysis:
     """Return the request flows and resource demands of a model, assuming warm caches and autoscalers at their
-    maximum."""
+    maximum. The result is shared, and must not be changed."""
+    return _RECENT.get(model, None, lambda: _analyse(model))
+
+
+def _analyse(model: Model) -> OperationalAnalysis:
     found = OperationalAnalysis(_at_maximum_scale(model), {})
     hits = cache_hit_ratios(found.model, found.traffic, found.wanted)
     cached, adjusted = found, hits
