@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
-from functools import partial
+from functools import lru_cache, partial
 from statistics import fmean
 from typing import Literal
 
@@ -118,6 +118,17 @@ def concerns() -> list[Concern]:
         Concern("doubled", "messages processed twice", "count", _repeated_messages, "data",
                 "{} messages are processed twice"),
     ]  # fmt: skip
+
+
+def is_of_data(metric: str) -> bool:
+    """Return whether a measure counts harm to data."""
+    return metric in _metrics_of_data(tuple(MEASURES))
+
+
+@lru_cache(maxsize=1)
+def _metrics_of_data(measure_names: tuple[str, ...]) -> frozenset[str]:
+    """A scorecard asks for each of its rows. `measure_names` is only the cache's key: plugins can add guarantees."""
+    return frozenset(concern.metric for concern in concerns() if concern.group == "data")
 
 
 def harms(seen: MeasureInput) -> list[tuple[Concern, float]]:

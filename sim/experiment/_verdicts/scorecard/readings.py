@@ -28,7 +28,7 @@ from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run, Scope, combine_scopes
 from sim.experiment._long_run.budget import DISCONNECTED, SHARES, LongRun, Subject
 from sim.experiment._metrics.replications import Replications
-from sim.experiment._verdicts.concerns import DIAGNOSTICS, concerns
+from sim.experiment._verdicts.concerns import DIAGNOSTICS, is_of_data
 
 Topic = Literal["runs", "data", "success", "latency", "other", "cost"]
 """What a figure is about, the most serious first."""
@@ -397,8 +397,7 @@ def topic_of(measure: Measure) -> Topic:
         return "cost"
     if measure.table in ("traffic", "done") or measure.name == DISCONNECTED:
         return "latency" if measure.unit == "time" else "success"
-    is_of_data = any(concern.metric == measure.name and concern.group == "data" for concern in concerns())
-    return "data" if is_of_data else "other"
+    return "data" if is_of_data(measure.name) else "other"
 
 
 # The scenario's questions
