@@ -17,7 +17,6 @@ from sim.core.statistics.means import CONFIDENCE
 from sim.engine.observed import _processes
 from sim.engine.observed.outline import build_outline
 from sim.engine.observed.run import Run
-from sim.experiment._events import EventLog, violation_log, violation_to_show, window_log
 from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._metrics.availability import availability_reports, availability_table, burn_table, downtime_table
 from sim.experiment._metrics.blast_radius import aggregate_blast_radii, blast_radius_table, fault_impacts, impact_table
@@ -49,6 +48,7 @@ if TYPE_CHECKING:
     import networkx as nx
     import pandas as pd
 
+    from sim.experiment._events import EventLog
     from sim.scenario import Scenario
     from sim.scenario.notes import Note
     from sim.ui.report.plots import ResultPlots
@@ -142,6 +142,8 @@ class Results(Replications, NotebookDisplay, HidesInternals):
 
         Raises: DsimError if the replay would differ from the run, for example because its code has changed.
         """
+        from sim.experiment._events import violation_log, violation_to_show, window_log  # slow to import
+
         runs = [run for run in (self.of(variant) if variant else self.runs) if replication in (None, run.replication)]
         if not runs:
             raise DsimError(f"events: got replication {replication}; must be from 0 to {self.runs[-1].replication}")

@@ -17,6 +17,7 @@ NOT_FOR_RUNS = (
     "matplotlib", "networkx", "pandas", "pyarrow", "scipy", "sim.scenario.analysis",
     "multiprocessing", "rich.progress", "sim.experiment._metrics.registry", "sim.experiment.states",
     "sim.ui.report.evidence", "numpy.ma", "sim.systems.stores.kafka.rules", "sim.ui.cli.fit",
+    "asyncio", "sim.engine._event_log",
 )  # fmt: skip
 """Each takes a noticeable part of the time of a small run."""
 KNEE = """\
