@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections import Counter, defaultdict
 from collections.abc import Iterable
-from typing import TypeVar
 
 import numpy as np
 
@@ -13,12 +12,11 @@ from sim.engine.observed.run import _HandlerTime
 from sim.engine.observed.traces import Traced
 
 STANDARD_DEVIATIONS = 4.0
-Key = TypeVar("Key")
 
 
 def handler_times(traced: Traced) -> tuple[_HandlerTime, ...]:
     """Return the totals of each endpoint that began to serve a traced request. Unfinished ones count until the end."""
-    spans = traced._all_span_columns
+    spans = traced._numbered_spans
     begun_s, ended_s = spans["begun_s"], np.fmin(spans["ended_s"], traced.end_s)
     is_served = ~np.isnan(begun_s)
     in_calls_s, calls_s = _time_in_calls(traced, ended_s)
@@ -35,14 +33,19 @@ def handler_times(traced: Traced) -> tuple[_HandlerTime, ...]:
 
 def _uneven_calls(traced: Traced, is_served: np.ndarray) -> dict[str, list[tuple[str, str, float]]]:
     """Return `_HandlerTime.uneven_calls` by endpoint, for the classes that differ by more than chance explains."""
-    spans, found = traced._all_span_columns, defaultdict[str, list[tuple[str, str, float]]](list)
+    spans, found = traced._numbered_spans, defaultdict[str, list[tuple[str, str, float]]](list)
     if len(set(traced.request_columns["source"])) < 2:
         return found
-    endpoints, classes = spans["endpoint"], traced.request_columns["source"][spans["request"]]
-    is_nested = (spans["parent"] >= 0) & (spans["instance"] != "")
-    requests = _counts_by_class(endpoints[is_served], classes[is_served])
-    pairs = zip(endpoints[spans["parent"][is_nested]], endpoints[is_nested], strict=True)
-    for (handler, callee), attempts in _counts_by_class(pairs, classes[is_nested]).items():
+    names, edges, sources = traced.endpoints, spans["edge"], traced._request_sources[spans["request"]]
+    requests = defaultdict[str, Counter[str]](Counter)
+    for (edge, source), count in _row_counts(edges[is_served], sources[is_served]):
+        requests[names[edge]][traced.sources[source]] += count
+    is_nested = (spans["parent"] >= 0) & (spans["instance"] >= 0)
+    nested = edges[spans["parent"][is_nested]], edges[is_nested], sources[is_nested]
+    attempts_by_call = defaultdict[tuple[str, str], Counter[str]](Counter)
+    for (parent_edge, edge, source), count in _row_counts(*nested):
+        attempts_by_call[names[parent_edge], names[edge]][traced.sources[source]] += count
+    for (handler, callee), attempts in attempts_by_call.items():
         for name, count in requests[handler].items():
             expected = count * attempts.total() / requests[handler].total()
             if abs(attempts[name] - expected) > STANDARD_DEVIATIONS * math.sqrt(expected):
@@ -50,16 +53,14 @@ def _uneven_calls(traced: Traced, is_served: np.ndarray) -> dict[str, list[tuple
     return found
 
 
-def _counts_by_class(keys: Iterable[Key], classes: Iterable[str]) -> dict[Key, Counter[str]]:
-    counts = defaultdict[Key, Counter[str]](Counter)
-    for (key, name), count in Counter(zip(keys, classes, strict=True)).items():
-        counts[key][name] = count
-    return counts
+def _row_counts(*columns: np.ndarray) -> Iterable[tuple[tuple[int, ...], int]]:
+    """Return each distinct row of some columns with its count, in the order of their first occurrence."""
+    return Counter(zip(*(column.tolist() for column in columns), strict=True)).items()
 
 
 def _time_in_calls(traced: Traced, ended_s: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
     """Return, for each attempt, how long its handler had any call in flight, and the sum of its calls' durations."""
-    spans, (called_s, over_s, _) = traced.span_columns, traced.call_columns
+    spans, (called_s, over_s, _) = traced._numbered_spans, traced.call_columns
     parents = np.full(len(called_s), -1)
     parents[spans["call"]] = spans["parent"]
     calls = np.flatnonzero(parents >= 0)

@@ -5,7 +5,7 @@ The kernel counts the requests of an instance only in total. This sample says wh
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 import numpy as np
@@ -33,23 +33,31 @@ def instance_calls(
     traced: Traced, edge_names: Sequence[str], instances: Sequence[str], starts_s: np.ndarray
 ) -> InstanceCalls:
     """Return the traced attempts that arrived at some instances, given the start of each time window."""
-    requests, spans = traced.request_columns, traced._all_span_columns
+    requests, spans = traced.request_columns, traced._numbered_spans
     one_in = traced.tracing.one_in * 2 ** len(traced.halved_s)
     chosen = set(instances)
     is_kept = sampled_request_mask(requests["index"], one_in)[spans["request"]] & ~np.isnan(spans["arrived_s"])
-    is_kept &= np.array([name in chosen for name in spans["instance"]], bool)
-    flow_of_request = [
-        str(_FlowName(source, (Endpoint.parse(endpoint),)))
-        for source, endpoint in zip(requests["source"], requests["endpoint"], strict=True)
-    ]
-    calls, call = _numbered([edge_names[edge] for edge in spans["edge"][is_kept]])
-    flows, flow = _numbered([flow_of_request[request] for request in spans["request"][is_kept]])
-    names, instance = _numbered(spans["instance"][is_kept].tolist())
+    is_kept &= np.array([*(name in chosen for name in traced.instances), False])[spans["instance"]]
+    edge_count = len(traced.endpoints)
+    flow_of_request = traced._request_sources.astype(np.int64) * edge_count + traced._call_edges[traced.root_calls]
+
+    def flow_name(code: int) -> str:
+        source, edge = divmod(code, edge_count)
+        return str(_FlowName(traced.sources[source], (Endpoint.parse(traced.endpoints[edge]),)))
+
+    calls, call = _numbered(spans["edge"][is_kept], edge_names.__getitem__)
+    flows, flow = _numbered(flow_of_request[spans["request"][is_kept]], flow_name)
+    names, instance = _numbered(spans["instance"][is_kept], traced.instances.__getitem__)
     window = starts_s.searchsorted(spans["arrived_s"][is_kept], "right") - 1
     return InstanceCalls(calls, flows, names, np.column_stack([call, flow, instance, window]).astype(np.int32))
 
 
-def _numbered(names: Sequence[str]) -> tuple[list[str], list[int]]:
-    """Return the distinct names, and the position of each name among them."""
-    positions = {name: position for position, name in enumerate(dict.fromkeys(names))}
-    return list(positions), [positions[name] for name in names]
+def _numbered(codes: np.ndarray, name_of: Callable[[int], str]) -> tuple[list[str], np.ndarray]:
+    """Return the distinct names of some codes in the order of their first use, and the position of each code's name
+    among them. Several codes may have the same name."""
+    distinct, first_uses, inverse = np.unique(codes, return_index=True, return_inverse=True)
+    positions: dict[str, int] = {}
+    position_of_distinct = np.zeros(len(distinct), np.int64)
+    for number in first_uses.argsort().tolist():
+        position_of_distinct[number] = positions.setdefault(name_of(int(distinct[number])), len(positions))
+    return list(positions), position_of_distinct[inverse]

@@ -97,6 +97,11 @@ class Traced:
         return np.asarray(self._traced_calls.begun["what"])
 
     @property
+    def _request_sources(self) -> np.ndarray:
+        """The traffic class of each request, as an index into `sources`."""
+        return np.asarray(self._traced_calls.begun["where"][self.root_calls])
+
+    @property
     def root_calls(self) -> np.ndarray:
         """The number of each request among the calls."""
         return np.flatnonzero(self._traced_calls.made_by == NONE)
@@ -129,7 +134,7 @@ class Traced:
     def request_columns(self) -> dict[str, np.ndarray]:
         calls = self._traced_calls
         roots = calls.made_by == NONE
-        spans = self.span_columns
+        spans = self._numbered_spans
         tries = (spans["parent"] == NONE) & (spans["attempt"] > 0)
         latency_s = (calls.over_s - calls.begun["time"])[roots]
         return {
@@ -157,11 +162,24 @@ class Traced:
     def _all_span_columns(self) -> dict[str, np.ndarray]:
         """The columns of `spans`, and the kernel's trace id (`mark`; 0 if it was never sent) and `edge` of each.
         Here, `waited_s` is only the wait at the server."""
+        spans = self._numbered_spans
+        return spans | {
+            "caller": _names_of_rows([*self.sources, *self.instances], spans["caller"]),
+            "endpoint": _names_of_rows(self.endpoints, spans["edge"]),
+            "instance": _names_of_rows(self.instances, spans["instance"]),
+            "outcome": OUTCOME[spans["outcome"]],
+            "at_server": OUTCOME[spans["at_server"]],
+        }
+
+    @cached_property
+    def _numbered_spans(self) -> dict[str, np.ndarray]:
+        """`_all_span_columns` with numbers in place of names, which are much faster to sort and to count; -1 is none.
+
+        `endpoint` and `instance` are positions in `endpoints` and `instances`, and `caller` is a position in `sources`
+        followed by `instances`.
+        """
         calls, tasks = self._traced_calls, _TracedAttempts(self._trace_records, self.end_s)
-        sent, unsent = (
-            self._trace_records.records_of_kind(traces.SENT),
-            self._trace_records.records_of_kind(traces.UNSENT),
-        )
+        sent, unsent = self._trace_records.sent, self._trace_records.records_of_kind(traces.UNSENT)
         moved, where = self._trace_records.records_of_kind(traces.MOVED), sent["where"].copy()
         where[moved["mark"] - 1] = moved["what"]
         silent = np.flatnonzero(calls.attempts == 0)  # calls without any attempt
@@ -169,13 +187,10 @@ class Traced:
         call = np.concatenate([sent["mark"] - 1, unsent["mark"] - 1, silent])
         sent_s = np.concatenate([sent["time"], unsent["time"], calls.begun["time"][silent]])
         order = np.argsort(sent_s, kind="stable")
-        place = np.append(np.argsort(order), NONE)  # of each attempt in the table
+        place = np.full(len(order) + 1, NONE)  # of each attempt in the table; the last entry stands for NONE
+        place[order] = np.arange(len(order))
         parent = calls.made_by[call]
-        caller = np.where(
-            parent == NONE,
-            _names_of_rows(self.sources, calls.begun["where"][call]),
-            _names_of_rows(self.instances, np.append(where, NONE)[parent]),
-        )
+        callers = np.append(np.where(where == NONE, NONE, len(self.sources) + where), NONE)
         never = np.full(more, np.nan)
         outcome = np.concatenate([tasks.outcome, unsent["where"], calls.outcome[silent]])
         at_server = np.concatenate([tasks.at_server, np.full(more, NONE)])
@@ -183,17 +198,17 @@ class Traced:
             "request": calls.request[call],
             "parent": place[parent],
             "call": call,
-            "caller": caller,
-            "endpoint": _names_of_rows(self.endpoints, calls.begun["what"][call]),
-            "instance": _names_of_rows(self.instances, np.concatenate([where, np.full(more, NONE)])),
+            "caller": np.where(parent == NONE, calls.begun["where"][call], callers[parent]),
+            "endpoint": calls.begun["what"][call],
+            "instance": np.concatenate([where, np.full(more, NONE)]),
             "attempt": np.concatenate([sent["what"], unsent["what"], np.zeros(len(silent), np.int32)]),
             "sent_s": sent_s,
             "arrived_s": np.concatenate([tasks.arrived_s, never]),
             "begun_s": np.concatenate([tasks.begun_s, never]),
             "ended_s": np.concatenate([tasks.ended_s, never]),
             "back_s": np.concatenate([tasks.back_s, unsent["time"], calls.over_s[silent]]),
-            "outcome": OUTCOME[outcome],
-            "at_server": OUTCOME[at_server],
+            "outcome": outcome,
+            "at_server": at_server,
             "waited_s": np.concatenate([tasks.waited_s, np.zeros(more)]),
             "mark": np.concatenate([np.arange(1, len(sent) + 1), np.zeros(more, np.int64)]),
             "edge": calls.begun["what"][call],
@@ -202,7 +217,7 @@ class Traced:
 
     def fewer(self, most: int = MOST_SHOWN) -> AttemptSample:
         """Return a uniform sample of requests with at most about `most` attempts."""
-        requests, spans, one_in = self.request_columns, self.span_columns, self.tracing.one_in
+        requests, spans, one_in = self.request_columns, self._all_span_columns, self.tracing.one_in
         attempts = float(self.weights[spans["request"]].sum())
         one_in *= max(math.ceil(attempts / one_in / most), 2 ** len(self.halved_s))
         kept = np.flatnonzero(sampled_request_mask(requests["index"], one_in)[spans["request"]])
@@ -221,10 +236,12 @@ class Traced:
 class _TraceRecords:
     def __init__(self, records: np.ndarray) -> None:
         self._all, self._kinds = records, records["kind"].astype(np.int8)
+        self.sent = self.records_of_kind(traces.SENT)
 
     def records_of_kind(self, kind: int, other: int = NONE) -> np.ndarray:
         """Return the records of one or two kinds, in order."""
-        rows: np.ndarray = ((self._kinds == kind) | (self._kinds == other)).nonzero()[0]
+        is_chosen = self._kinds == kind if other == NONE else (self._kinds == kind) | (self._kinds == other)
+        rows: np.ndarray = is_chosen.nonzero()[0]
         return self._all.take(rows)
 
 
@@ -247,7 +264,7 @@ class _TracedCalls:
         self.over_s[over["mark"] - 1] = over["time"]
         self.outcome[over["mark"] - 1] = over["what"]
         self.attempts[over["mark"] - 1] = over["where"]
-        self.request = self._root_requests(records.records_of_kind(traces.SENT)["mark"] - 1)
+        self.request = self._root_requests(records.sent["mark"] - 1)
         """For each traced call, the number of the user request that caused it."""
 
     def _root_requests(self, call_of: np.ndarray) -> np.ndarray:
@@ -264,7 +281,7 @@ class _TracedAttempts:
 
     def __init__(self, records: _TraceRecords, end_s: float) -> None:
         self.notes = records
-        self.count = len(records.records_of_kind(traces.SENT))
+        self.count = len(records.sent)
         self.arrived_s, _ = self._first_record(traces.ARRIVED)
         self.ended_s, self.at_server = self._first_record(traces.ENDED)
         self.back_s, self.outcome = self._first_record(traces.BACK)
