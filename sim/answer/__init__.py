@@ -35,6 +35,7 @@ The terminal, the web page, notebooks and JSON all show the same `Answer` (see `
 - `queues`: Summarize the backlog and the message outcomes of each queue.
 - `releases`: Summarize each rollout: whether it completed or was rolled back, and how many requests the new version
   served.
+- `_remarks`: The alerts and caveats of a summary, which the default output shows without computing the rest.
 - `saturation`: Combine the analytic and the measured saturation load into the one figure that the summary reports.
 - `simplifications`: Simplifications of the model that are likely to change this answer. docs/reference/modelled.md
   lists all of them.

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from sim.answer._budget.wording import IN_RUNS
+from sim.answer._remarks import Remarks
 from sim.answer.answer import Answer
 from sim.answer.outlier_groups import WORST_HIT
 from sim.core.numbers import format_quantity
@@ -70,7 +71,7 @@ def outcome_sentence(results: Results, variant: str) -> str:
     return "; ".join(clauses)
 
 
-def shown_alerts(answer: Answer) -> list[str]:
+def shown_alerts(answer: Answer | Remarks) -> list[str]:
     """Return the alerts. That of a growing backlog names every such place, and leaves the figures to the tables."""
     if (growth := answer.growth) is None:
         return list(answer.alerts)

@@ -8,32 +8,30 @@ from dataclasses import dataclass, field, replace
 from heapq import nlargest
 from typing import TYPE_CHECKING
 
-from sim.answer._budget.wording import IN_RUNS
-from sim.answer._filling_caches import FILLING, filling_sentence
+from sim.answer._filling_caches import FILLING
 from sim.answer._jobs import JOBS, jobs_sentence
+from sim.answer._remarks import NOT_RECOVERED as NOT_RECOVERED
+from sim.answer._remarks import OptionalMeasure as OptionalMeasure
+from sim.answer._remarks import primary_measure_text as primary_measure_text
+from sim.answer._remarks import remarks_on
 from sim.answer._why.violations import timeline_sentence
-from sim.answer.bimodal import bimodal_sentence
 from sim.answer.cause import RootCause
 from sim.answer.claims import space_before_unit
-from sim.answer.connections import connection_hazards
 from sim.answer.diagnosis import Diagnosis
 from sim.answer.effects import FaultSideEffect, find_fault_side_effects
 from sim.answer.failures import FailureSummary, summarize_failures
-from sim.answer.idle_faults import ineffective_fault_sentences
 from sim.answer.locks import has_harmful_contention, lock_sentence
-from sim.answer.long_runs import SAMPLED, WORST_PERIOD, sampling_sentence, worst_period_sentence
+from sim.answer.long_runs import SAMPLED, WORST_PERIOD, sampling_sentence
 from sim.answer.outlier_groups import WORST_HIT, outlier_groups_sentence
 from sim.answer.queues import QueueSummary, summarize_queues
-from sim.answer.releases import ReleaseSummary, summarize_releases
-from sim.answer.saturation import _find_bottleneck, bottleneck_sentence, corrected_outlook
-from sim.answer.simplifications import simplification_caveats
+from sim.answer.releases import ReleaseSummary
+from sim.answer.saturation import _find_bottleneck, bottleneck_sentence
 from sim.answer.traffic import (
     _NO_TRAFFIC,
     PERCENTILES,
     TrafficSummary,
     async_completion_sentence,
     display_order,
-    total_traffic,
     traffic_classes,
     with_all_estimates,
 )
@@ -41,40 +39,29 @@ from sim.answer.trends import (
     BacklogGrowth,
     NoRecovery,
     deadlock_sentence,
-    find_backlog_growth,
-    find_no_recovery,
-    hanging_calls_sentence,
 )
-from sim.core.names import EarlyStop
 from sim.core.statistics import Estimate
 from sim.core.units import format_duration
 from sim.core.words import _agree_with_one
 from sim.engine.measures import MEASURES
 from sim.engine.measures.instance_hours import mean_instances
-from sim.engine.measures.nodes import blocked_drain_reason
 from sim.engine.observed._subjects import Service as ServiceKey
-from sim.engine.observed.collapse import _is_recovering, find_final_failure
-from sim.engine.observed.outline import ServiceOutline, SourceOutline
+from sim.engine.observed.outline import ServiceOutline
 from sim.experiment import Results
-from sim.experiment._long_run.budget import SHARES
 from sim.experiment._metrics.bimodal import BimodalOutcome
 from sim.experiment._metrics.estimates import Estimates, scope_estimates
 from sim.experiment._metrics.flows import FlowSummary, summarize_flows
 from sim.experiment._metrics.groups import OutlierGroup, outlier_groups
 from sim.experiment._selection.activity import Activity, activities
-from sim.experiment._selection.budgets import has_long_run
 from sim.experiment._selection.components import whole_run_values
 from sim.experiment._selection.levels import requests_in_flight
 from sim.experiment._selection.resources import cpu_family, service_families, worker_family
 from sim.experiment._selection.use import Use
-from sim.experiment._verdicts.concerns import objective_claim
-from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim, with_claimed_percentiles
+from sim.experiment._verdicts.judging import with_claimed_percentiles
 from sim.experiment.bottleneck import MeasuredStation, stations
 
 if TYPE_CHECKING:
     from sim.scenario.analysis.outlook import Outlook
-
-NOT_RECOVERED = "did not recover"
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,16 +94,6 @@ class ChannelWorkers:
     """Fraction of the workers that are blocked on sending to a channel."""
     waiting: float
     """Mean number of items queued in the channels that these workers read, including the items of blocked senders."""
-
-
-@dataclass(frozen=True, slots=True)
-class OptionalMeasure:
-    """An optional measure that gets its own line in the summary. The sentence is empty if the variant has no value."""
-
-    estimate: Estimate
-    sentence: str
-    currency: str = ""
-    """The currency of an amount of money, if the scenario names one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -272,41 +249,37 @@ def answer(results: Results, variant: str, most_services: int | None = None) -> 
 
 def brief_answer(results: Results, variant: str) -> Answer:
     """Return only the fields that `lines` and `alerts` need, in a third of the time of `answer`."""
-    runs, ranked, bimodal = results.of(variant), stations(results, variant), results.only([variant]).fates()
-    no_recovery, growing = find_no_recovery(results, variant), find_backlog_growth(results, variant)
-    hazards = list(connection_hazards(results.models[variant], results.of(variant)))
+    runs, ranked = results.of(variant), stations(results, variant)
+    remarks = remarks_on(results, variant, ranked)
     waiting, is_deadlocked = summarize_queues(results, variant), any(map(deadlock_sentence, results.of(variant)))
-    diagnosis = Diagnosis(results, variant, waiting, is_latency_growing=growing is not None)
+    diagnosis = Diagnosis(results, variant, waiting, is_latency_growing=remarks.is_latency_growing)
     failures = summarize_failures(results, variant, diagnosis.failure_phrase)
     bottleneck = _find_bottleneck(runs, results.models[variant], ranked, diagnosis.harm)
     return Answer(
         variant,
-        total_traffic(results, variant),
+        remarks.all_traffic,
         (),
         bottleneck,
         replace(failures, unrelated=(*failures.unrelated, *diagnosis.unrelated_faults) if failures.during else ()),
-        no_recovery,
-        None if no_recovery else growing,
-        (
-            *_alert_sentences(results, variant, no_recovery, growing, bimodal),
-            *(hazard.sentence for hazard in hazards if hazard.occurred),
-        ),
+        remarks.stuck,
+        remarks.growth,
+        remarks.alerts,
         (),
         _completion_estimates(results, variant),
         waiting,
-        dict(_extra_measures(results, variant)),
+        remarks.extras,
         math.nan,
-        tuple(summarize_releases(results, variant)),
+        remarks.releases,
         (),
-        bimodal,
+        remarks.fates,
         find_fault_side_effects(results.models[variant], results.of(variant)),
-        hazards=tuple(hazard.sentence for hazard in hazards if not hazard.occurred),
+        hazards=remarks.hazards,
         cause=None if is_deadlocked else diagnosis.cause,
-        judged=primary_measure_text(results, variant),
-        outlook=corrected_outlook(results.outlook(variant, only_if_shown=True), next(iter(ranked), None)),
+        judged=remarks.judged,
+        outlook=remarks.outlook,
         minorities=outlier_groups(results, variant),
-        simplifications=simplification_caveats(results.models[variant], results.of(variant)),
-        worst_period=_objective_sentence(results, variant),
+        simplifications=remarks.simplifications,
+        worst_period=remarks.worst_period,
         sampling=sampling_sentence(results.of(variant)),
         timeline=timeline_sentence(results.of(variant)),
         locks=lock_sentence(results.of(variant)),
@@ -314,18 +287,8 @@ def brief_answer(results: Results, variant: str) -> Answer:
         _background_flows=_job_flows(results, variant),
         window_s=(runs[0].warmup_s, max(run.end_s for run in runs)),
         jobs=jobs_sentence(results.models[variant], runs),
-        filling_caches=filling_sentence(runs),
+        filling_caches=remarks.filling_caches,
     )
-
-
-def _objective_sentence(results: Results, variant: str) -> str:
-    """Return `worst_period`. If the variant has a long run, its error budget gives the verdict instead."""
-
-    def judge(source: SourceOutline) -> ClaimJudgement | None:
-        claim = objective_claim(source)
-        return judge_claim(results, claim, variant) if claim and not has_long_run(results, variant) else None
-
-    return worst_period_sentence(results.models[variant], results.of(variant), judge=judge)
 
 
 def _job_flows(results: Results, variant: str) -> tuple[FlowSummary, ...]:
@@ -343,27 +306,6 @@ def _completion_estimates(results: Results, variant: str) -> dict[str, Estimate]
     return found.estimates_for_tables("done") | {f"done_{p}_ok_s": finished[f"latency_{p}_ok_s"] for p in PERCENTILES}
 
 
-def primary_measure_text(results: Results, variant: str, *, spread: bool = True) -> str:
-    """Return the metric by which the scenario asks to be judged, with its value, or "" if it names none."""
-    if (judged := results.judged) is None:
-        return ""
-    estimate = results.measured(variant)[judged.measure.name]
-    if judged.measure.name in SHARES and has_long_run(results, variant):
-        return f"{judged.label} {judged.measure.text(estimate, spread=spread)} {IN_RUNS}"
-    reason = f" ({estimate.reason})" if math.isnan(estimate.value) and estimate.reason else ""
-    return f"{judged.label} {judged.measure.text(estimate, spread=spread)}{reason}"
-
-
-def _extra_measures(results: Results, variant: str) -> Iterator[tuple[str, OptionalMeasure]]:
-    found = results.measured(variant)
-    for measure in results.extra_measures():
-        estimate = found[measure.name]
-        is_missing = math.isnan(estimate.value)
-        sentence = measure.missing_value_sentence(estimate) if is_missing else measure.sentence(estimate, found.seen)
-        currency = found.seen.billing.currency if measure.name == "monthly_cost" else ""
-        yield measure.name, OptionalMeasure(estimate, sentence, currency)
-
-
 def runs_sentence(results: Results) -> str:
     """Return the number and length of the runs: `12 runs of 4 min`."""
     runs = len(results.of(results.variants[0]))
@@ -371,45 +313,6 @@ def runs_sentence(results: Results) -> str:
     length = f" of {space_before_unit(format_duration(lengths.pop(), 3))}" if len(lengths) == 1 else ""
     sampled = ", steady periods sampled" if any(run.sampled for run in results.runs) else ""
     return f"{runs} run{'s' if runs != 1 else ''}{length}{sampled}"
-
-
-def _alert_sentences(
-    results: Results,
-    variant: str,
-    no_recovery: NoRecovery | None,
-    growing: BacklogGrowth | None,
-    bimodal: Sequence[BimodalOutcome],
-) -> Iterator[str]:
-    runs, outline = results.of(variant), results.models[variant]
-    stopped = [run.stopped for run in runs if run.stopped is not None]
-    if stopped:
-        first = ": ".join(filter(None, EarlyStop.parse(stopped[0])))
-        yield f"Stopped in {len(stopped)} of {len(runs)} runs, {first.rstrip('.')}"
-    if results.caveat:
-        yield f"{results.caveat[:1].upper()}{results.caveat[1:]}"
-    deadlocks = [deadlock for run in runs if (deadlock := deadlock_sentence(run))]
-    if deadlocks:
-        yield f"Deadlock in {len(deadlocks)} of {len(runs)} runs: {deadlocks[0]}"
-    elif waiting := hanging_calls_sentence(results, variant):
-        yield waiting
-    elif no_recovery is not None:
-        yield no_recovery.sentence
-    elif growing is not None:
-        yield growing.sentence
-    elif all(find_final_failure(run, outline) and _is_recovering(run, outline) for run in runs):
-        yield "It was still recovering when the run ended"
-
-    for found in bimodal:
-        if found.happened != NOT_RECOVERED or no_recovery is None:
-            yield bimodal_sentence(found, several=len(results.sources) > 1)
-    yield from ineffective_fault_sentences(outline, runs, has_long_run=has_long_run(results, variant))
-    if blocked := next(filter(None, map(blocked_drain_reason, runs)), ""):
-        yield blocked
-    violations = [text for run in runs for text in run.violations]
-    if violations:
-        among = f" in {len(runs)} runs" if len(runs) > 1 else ""
-        times = f"{len(violations)} times{among}, first" if len(violations) > 1 else "once"
-        yield f"Rule broken {times}: {violations[0].rstrip('.')}"
 
 
 def _channel_workers(results: Results, variant: str) -> Iterator[ChannelWorkers]:

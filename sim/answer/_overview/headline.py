@@ -6,8 +6,8 @@ from collections.abc import Iterable, Sequence
 
 from sim.answer._outcome import outcome_sentence, shown_alerts
 from sim.answer._overview.blocks import Line, labelled
+from sim.answer._remarks import Remarks
 from sim.answer._tables.over_time import variant_names
-from sim.answer.answer import Answer
 from sim.answer.verdicts import ORDER
 from sim.experiment import Results
 from sim.experiment._verdicts.comparison import Comparison
@@ -25,7 +25,7 @@ def with_owners(texts: Iterable[tuple[str, str]], variants: Sequence[str]) -> li
     return [f"{variant_names(own, variants)}: {text}" if variants[1:] else text for text, own in owners.items()]
 
 
-def alert_lines(found: Sequence[Answer]) -> list[Line]:
+def alert_lines(found: Sequence[Remarks]) -> list[Line]:
     alerts = ((answer.variant, alert) for answer in found for alert in shown_alerts(answer))
     return [Line("!", text, "alert") for text in with_owners(alerts, [answer.variant for answer in found])]
 

@@ -17,6 +17,7 @@ from sim.answer._overview.flow_table import flow_table
 from sim.answer._overview.remarks import remarks_after, remarks_before, verdict_remarks
 from sim.answer._overview.resources import resource_lines
 from sim.answer._overview.why import Section, Why, why_table
+from sim.answer._remarks import Remarks, remarks_on
 from sim.answer._tables import Tables
 from sim.answer._tables.over_time import OverTime
 from sim.answer.answer import Answer, answers
@@ -53,6 +54,12 @@ class Overview:
         return [answer for answer in found if answer.variant in self.variants]
 
     @cached_property
+    def remarks(self) -> Sequence[Remarks]:
+        """The part of `answers` that the blocks show."""
+        shown = () if self._period else (name for name in display_order(self.results) if name in self.variants)
+        return [remarks_on(self.results, variant) for variant in shown]
+
+    @cached_property
     def flow_rows(self) -> FlowRows:
         return FlowRows(self.tables.figures, self.tables.flows, self.variants, self.comparison)
 
@@ -74,13 +81,13 @@ class Overview:
             *self._which(),
             *self._why_blocks(),
             *self._when(),
-            Paragraph(remarks_after(self.results, self.answers, is_compared=self.comparison is not None)),
+            Paragraph(remarks_after(self.results, self.remarks, is_compared=self.comparison is not None)),
         ]
         return [block for block in found if block and (block.lines if isinstance(block, Paragraph) else block.rows)]
 
     def _which(self) -> Iterator[Block | None]:
-        yield Paragraph(remarks_before(self.answers, self.comparison))
-        yield Paragraph(headline.alert_lines(self.answers))
+        yield Paragraph(remarks_before(self.remarks, self.comparison))
+        yield Paragraph(headline.alert_lines(self.remarks))
         if self.comparison is None:
             yield Paragraph(headline.outcome_lines(self.results, self.variants))
         else:

@@ -8,7 +8,7 @@ from sim.answer._filling_caches import FILLING
 from sim.answer._jobs import JOBS, job_caveats
 from sim.answer._overview.blocks import Line, labelled
 from sim.answer._overview.headline import ranked_verdicts, with_owners
-from sim.answer.answer import Answer
+from sim.answer._remarks import Remarks
 from sim.answer.long_runs import period_label
 from sim.answer.simplifications import SIMPLIFIED, most_important_caveats
 from sim.answer.unknowns import comparison_lines, variant_lines
@@ -25,7 +25,7 @@ JUDGED, RELEASED = "Answer", "Released"
 MOST_NAMED = 3
 
 
-def remarks_before(found: Sequence[Answer], comparison: Comparison | None) -> list[Line]:
+def remarks_before(found: Sequence[Remarks], comparison: Comparison | None) -> list[Line]:
     """Return the lines that stand above the verdicts."""
     outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
     if comparison:
@@ -47,7 +47,7 @@ def remarks_before(found: Sequence[Answer], comparison: Comparison | None) -> li
     ]
 
 
-def remarks_after(results: Results, found: Sequence[Answer], *, is_compared: bool) -> list[Line]:
+def remarks_after(results: Results, found: Sequence[Remarks], *, is_compared: bool) -> list[Line]:
     """Return the lines that stand below the timeline."""
     caveats = most_important_caveats(text for answer in found for text in answer.simplifications)
     return [
@@ -62,18 +62,18 @@ def remarks_after(results: Results, found: Sequence[Answer], *, is_compared: boo
     ]
 
 
-def _extra_measures(found: Sequence[Answer]) -> list[Measure]:
+def _extra_measures(found: Sequence[Remarks]) -> list[Measure]:
     return [MEASURES[name] for name in dict.fromkeys(name for answer in found for name in answer.extras)]
 
 
-def _measure_lines(measure: Measure, found: Sequence[Answer], *, is_compared: bool) -> list[Line]:
+def _measure_lines(measure: Measure, found: Sequence[Remarks], *, is_compared: bool) -> list[Line]:
     """Return the sentences of a measure that cast doubt on its figure, or that show how a guarantee was violated.
 
     A user's own measure has its sentence in any case, unless a comparison judges it.
     """
     is_own = isinstance(measure, _PythonMeasure) or not type(measure).__module__.startswith("sim.")
 
-    def shown_sentence(answer: Answer) -> str:
+    def shown_sentence(answer: Remarks) -> str:
         if (extra := answer.extras.get(measure.name)) is None:
             return ""
         has_advice = bool(measure._advice) and measure._advice in extra.sentence
@@ -83,7 +83,7 @@ def _measure_lines(measure: Measure, found: Sequence[Answer], *, is_compared: bo
     return _lines(measure.heading or measure.label.capitalize(), found, map(shown_sentence, found))
 
 
-def _lines(label: str, found: Sequence[Answer], texts: Iterable[str]) -> list[Line]:
+def _lines(label: str, found: Sequence[Remarks], texts: Iterable[str]) -> list[Line]:
     variants = [answer.variant for answer in found]
     return labelled(label, with_owners(zip(variants, texts, strict=True), variants))
 

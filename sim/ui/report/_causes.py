@@ -9,12 +9,11 @@ from rich.console import Console
 from rich.text import Text
 
 from sim.accounting.phrases import counted
-from sim.answer import Answer
+from sim.answer._overview.overview import Overview
 from sim.answer._rerun_results import Rerun
 from sim.answer.cause import Fix, RootCause
 from sim.core.grid import TextTable, to_html
 from sim.core.words import truncate_names
-from sim.experiment import Results
 from sim.ui.report.screen import print_paragraph
 
 MOST_KEYS = 6
@@ -22,11 +21,12 @@ MOST_KEYS = 6
 SCORECARD_HEADERS = ("flow", "measure", "as it is", "with the fix", "")
 
 
-def known_causes(
-    results: Results, found: Sequence[Answer], pending: Collection[str], *, with_untested: bool
-) -> dict[str, RootCause]:
+def known_causes(overview: Overview, pending: Collection[str], *, with_untested: bool) -> dict[str, RootCause]:
     """Return the causes that can be shown without waiting for the reruns of the `pending` variants."""
-    shown = (one for one in found if one.variant in results.causes or (with_untested and one.why))
+    tested = overview.results.causes
+    if not (tested or with_untested):  # the whole answers are then not needed
+        return {}
+    shown = (one for one in overview.answers if one.variant in tested or (with_untested and one.why))
     return {one.variant: one.cause for one in shown if one.cause and one.variant not in pending}
 
 

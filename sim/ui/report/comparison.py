@@ -63,10 +63,9 @@ def print_comparison(
     `print_causes`. `file_notes` is as in `print_summary`.
     """
     overview = Overview(results, comparison, has_details=full)
-    found = overview.answers
-    causes = known_causes(results, found, pending, with_untested=why or full)
+    causes = known_causes(overview, pending, with_untested=why or full)
     if isinstance(results._fresh_scenario, ScenarioPair):
-        print_paragraph(console, comparison_headline(results, comparison, found), style="bold")
+        print_paragraph(console, comparison_headline(results, comparison, overview.answers), style="bold")
         _print_key_changes(results._fresh_scenario, console, full)
     print_heading(console, results.title, runs_sentence(results))
     print_blocks(console, overview.blocks())
@@ -74,7 +73,8 @@ def print_comparison(
     print_claims(results, console)
     if full:
         _print_details(overview, comparison, console)
-    print_causes(results, causes if full or why or len(found) <= MAX_UNSORTED_VARIANTS else {}, console, full=full)
+    are_causes_shown = full or why or len(overview.variants) <= MAX_UNSORTED_VARIANTS
+    print_causes(results, causes if are_causes_shown else {}, console, full=full)
 
 
 def _print_details(overview: Overview, comparison: Comparison, console: Console) -> None:

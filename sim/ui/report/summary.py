@@ -50,7 +50,7 @@ def print_summary(
     for a caller that has printed them before simulating.
     """
     overview = Overview(results, has_details=full)
-    causes = known_causes(results, overview.answers, pending, with_untested=why or full)
+    causes = known_causes(overview, pending, with_untested=why or full)
     print_heading(console, results.title, runs_sentence(results))
     print_blocks(console, overview.blocks())
     print_notes(results, console, file_notes=file_notes)
@@ -155,7 +155,7 @@ def results_html(results: Results) -> str:
     overview = compared = Overview(results)
     with suppress(DsimError):  # a single variant, or variants with different replications
         compared = Overview(results, results.compare(corners=False))
-    causes = known_causes(results, overview.answers, (), with_untested=False)
+    causes = known_causes(overview, (), with_untested=False)
     parts = [notebook_html(compared, overview.blocks())]
     for name, cause in causes.items():
         parts.append((f"<h5>{escape(name)}</h5>" if results.variants[1:] else "") + cause_html(cause))

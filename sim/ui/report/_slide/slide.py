@@ -101,9 +101,9 @@ class Slide:
     @cached_property
     def _remarks(self) -> list[str]:
         """The first alerts, and the first lines that limit what the verdicts mean. The tables below have all."""
-        answers = self._overview.answers
-        found = [("warning", line.text) for line in alert_lines(answers)][:MOST_REMARKS]
-        for line in remarks_before(answers, self._overview.comparison)[:MOST_REMARKS]:
+        remarks = self._overview.remarks
+        found = [("warning", line.text) for line in alert_lines(remarks)][:MOST_REMARKS]
+        for line in remarks_before(remarks, self._overview.comparison)[:MOST_REMARKS]:
             found.append(("detail", f"{line.label}: {line.text}" if line.label else line.text))
         return [f'<p class="caveat {kind}" title="{escape(text)}">{escape(text)}</p>' for kind, text in found]
 

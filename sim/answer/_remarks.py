@@ -1,0 +1,191 @@
+"""The part of a variant's summary that the default output shows beside its tables: alerts and caveats.
+
+The rest of an `Answer` costs far more. It ranks all resources, looks for causes, and may simulate a run without faults.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from sim.answer._budget.wording import IN_RUNS
+from sim.answer._filling_caches import filling_sentence
+from sim.answer.bimodal import bimodal_sentence
+from sim.answer.connections import connection_hazards
+from sim.answer.idle_faults import ineffective_fault_sentences
+from sim.answer.long_runs import worst_period_sentence
+from sim.answer.releases import ReleaseSummary, summarize_releases
+from sim.answer.saturation import corrected_outlook
+from sim.answer.simplifications import simplification_caveats
+from sim.answer.traffic import (
+    TrafficSummary,
+    total_traffic,
+)
+from sim.answer.trends import (
+    BacklogGrowth,
+    NoRecovery,
+    deadlock_sentence,
+    find_backlog_growth,
+    find_no_recovery,
+    hanging_calls_sentence,
+)
+from sim.core.names import EarlyStop
+from sim.core.statistics import Estimate
+from sim.engine.measures.nodes import blocked_drain_reason
+from sim.engine.observed.collapse import _is_recovering, find_final_failure
+from sim.engine.observed.outline import SourceOutline
+from sim.experiment import Results
+from sim.experiment._long_run.budget import SHARES
+from sim.experiment._metrics.bimodal import BimodalOutcome
+from sim.experiment._selection.budgets import has_long_run
+from sim.experiment._verdicts.concerns import objective_claim
+from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim
+from sim.experiment.bottleneck import MeasuredStation, stations
+
+if TYPE_CHECKING:
+    from sim.scenario.analysis.outlook import Outlook
+
+NOT_RECOVERED = "did not recover"
+
+
+@dataclass(frozen=True, slots=True)
+class OptionalMeasure:
+    """An optional measure that gets its own line in the summary. The sentence is empty if the variant has no value."""
+
+    estimate: Estimate
+    sentence: str
+    currency: str = ""
+    """The currency of an amount of money, if the scenario names one."""
+
+
+@dataclass(frozen=True, slots=True)
+class Remarks:
+    """Some fields of `Answer`, which describes them."""
+
+    variant: str
+    all_traffic: TrafficSummary
+    stuck: NoRecovery | None
+    growth: BacklogGrowth | None
+    alerts: tuple[str, ...]
+    extras: Mapping[str, OptionalMeasure]
+    releases: tuple[ReleaseSummary, ...]
+    fates: tuple[BimodalOutcome, ...]
+    hazards: tuple[str, ...]
+    judged: str
+    outlook: Outlook | None
+    simplifications: tuple[str, ...]
+    worst_period: str
+    filling_caches: str
+    is_latency_growing: bool
+    """Whether a backlog grows. `growth` leaves that out for a system that does not recover."""
+
+    @property
+    def uncertainty_lines(self) -> dict[str, str]:
+        return self.outlook.lines(self.all_traffic.estimates["offered_per_s"].value) if self.outlook else {}
+
+
+def remarks_on(results: Results, variant: str, ranked: Sequence[MeasuredStation] | None = None) -> Remarks:
+    """Return the remarks on one variant. `ranked` are its `stations`, if the caller has them already."""
+    runs, outline, bimodal = results.of(variant), results.models[variant], results.only([variant]).fates()
+    no_recovery, growing = find_no_recovery(results, variant), find_backlog_growth(results, variant)
+    hazards = list(connection_hazards(outline, runs))
+    return Remarks(
+        variant=variant,
+        all_traffic=total_traffic(results, variant),
+        stuck=no_recovery,
+        growth=None if no_recovery else growing,
+        alerts=(
+            *_alert_sentences(results, variant, no_recovery, growing, bimodal),
+            *(hazard.sentence for hazard in hazards if hazard.occurred),
+        ),
+        extras=dict(_extra_measures(results, variant)),
+        releases=tuple(summarize_releases(results, variant)),
+        fates=bimodal,
+        hazards=tuple(hazard.sentence for hazard in hazards if not hazard.occurred),
+        judged=primary_measure_text(results, variant),
+        outlook=_outlook(results, variant, ranked),
+        simplifications=simplification_caveats(outline, runs),
+        worst_period=_objective_sentence(results, variant),
+        filling_caches=filling_sentence(runs),
+        is_latency_growing=growing is not None,
+    )
+
+
+def _outlook(results: Results, variant: str, ranked: Sequence[MeasuredStation] | None) -> Outlook | None:
+    """Return the static analysis. The measured bottleneck corrects it only if the variant has unknowns."""
+    outlook = results.outlook(variant, only_if_shown=True)
+    if outlook is None or not outlook.unknowns:
+        return outlook
+    return corrected_outlook(outlook, next(iter(stations(results, variant) if ranked is None else ranked), None))
+
+
+def _objective_sentence(results: Results, variant: str) -> str:
+    """Return `worst_period`. If the variant has a long run, its error budget gives the verdict instead."""
+
+    def judge(source: SourceOutline) -> ClaimJudgement | None:
+        claim = objective_claim(source)
+        return judge_claim(results, claim, variant) if claim and not has_long_run(results, variant) else None
+
+    return worst_period_sentence(results.models[variant], results.of(variant), judge=judge)
+
+
+def primary_measure_text(results: Results, variant: str, *, spread: bool = True) -> str:
+    """Return the metric by which the scenario asks to be judged, with its value, or "" if it names none."""
+    if (judged := results.judged) is None:
+        return ""
+    estimate = results.measured(variant)[judged.measure.name]
+    if judged.measure.name in SHARES and has_long_run(results, variant):
+        return f"{judged.label} {judged.measure.text(estimate, spread=spread)} {IN_RUNS}"
+    reason = f" ({estimate.reason})" if math.isnan(estimate.value) and estimate.reason else ""
+    return f"{judged.label} {judged.measure.text(estimate, spread=spread)}{reason}"
+
+
+def _extra_measures(results: Results, variant: str) -> Iterator[tuple[str, OptionalMeasure]]:
+    found = results.measured(variant)
+    for measure in results.extra_measures():
+        estimate = found[measure.name]
+        is_missing = math.isnan(estimate.value)
+        sentence = measure.missing_value_sentence(estimate) if is_missing else measure.sentence(estimate, found.seen)
+        currency = found.seen.billing.currency if measure.name == "monthly_cost" else ""
+        yield measure.name, OptionalMeasure(estimate, sentence, currency)
+
+
+def _alert_sentences(
+    results: Results,
+    variant: str,
+    no_recovery: NoRecovery | None,
+    growing: BacklogGrowth | None,
+    bimodal: Sequence[BimodalOutcome],
+) -> Iterator[str]:
+    runs, outline = results.of(variant), results.models[variant]
+    stopped = [run.stopped for run in runs if run.stopped is not None]
+    if stopped:
+        first = ": ".join(filter(None, EarlyStop.parse(stopped[0])))
+        yield f"Stopped in {len(stopped)} of {len(runs)} runs, {first.rstrip('.')}"
+    if results.caveat:
+        yield f"{results.caveat[:1].upper()}{results.caveat[1:]}"
+    deadlocks = [deadlock for run in runs if (deadlock := deadlock_sentence(run))]
+    if deadlocks:
+        yield f"Deadlock in {len(deadlocks)} of {len(runs)} runs: {deadlocks[0]}"
+    elif waiting := hanging_calls_sentence(results, variant):
+        yield waiting
+    elif no_recovery is not None:
+        yield no_recovery.sentence
+    elif growing is not None:
+        yield growing.sentence
+    elif all(find_final_failure(run, outline) and _is_recovering(run, outline) for run in runs):
+        yield "It was still recovering when the run ended"
+
+    for found in bimodal:
+        if found.happened != NOT_RECOVERED or no_recovery is None:
+            yield bimodal_sentence(found, several=len(results.sources) > 1)
+    yield from ineffective_fault_sentences(outline, runs, has_long_run=has_long_run(results, variant))
+    if blocked := next(filter(None, map(blocked_drain_reason, runs)), ""):
+        yield blocked
+    violations = [text for run in runs for text in run.violations]
+    if violations:
+        among = f" in {len(runs)} runs" if len(runs) > 1 else ""
+        times = f"{len(violations)} times{among}, first" if len(violations) > 1 else "once"
+        yield f"Rule broken {times}: {violations[0].rstrip('.')}"

@@ -1,0 +1,89 @@
+"""An output computes only what it shows, and each figure once. These tests count calls; none of them is timed."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from importlib import import_module
+from io import StringIO
+from unittest.mock import Mock
+
+import pytest
+from rich.console import Console
+
+import sim
+from sim.answer import answers
+from sim.engine.observed.outline import ServiceOutline
+from sim.experiment import Results
+from sim.experiment._selection import resource_use
+from sim.experiment._selection.activity import Activity
+from sim.experiment._selection.windowed import Measures
+from sim.experiment._verdicts import concerns
+from sim.scenario.analysis import operational
+from sim.scenario.analysis._overload import overload_sentences
+from sim.scenario.diagnostics import ineffective_policies
+from sim.ui.report import print_comparison, print_summary
+
+SCENARIO = """\
+run: {duration: 20s, warmup: 2s, replications: 2}
+services:
+  api: {instances: 2, concurrency: {threads: {workers: 4}}, steps: [{cpu: exponential(2ms)}, {call: db}]}
+  db: {instances: 2, cpu: exponential(5ms)}
+traffic: {users: {to: api, arrivals: poisson(200/s), timeout: 300ms, retry: {attempts: 2}}}
+failures: {slow db: {at: 8s, slow: db, factor: 0.2, for: 4s}}
+variants: {small: {}, large: {services.db.instances: 3}}
+"""
+
+
+@pytest.fixture
+def results() -> Results:
+    return sim.run(sim.load_text(SCENARIO, "work.yaml"), workers=1)
+
+
+def spy_on(monkeypatch: pytest.MonkeyPatch, module: object, name: str) -> Mock:
+    spy = Mock(wraps=getattr(module, name))
+    monkeypatch.setattr(module, name, spy)
+    return spy
+
+
+@pytest.mark.parametrize("why", [False, True])
+def test_only_an_output_with_causes_needs_whole_answers(
+    results: Results, monkeypatch: pytest.MonkeyPatch, why: bool
+) -> None:
+    spy, console = spy_on(monkeypatch, import_module("sim.answer.answer"), "brief_answer"), Console(file=StringIO())
+    print_summary(results, console, why=why)
+    assert spy.called == why
+    spy.reset_mock()
+    print_comparison(results, results.compare(), console, why=why)
+    assert spy.called == why
+
+
+def test_the_cores_of_a_service_are_measured_once_in_each_run(
+    results: Results, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    readings, cpu_use = Counter[object](), resource_use.cpu_use
+
+    def counted(service: ServiceOutline, instances: Sequence[str], activity: Activity) -> Measures:
+        if tuple(instances) == service.all_instances:
+            readings[activity.run.variant, activity.run.replication, service.name] += 1
+        return cpu_use(service, instances, activity)
+
+    monkeypatch.setattr(resource_use, "cpu_use", counted)
+    answers(results)
+    print_comparison(results, results.compare(), Console(file=StringIO()))
+    assert set(readings.values()) == {1}
+
+
+def test_a_variant_is_analysed_once(results: Results, monkeypatch: pytest.MonkeyPatch) -> None:
+    spy, scenario = spy_on(monkeypatch, operational, "OperationalAnalysis"), results.scenario
+    assert scenario is not None
+    ineffective_policies(scenario.resolve("small"))
+    overload_sentences(scenario, ["small"])
+    results.outlook("small")
+    assert spy.call_count == 1
+
+
+def test_the_rows_of_a_scorecard_share_the_list_of_concerns(monkeypatch: pytest.MonkeyPatch) -> None:
+    spy = spy_on(monkeypatch, concerns, "concerns")
+    assert [concerns.is_of_data(name) for name in ("lost_writes", "restarts", "doubled")] == [True, False, True]
+    assert spy.call_count <= 1
