@@ -56,6 +56,9 @@ Send = Callable[[Line], None]
 
 NOTICE_AFTER_S = 0.5
 """Seconds without progress in the first run after which the page explains the delay."""
+HEAD_START_S = 0.002
+"""A tab asks for the structure and the runs of a state together. This pause lets the first run reach its worker before
+the layout of the machines occupies the server."""
 COMPILING = "The simulator is being compiled. This happens only once."
 STARTING = "The simulator is starting."
 SIMULATING = "The first seconds of the run are being simulated. A large system takes a while."
@@ -164,7 +167,9 @@ class PageSession:
 
     async def structure(self, state: State, sliders: Mapping[str, int]) -> Line:
         cached = await self._state_cache.find(state)
-        return {**cached.structure_json(), "knobs": await self._state_cache.knobs(state["variant"], sliders)}
+        await asyncio.sleep(HEAD_START_S)
+        drawing = await asyncio.to_thread(cached.structure_json)
+        return {**drawing, "knobs": await self._state_cache.knobs(state["variant"], sliders)}
 
     async def numbers(self, state: State) -> Line:
         """Return the numbers in the file for which a slider can be added."""
@@ -300,7 +305,7 @@ class PageSession:
             async with cached.growing:
                 if not cached.runs:
                     loop = asyncio.get_running_loop()
-                    loop.call_soon(loop.run_in_executor, None, lambda: cached.outline)  # once the job is sent
+                    loop.call_soon(loop.run_in_executor, None, cached.prepare_answer)  # once the job is sent
                     cached.runs.append(await self._first_run(cached.model, tell_all))
         finally:
             busy.cancel()

@@ -45,6 +45,12 @@ class CachedState(SimulatedState):
     watching: list[Watch] = field(default_factory=list)
     """Callbacks of the browser tabs that are waiting for the first run with these settings."""
 
+    def prepare_answer(self) -> None:
+        """Compute the parts of the answer that need no run, so that this can overlap with the first run."""
+        _ = self.outline
+        if self.outlook is None and self.scenario is not None:
+            self.outlook = outlook_if_shown(self.scenario, self.model.variant)
+
 
 class StateCache:
     """Cached simulation results for one version of the scenario file; `before` is the cache of the previous version.
@@ -150,7 +156,9 @@ def _new_state(scenario: Scenario, state: State) -> CachedState:
     found, variant = scenario_of_state(scenario, state), state["variant"]
     model, given = adapt_model_for_page(found.resolve(variant)), found.forms[variant].given
     found = replace(found, expectations=scenario.expectations)  # selecting a variant drops them
-    return CachedState(state, model, [], [], given=given, outlook=outlook_if_shown(found, variant), scenario=found)
+    # The analysis finds the invalid values of unknowns. Without any, it can wait until the first run has been started.
+    outlook = outlook_if_shown(found, variant) if found.unknowns_in(variant) else None
+    return CachedState(state, model, [], [], given=given, outlook=outlook, scenario=found)
 
 
 def _cached_result(task: asyncio.Task[Any]) -> CachedState | None:
