@@ -1,10 +1,14 @@
 """Compare the speed of this checkout with an older version of dsim, side by side and with fresh seeds.
 
-    python -m benchmarks.speedup OLD [rides] [tickets] [chat] [chat-full] [CASE …]
+    python -m benchmarks.speedup OLD [rides] [tickets] [parcel] [arena] [chat] [chat-full] [CASE …]
+    python -m benchmarks.speedup OLD commands
 
 OLD is the folder of a checkout, or a commit of this repository. Each version runs in its own process with its own run
 store. The versions take turns, and the times are medians of CPU time. `day` takes the older version about 10 minutes
-per replication, so it runs only if it is named. So do `demo`, `deploy` and `month`, which time whole commands.
+per replication, so it runs only if it is named.
+
+`commands` times `dsim compare` of three scenarios, from the start of Python to the last line and with its child
+processes, and prints the geometric mean of the speedups. `demo`, `deploy` and `month` time other whole commands.
 """
 
 from __future__ import annotations
@@ -20,7 +24,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field
 from io import BytesIO
 from pathlib import Path
-from statistics import median
+from statistics import geometric_mean, median
 from tempfile import TemporaryDirectory
 from typing import Any
 
@@ -48,7 +52,7 @@ class Case:
 
 
 TEN_MINUTES = {"run.duration": "10min"}
-SYSTEMS = "rides", "tickets", "chat", "chat-full"
+SYSTEMS = "rides", "tickets", "parcel", "arena", "chat", "chat-full"
 """The default cases, from small to large, because a process's peak memory only grows."""
 ROWS = str(HERE / "scenarios" / "rows.yaml")
 DISHDASH = str(HERE / "scenarios" / "dishdash.yaml")
@@ -69,14 +73,23 @@ CASES = {
     "day": Case("24 hours", TICKETS, {"run.duration": "24h", "traffic.fans.arrivals": BLACK_FRIDAY}, rounds=1),
 }
 MONTH = str(HERE / "scenarios" / "parcel-month.yaml")
+COMPARISONS = {
+    "quickstart": ["compare", "quickstart"],
+    "slow-carrier": ["compare", str(HERE / "scenarios" / "parcel-slow-carrier.yaml")],
+    "noisy-neighbour": ["compare", str(HERE / "scenarios" / "arena-noisy-neighbour.yaml")],
+}
+ALL_COMPARISONS = "commands"
 COMMANDS = {
+    **COMPARISONS,
     "demo": ["compare", "quickstart", "--out", "demo", "--workers", "1"],
     "deploy": ["compare", str(HERE / "scenarios" / "saas-deploy.yaml"), "--workers", "1"],
     "month": ["run", MONTH, "--workers", "1"],
 }
 OLD_COMMANDS = {"month": ["states", MONTH, "--requests"]}
 """The commands with which 0.7.0 and earlier answer the same question."""
-COMMAND_ROUNDS = 3
+COMMAND_ROUNDS = 5
+CLAIM_FAILED = 1
+"""The exit status of a command whose `expect:` fails, which a fresh seed can cause."""
 
 
 class Version:
@@ -147,39 +160,59 @@ def compare_versions(name: str, versions: list[Version], day_replications: int) 
 
 
 def command_cpu_s(checkout: Path, arguments: list[str]) -> float:
-    """Return the CPU time of a `dsim` command in a new process, without stored runs."""
-    start = [sys.executable, "-c", "from sim.ui.cli import main; main()"]
+    """Return the CPU time of a `dsim` command and its children in a new process, without stored runs."""
+    command = [sys.executable, "-c", "from sim.ui.cli import main; main()", *arguments]
     variables = os.environ | {"PYTHONPATH": str(checkout), "DSIM_STORE": "off"}
+    variables.pop("PYTHONDONTWRITEBYTECODE", None)  # an installed dsim has its modules compiled
     before = os.times()
     with TemporaryDirectory() as folder:
-        subprocess.run([*start, *arguments], cwd=folder, env=variables, capture_output=True, check=True)
+        done = subprocess.run(command, cwd=folder, env=variables, capture_output=True, text=True, check=False)
     after = os.times()
+    if done.returncode not in (0, CLAIM_FAILED) or not done.stdout or "Traceback" in done.stderr:
+        sys.exit(f"dsim {' '.join(arguments)} failed in {checkout}:\n{done.stderr}")
     return after.children_user + after.children_system - before.children_user - before.children_system
 
 
-def compare_commands(name: str, checkouts: tuple[Path, Path]) -> None:
+def compare_commands(name: str, checkouts: tuple[Path, Path], rounds: int) -> float:
+    """Print the CPU times of a command in both versions, and return the speedup: the median of those of the rounds."""
     commands = OLD_COMMANDS.get(name, COMMANDS[name]), COMMANDS[name]
-    rounds = [list(map(command_cpu_s, checkouts, commands)) for _ in range(COMMAND_ROUNDS)]
-    old_s, new_s = (median(times_s) for times_s in zip(*rounds, strict=True))
-    print(f"| {name} | {old_s:.3g} s | {new_s:.3g} s | {old_s / new_s:.2f} | |", flush=True)
+    times_s = []
+    for _ in range(rounds):
+        seed = ["--seed", str(secrets.randbelow(2**31))] if name in COMPARISONS else []
+        times_s.append([command_cpu_s(path, [*own, *seed]) for path, own in zip(checkouts, commands, strict=True)])
+    old_s, new_s = (median(own) for own in zip(*times_s, strict=True))
+    speedup = median(old / new for old, new in times_s)
+    print(f"| {name} | {old_s:.3g} s | {new_s:.3g} s | {speedup:.2f} | |", flush=True)
+    return speedup
+
+
+def compare_comparisons(checkouts: tuple[Path, Path], rounds: int) -> None:
+    speedups = [compare_commands(name, checkouts, rounds) for name in COMPARISONS]
+    print(f"| geometric mean | | | {geometric_mean(speedups):.2f} | |", flush=True)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("old", help="a checkout or a commit")
-    parser.add_argument("cases", nargs="*", metavar="CASE", help=f"some of {', '.join([*CASES, *COMMANDS])}")
+    known = [*CASES, ALL_COMPARISONS, *COMMANDS]
+    parser.add_argument("cases", nargs="*", metavar="CASE", help=f"some of {', '.join(known)}")
+    parser.add_argument("--rounds", type=int, default=COMMAND_ROUNDS, help="how often each whole command runs")
     parser.add_argument("--replications", type=int, default=3, help="replications of the day, for its intervals")
     arguments = parser.parse_args()
-    if unknown := set(arguments.cases) - {*CASES, *COMMANDS}:
+    if unknown := set(arguments.cases) - set(known):
         parser.error(f"there is no case {', '.join(sorted(unknown))}")
+    if arguments.rounds < 1:
+        parser.error("--rounds must be at least 1")
     with ExitStack() as stack:
         scratch = Path(stack.enter_context(TemporaryDirectory())).resolve()
         checkouts = checkout_of(arguments.old, scratch), HERE.parent
         versions = [Version(checkout, scratch / f"store-{number}", stack) for number, checkout in enumerate(checkouts)]
         print("| case | old | new | speedup | peak memory |\n| --- | --- | --- | --- | --- |")
         for name in arguments.cases or SYSTEMS:
-            if name in COMMANDS:
-                compare_commands(name, checkouts)
+            if name == ALL_COMPARISONS:
+                compare_comparisons(checkouts, arguments.rounds)
+            elif name in COMMANDS:
+                compare_commands(name, checkouts, arguments.rounds)
             else:
                 compare_versions(name, versions, arguments.replications)
 
