@@ -29,6 +29,7 @@
 - `_project`: The modules, data files and libraries of a user's code.
 - `readings`: Interpret other tools' spellings of numbers and units, such as `1m30s`, `PT1M30S`, `900 rps`, `512Mi` or
   `0,5%`.
+- `_recent`: A bounded cache of values that are derived from large objects, such as runs and models.
 - `_scipy`: Substitutes for the parts of SciPy that lie between a scenario and its answer, because a site has no
   SciPy.
 - `_shell`: Write commands that users can paste into their shell.

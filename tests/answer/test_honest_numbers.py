@@ -103,6 +103,7 @@ def test_a_busy_broker_mentions_that_its_throughput_is_an_upper_bound() -> None:
         "services.api.consume={log.orders: {}}",
     )
     assert answer(results, "baseline").simplifications == ()
+    results = replace(results, runs=list(map(replace, results.runs)))  # a run's measures are cached once they are read
     for replication in results.runs:
         ((_, columns),) = replication.windows.columns_of_scopes("instance", ["log-1"])
         columns["utilization"][:] = 0.9

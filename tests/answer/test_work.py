@@ -15,7 +15,7 @@ import sim
 from sim.answer import answers
 from sim.engine.observed.outline import ServiceOutline
 from sim.experiment import Results
-from sim.experiment._selection import resource_use
+from sim.experiment._selection import resource_use, resources
 from sim.experiment._selection.activity import Activity
 from sim.experiment._selection.windowed import Measures
 from sim.experiment._verdicts import concerns
@@ -72,6 +72,13 @@ def test_the_cores_of_a_service_are_measured_once_in_each_run(
     answers(results)
     print_comparison(results, results.compare(), Console(file=StringIO()))
     assert set(readings.values()) == {1}
+
+
+def test_the_resources_of_the_same_runs_are_listed_once(results: Results, monkeypatch: pytest.MonkeyPatch) -> None:
+    spy = spy_on(monkeypatch, resources, "_find_families")
+    print_comparison(results, results.compare(), Console(file=StringIO()), why=True)
+    listed = Counter(tuple((run.variant, run.replication) for run in call.args[0]) for call in spy.call_args_list)
+    assert set(listed.values()) == {1}
 
 
 def test_a_variant_is_analysed_once(results: Results, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 from weakref import WeakKeyDictionary
 
+from sim.core._recent import RecentValues
 from sim.core.names import BacklogName, Endpoint, NumberedName
 from sim.core.station_kinds import _PROCESS_RESOURCE, ComputedLimit, resource_kind
 from sim.engine.observed import _more_windows as series
@@ -35,6 +36,8 @@ BUSIEST_CONSUMER = "busiest consumer"
 LEAST_HELD_LOCK = 0.05
 """A distributed lock that is held for less of the time has a queue because its store fails, not because of its load."""
 _FAMILIES = WeakKeyDictionary[Activity, dict[Resource, Family]]()
+MOST_KEPT_LISTS = 8
+_RECENT_FAMILIES = RecentValues[Sequence[Family]](MOST_KEPT_LISTS)
 
 
 def limited_resources(runs: Sequence[Run], outline: Outline) -> Entries:
@@ -54,7 +57,15 @@ def _entries(family: Family) -> Entries:
     yield from ((key, partial(family.measure, [name])) for name, key in family.members.items() if key is not family.key)
 
 
-def measured_families(runs: Sequence[Run], outline: Outline) -> Iterator[Family]:
+def measured_families(runs: Sequence[Run], outline: Outline) -> Sequence[Family]:
+    """Return the measured resources of some runs of one variant. Each selection and each view asks for all of them."""
+    if not runs:
+        return list(_find_families(runs, outline))
+    key = id(outline), *((id(run), run.replication) for run in runs)
+    return _RECENT_FAMILIES.get(runs[0], key, lambda: list(_find_families(runs, outline)))
+
+
+def _find_families(runs: Sequence[Run], outline: Outline) -> Iterator[Family]:
     for service in outline.services:
         yield from service_families(service)
     for run in runs[:1]:

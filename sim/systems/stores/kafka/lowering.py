@@ -305,11 +305,11 @@ class _TableBuilder:
         """Create a producer for each process and each traffic source that calls the brokers."""
         S, K = self.S, self.K
         clients = []
-        for row in range(S.instances):
-            instance = S.instance[row]
-            count = 0 if instance.service == NONE else S.service[instance.service].channel_count
-            if self.service in S.channel["service"][instance.channels : instance.channels + count]:
-                clients.append((row, row, instance.node))
+        instances, channel_counts, callees = S.instance[: S.instances], S.service["channel_count"], S.channel["service"]
+        columns = (instances[name].tolist() for name in ("service", "channels", "node"))  # records are slow to read
+        for row, (service, first, node) in enumerate(zip(*columns, strict=True)):
+            if service != NONE and self.service in callees[first : first + channel_counts[service]].tolist():
+                clients.append((row, row, node))
         for row in np.flatnonzero(S.source["target_count"]).tolist():
             targets = S.branch["pc"][S.source[row].targets :][: S.source[row].target_count]
             if self.service in S.edge["service"][targets]:
