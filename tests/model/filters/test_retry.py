@@ -207,7 +207,7 @@ traffic:
         ("untried", 2, 0.0, 3),
         ("untried", 3, 1.0, 4),
         ("once", 2, 0.0, 3),
-        ("once", 3, 1.0, 4),  # the last one finds no server
+        ("once", 3, 1.0, 3),  # no server is left for a fourth
     ],
 )
 def test_which_server_a_retry_goes_to(where: str, dead: int, failed: float, attempts: int, tmp_path: Path) -> None:
@@ -217,7 +217,7 @@ def test_which_server_a_retry_goes_to(where: str, dead: int, failed: float, atte
     rows = pd.read_parquet(tmp_path / "rows.parquet").iloc[1:]
     assert (rows.outcome != "ok").mean() == pytest.approx(failed, abs=0.06)
     assert rows.attempts.max() == attempts
-    assert ("unavailable" in set(rows.outcome)) == (where == "once" and dead == 3)
+    assert "unavailable" not in set(rows.outcome)  # a call ends with its last failure
 
 
 @pytest.mark.parametrize("balance", ["haproxy_leastconn", "nginx_least_conn", "least_outstanding"])

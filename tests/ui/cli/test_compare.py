@@ -28,6 +28,7 @@ variants:
 FILES = {"pair.yaml": PAIR}
 dsim = Command("compare")
 PICTURES = ["answer.png", "time.png", "latency.png", "differences.png", "overview.png"]
+PICTURES += [f"system-{variant}.png" for variant in ("one", "two", "slow")]
 """In the order in which they are told."""
 
 
