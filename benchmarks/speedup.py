@@ -1,14 +1,16 @@
 """Compare the speed of this checkout with an older version of dsim, side by side and with fresh seeds.
 
     python -m benchmarks.speedup OLD [rides] [tickets] [parcel] [arena] [chat] [chat-full] [CASE …]
+    python -m benchmarks.speedup OLD calls
     python -m benchmarks.speedup OLD commands
 
 OLD is the folder of a checkout, or a commit of this repository. Each version runs in its own process with its own run
 store. The versions take turns, and the times are medians of CPU time. `day` takes the older version about 10 minutes
 per replication, so it runs only if it is named.
 
-`commands` times `dsim compare` of three scenarios, from the start of Python to the last line and with its child
-processes, and prints the geometric mean of the speedups. `demo`, `deploy` and `month` time other whole commands.
+`calls` times requests through Envoy and nginx, with and without a bandwidth. `commands` times `dsim compare` of three
+scenarios, from the start of Python to the last line and with its child processes. Both print the geometric mean of the
+speedups. `demo`, `deploy` and `month` time other whole commands.
 """
 
 from __future__ import annotations
@@ -59,7 +61,18 @@ DISHDASH = str(HERE / "scenarios" / "dishdash.yaml")
 BATCHES = {"services.writer.consume.log.rows.batch": "{size: 100, wait: 200ms}"}
 MM1 = "services: {api: {concurrency: {threads: {workers: 1}}, cpu: exponential(0.8ms)}}\n"
 MM1 += "traffic: {users: {to: api, arrivals: poisson(1000/s)}}"
+PROXY = str(HERE / "scenarios" / "proxy.yaml")
+PROXY_LINKS = {"": {}, "-10gbps": {"network.across_zones.bandwidth": "10Gbps"}}
+CALLS = {
+    name + suffix: Case(
+        name + suffix, PROXY, link | {"services.proxy.profile": name, "services.api.profile": "go-net-http"}, rounds=15
+    )
+    for name in ("envoy", "nginx")
+    for suffix, link in PROXY_LINKS.items()
+}
 CASES = {
+    **CALLS,
+    **{f"plain{suffix}": Case(f"plain{suffix}", PROXY, link, rounds=15) for suffix, link in PROXY_LINKS.items()},
     **{name: Case(name, str(HERE / "scenarios" / f"{name}.yaml")) for name in SYSTEMS},
     "mm1": Case("M/M/1, two million requests", MM1, {"run.duration": "2000s"}, rounds=9),
     "iot": Case("iot-channels", str(HERE / "scenarios" / "iot-channels.yaml"), rounds=9),
@@ -78,7 +91,7 @@ COMPARISONS = {
     "slow-carrier": ["compare", str(HERE / "scenarios" / "parcel-slow-carrier.yaml")],
     "noisy-neighbour": ["compare", str(HERE / "scenarios" / "arena-noisy-neighbour.yaml")],
 }
-ALL_COMPARISONS = "commands"
+ALL_CALLS, ALL_COMPARISONS = "calls", "commands"
 COMMANDS = {
     **COMPARISONS,
     "demo": ["compare", "quickstart", "--out", "demo", "--workers", "1"],
@@ -136,7 +149,8 @@ def checkout_of(old: str, scratch: Path) -> Path:
     return scratch / "old"
 
 
-def compare_versions(name: str, versions: list[Version], day_replications: int) -> None:
+def compare_versions(name: str, versions: list[Version], day_replications: int) -> float:
+    """Print the CPU times of a case in both versions, and return the speedup."""
     case = CASES[name]
     for version in versions:
         version.run_case(
@@ -157,6 +171,7 @@ def compare_versions(name: str, versions: list[Version], day_replications: int) 
     for metric in METRICS if name == "day" else ():
         old, new = ("{:.6g} [{:.6g}, {:.6g}]".format(*result["estimates"][metric]) for result in rounds[0])
         print(f"| {metric} | {old} | {new} | | |")
+    return float(old_s / new_s)
 
 
 def command_cpu_s(checkout: Path, arguments: list[str]) -> float:
@@ -186,15 +201,14 @@ def compare_commands(name: str, checkouts: tuple[Path, Path], rounds: int) -> fl
     return speedup
 
 
-def compare_comparisons(checkouts: tuple[Path, Path], rounds: int) -> None:
-    speedups = [compare_commands(name, checkouts, rounds) for name in COMPARISONS]
+def print_geometric_mean(speedups: list[float]) -> None:
     print(f"| geometric mean | | | {geometric_mean(speedups):.2f} | |", flush=True)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("old", help="a checkout or a commit")
-    known = [*CASES, ALL_COMPARISONS, *COMMANDS]
+    known = [*CASES, ALL_CALLS, ALL_COMPARISONS, *COMMANDS]
     parser.add_argument("cases", nargs="*", metavar="CASE", help=f"some of {', '.join(known)}")
     parser.add_argument("--rounds", type=int, default=COMMAND_ROUNDS, help="how often each whole command runs")
     parser.add_argument("--replications", type=int, default=3, help="replications of the day, for its intervals")
@@ -210,7 +224,9 @@ def main() -> None:
         print("| case | old | new | speedup | peak memory |\n| --- | --- | --- | --- | --- |")
         for name in arguments.cases or SYSTEMS:
             if name == ALL_COMPARISONS:
-                compare_comparisons(checkouts, arguments.rounds)
+                print_geometric_mean([compare_commands(one, checkouts, arguments.rounds) for one in COMPARISONS])
+            elif name == ALL_CALLS:
+                print_geometric_mean([compare_versions(one, versions, 1) for one in CALLS])
             elif name in COMMANDS:
                 compare_commands(name, checkouts, arguments.rounds)
             else:
