@@ -8,6 +8,7 @@ from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import i8, kernel, u8, void
 from sim.core.compiled.keys import MIX_WORD
 from sim.core.traffic.kernel import next_arrival
+from sim.kernel._paths.sampling import passes_untraced
 from sim.kernel.rpc import calls
 from sim.kernel.rpc._shards import route_request
 from sim.kernel.state import _client_tables, _effect_tables, _payloads, codes
@@ -64,7 +65,8 @@ def _new_request(S, source_row, user, index, key, data_key, position):
     if S.in_flight > S.in_flight_limit:
         S.unchecked = 0
     S.cohort_open += measured
-    call_compiled_unit(S, S.tracer, REQUESTED, call_row, 0)
+    if S.tracer and not passes_untraced(S, call_row):
+        call_compiled_unit(S, S.tracer, REQUESTED, call_row, 0)
     call_compiled_unit(S, S.queues, codes.REQUESTED, call_row, 0)
     call_compiled_unit(S, S.clients_unit, _client_tables.REQUESTED, call_row, 0)
     call_compiled_unit(S, S.effects_unit, _effect_tables.REQUESTED, call_row, 0)

@@ -18,6 +18,7 @@ from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import call_compiled_unit, call_replica_group_hook
 from sim.kernel.state.rows import free_task
 from sim.kernel.state.tables import STATE
+from sim.kernel.transport._fast_path.arrival import arrive
 from sim.model.steps import run_task
 
 
@@ -70,6 +71,12 @@ def reset_attempt(S, row):
 @kernel(void, STATE, i8, i8, i8, inline=True)
 def dispatch_event(S, kind, slot, generation):
     """Dispatch one event. An event carries its row's generation, and is ignored if the row has been reused."""
+    if kind == codes._ARRIVAL:
+        if not arrive(S, slot, generation):
+            return
+        packet = S.packet[slot]
+        kind = codes.DELIVER if packet.kind == codes.REQUEST else codes.REPLY
+        slot, generation = packet.task, packet.task_generation
     if S.paused and defer_if_paused(S, kind, slot, generation):
         return
     if kind == codes.STEP:  # half of all events, which this spares two indirect jumps

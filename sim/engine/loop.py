@@ -70,12 +70,12 @@ def events_until_capacity_check(S):
     wake-up (a crash or cancellation sends all at once), and paused processes have deferred events.
     """
     rows = S.tasks.used + S.calls.used + S.held_length + S.packets.used + S.connections.used + S.peer_messages.used
-    rows += S.session_count
+    rows += S.session_count + S.planned_packets
     spare = min(
         min(TASKS - S.tasks.used, CALLS - S.calls.used),
         min(HEAP - S.heap_length - S.calendar.used, READY - S.ready_length) - rows,
     )
-    spare = min(spare, min(PACKETS - S.packets.used, CONNECTIONS - S.connections.used))
+    spare = min(spare, min(PACKETS - S.packets.used - S.planned_packets, CONNECTIONS - S.connections.used))
     spare = min(spare, min(PEER_MESSAGES - S.peer_messages.used, PROPOSALS - S.proposals.used))
     spare = min(spare, min(MESSAGES - S.messages.used, ORIGINS - S.origins.used))
     spare = min(spare, _TRIED_SERVERS - S.tried_servers.used)
@@ -236,7 +236,7 @@ SET_SPEED, SET_OWN_SPEED, SET_CORES, WEIGH = range(10, 14)
 BURST, CALL, FINISH = range(14, 17)
 PROBE, WRITE, RENEW_VIEW = range(17, 20)
 TELL_MEMBER, SIGN_OFF, CUT_SESSIONS, SET_PACE, CHANGE_NETWORK, FUNCTION_STARTED, _COMPUTE = range(20, 27)
-_MESSAGE, _WORK, _ISSUE, _GIVE_UP, _STEPS, _RETURN, _PARCEL, _SET_BANDWIDTH = range(27, 35)
+_MESSAGE, _WORK, _ISSUE, _GIVE_UP, _STEPS, _RETURN, _PARCEL, _SET_BANDWIDTH, _EXPAND_PLANS = range(27, 36)
 
 
 @KERNEL.entry(i8, u8, i8, i8, i8, i8, i8, f8)
@@ -253,6 +253,7 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
     - _RETURN: FINISH for a process, with the number of its result as `operation`, and its size as `amount`.
     - _PARCEL: `amount` bytes from `row` to `pc`, whose arrival ends `operation`.
     - _SET_BANDWIDTH: `amount` bytes per second for the resource `row`.
+    - _EXPAND_PLANS: the network is about to change (`sim.kernel.transport._fast_path`).
 
     For PROBE and WRITE, `operation` is the id reported at the end, and `generation` the key of the random draws.
     """
@@ -337,6 +338,8 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
         _send_control_parcel(S, row, pc, operation, amount)
     elif act == _SET_BANDWIDTH:
         call_by_address(S.links_unit, address_of(S), row, np.uint64(0), 0, amount, _link_tables.SET_CAPACITY)
+    elif act == _EXPAND_PLANS:
+        call_compiled_unit(S, S.transport_unit, codes.EXPAND_PLANS, 0, 0)
     elif act == _COMPUTE:
         start_io_job(S, operation, 0, row, codes.REPORT_PC, amount)
     elif act == CUT_SESSIONS:

@@ -155,6 +155,7 @@ class FaultInjector:
 
     def _apply_to_network(self, change: Callable[[], _Result]) -> _Result:
         self.quiescence.wake_all()
+        self.env.apply_control_action(loop._EXPAND_PLANS, 0)
         result = change()
         self.env.apply_control_action(loop.CHANGE_NETWORK, 0)
         return result

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, kernel, void
-from sim.kernel._links import backlogs, messages, resources, sharing, streams, timers, transfers
+from sim.kernel._links import backlogs, messages, reservations, resources, sharing, streams, timers, transfers
 from sim.kernel.state import _link_tables, _payloads, codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import HOOK, state_at
@@ -51,6 +51,8 @@ def handle_link_operation(address, row, key, value, amount, operation):
     """Handle an event or an operation.
 
     - SEND: the packet `row` leaves its sender. The result is 0 if it may depart at once.
+    - RESERVE, FIND_WAIT: plan the message, or the handshake packet, `row`. The result is 0 if it cannot have a plan.
+    - GIVE_BACK: the last `value` pieces of the planned message `row` have not been sent.
     - START_STREAM: the packet `row` is a large message in a TCP backlog. The result says how it goes on.
     - APPEND: the parcel `row` belongs to the stream `value`. The result has the bits of its wait in seconds.
     - ABORT: the caller of the attempt `row` has stopped waiting for it.
@@ -59,6 +61,10 @@ def handle_link_operation(address, row, key, value, amount, operation):
     - READ_GAUGES: the gauges and the usages will be read.
     """
     S, result = state_at(address), 0
+    if operation == _link_tables.RESERVE:
+        return 1 if reservations.reserve_path(S, row) else 0
+    if operation == _link_tables.FIND_WAIT:
+        return 1 if reservations.find_wait(S, row) else 0
     if operation == _link_tables.SEND:
         is_waiting = S.packet[row].kind == codes.PEER_PACKET and streams.waits_in_stream(S, row)
         result = 1 if is_waiting or messages.send(S, row) else 0
@@ -76,6 +82,8 @@ def handle_link_operation(address, row, key, value, amount, operation):
         messages.abort_transfer(S, annex(S).task_transfer[row] - 1)
     elif operation == _link_tables.SET_CAPACITY:
         resources.set_capacity(S, row, amount)
+    elif operation == _link_tables.GIVE_BACK:
+        reservations.give_back(S, row, value)
     elif operation == _link_tables.REVIEW:
         review_transfers(S)
     else:

@@ -95,6 +95,12 @@ def standing_queue_s(S, r):
     return max(min(room_s, min(S.now - resource.limits_since, resource.limits_until - S.now)), 0.0)
 
 
+@kernel(void, RESOURCE, f8, inline=True)
+def average_packet_size(resource, size_bytes):
+    weight = AVERAGING_WEIGHT if resource.packet_bytes > 0.0 else 1.0
+    resource.packet_bytes += weight * (size_bytes - resource.packet_bytes)
+
+
 @kernel(f8, STATE, f8, b1)
 def enqueue_on_path(S, size_bytes, has_transfer):
     """Add bytes to the backlogs of the traced path, which must be settled. Return the seconds until they have passed.
@@ -117,8 +123,7 @@ def enqueue_on_path(S, size_bytes, has_transfer):
             resource.present_area += backlog_s + own_standing_s
             resource.waiting_area += backlog_s + own_standing_s - size_bytes / resource.capacity
         if size_bytes > 0.0:
-            weight = AVERAGING_WEIGHT if resource.packet_bytes > 0.0 else 1.0
-            resource.packet_bytes += weight * (size_bytes - resource.packet_bytes)
+            average_packet_size(resource, size_bytes)
             check_backlog(S, r)
     return longest_s + standing_s
 

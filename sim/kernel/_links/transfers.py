@@ -162,8 +162,8 @@ def useful_window(S, t):
 def final_window(S, t, message_bytes):
     """Return the window that a transfer leaves to the next message, once all its bytes are acknowledged.
 
-    As in `sim.kernel.transport.congestion.grow_window`, each acknowledged byte adds one to a window of which the sender
-    uses at least half.
+    As in `sim.kernel.transport.congestion.grown_window`, each acknowledged byte adds one to a window of which the
+    sender uses at least half.
     """
     window = annex(S).transfer[t].window
     grown = min(min(window + message_bytes, 2.0 * message_bytes), useful_window(S, t))

@@ -46,3 +46,14 @@ def charge_message(S, owner, size_bytes, first_window_bytes):
         row = find_usage(S, r, owner)
         annex(S).usage[row].messages += 1
         charge(S, row, size_bytes if annex(S).resource[r].is_first_come else first_window_bytes)
+
+
+@kernel(void, STATE, i8, f8, i8, inline=True)
+def charge_packets(S, owner, size_bytes, count):
+    """Count several packets with this total size on a traced path that has no `first_come` link."""
+    if not S.cohort_start <= S.now <= S.cohort_end:
+        return
+    for position in range(S.path.length):
+        row = find_usage(S, annex(S).path_resource[position], owner)
+        annex(S).usage[row].messages += count
+        charge(S, row, size_bytes)

@@ -7,8 +7,10 @@ import numpy as np
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel._paths.nodes import (
     edge_label,
+    extended_at,
     extended_by_call,
     extended_by_task,
+    in_call,
     kind_of,
     main_label,
     relabelled,
@@ -148,8 +150,8 @@ def begin_disk_operation(S, row):
     task.path = with_work(S, path, task_label(S, kinds.DISK, row), task.finish / speed if speed > 0.0 else np.inf)
 
 
-@kernel(void, STATE, i8, i8)
-def begin_wait(S, row, kind):
+@kernel(void, STATE, i8, i8, f8)
+def begin_wait(S, row, kind, time_s):
     task = S.task[row]
     if task.state == codes.IN_IO and kind in (kinds.BANDWIDTH, kinds.CALL_BANDWIDTH):
         # It moves a body, whose step has the name "upload" or "download", and has already advanced `pc`.
@@ -160,7 +162,7 @@ def begin_wait(S, row, kind):
         label = make_label(kind, S.instance[task.client_instance].service, 0)
     else:
         label = task_label(S, kind, row)
-    task.path = extended_by_task(S, task.path, label, row)
+    task.path = in_call(S, extended_at(S, task.path, label, time_s), paths_of(S).task_call[row])
 
 
 @kernel(void, STATE, i8)
@@ -176,11 +178,11 @@ def begin_queueing(S, row):
     """Name the queue that a task has entered. A wait for the CPU is already part of its burst."""
     state = S.task[row].state
     if state == codes.QUEUED:
-        begin_wait(S, row, kinds.WORKER)
+        begin_wait(S, row, kinds.WORKER, S.now)
     elif state == codes.HELD_BACK:
-        begin_wait(S, row, kinds.ADMISSION)
+        begin_wait(S, row, kinds.ADMISSION, S.now)
     elif state == codes.IN_IO:
-        begin_wait(S, row, kinds.BATCH)
+        begin_wait(S, row, kinds.BATCH, S.now)
 
 
 @kernel(void, STATE, i8, i8, i8)
@@ -253,7 +255,7 @@ def count_at_server(S, row, path, outcome):
 @kernel(void, STATE, i8, i8)
 def end_at_server(S, row, outcome):
     count_at_server(S, row, S.task[row].path, outcome)
-    begin_wait(S, row, kinds.NETWORK)
+    begin_wait(S, row, kinds.NETWORK, S.now)
 
 
 @kernel(void, STATE, i8, i8)

@@ -93,7 +93,7 @@ def follow_call_event(S, event, row, value):
     elif event == kinds.DISK_BEGINS:
         calls.begin_disk_operation(S, row)
     elif event == kinds.TASK_WAITS:
-        calls.begin_wait(S, row, value)
+        calls.begin_wait(S, row, value, S.now)
     elif event == kinds.PACKET_LOST:
         calls.waste_try(S, row)
     elif event == kinds.TASK_FAILS:
@@ -153,10 +153,12 @@ def follow_job_event(S, event, row, value):
 
 
 @TRACER.entry(*HOOK)
-def handle_event(address, row, key, value, unused, event):
+def handle_event(address, row, key, value, time_s, event):
     S = state_at(address)
     if event == traces.REQUESTED:
         begin_request(S, row)
+    elif event == kinds.TASK_HAS_WAITED:
+        calls.begin_wait(S, row, value, time_s)
     elif event >= kinds.MESSAGE_SENT:
         follow_job_event(S, event, row, value)
     elif event >= kinds.STEP_BEGINS:
@@ -164,7 +166,7 @@ def handle_event(address, row, key, value, unused, event):
     else:
         if event == traces.PUBLISHED:
             jobs.sample_job_without_request(S, value, S.task[value].edge)
-        traces.handle_trace_event(address, row, key, value, unused, event)
+        traces.handle_trace_event(address, row, key, value, time_s, event)
         follow_span_event(S, event, row, value)
     return 0
 

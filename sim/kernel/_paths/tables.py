@@ -45,6 +45,8 @@ SAMPLER = row(
     ("requests_before", "i8"),  # in the slice before
     ("late_wanted", "i8"),  # further late requests to follow; -1: none has been seen
     ("failed_wanted", "i8"),
+    ("share_bound", "f8"),  # no request has a higher probability of being followed,
+    ("bound_until", "f8"),  # s, before this time
 )
 TOTAL = row(
     ("group", "i8"),  # combines the next four fields

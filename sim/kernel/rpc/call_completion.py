@@ -64,7 +64,8 @@ def detach_attempt(S, row, outcome):
         stop_timer(S, timeout_list_for_attempt(S, task.edge, row), row)
     elif task.timed == codes.BOUND:
         stop_deadline_timer(S, row)
-    if S.transport_unit and S.edge[task.edge].route == codes.BY_NETWORK:
+    may_hold_connection = outcome != OK or task.connection != NONE
+    if S.transport_unit and may_hold_connection and S.edge[task.edge].route == codes.BY_NETWORK:
         call_compiled_unit(S, S.transport_unit, codes.RELEASE_CONNECTION, row, outcome)
     call = S.call[task.call]
     S.channel[call.channel].active -= 1

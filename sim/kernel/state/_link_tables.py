@@ -9,6 +9,7 @@ MAX_TRANSFERS = 100_000
 TIMER_STACK = 64
 
 SEND, START_STREAM, ABORT, REVIEW, SET_CAPACITY, READ_GAUGES, APPEND = range(32, 39)
+RESERVE, FIND_WAIT, GIVE_BACK = range(39, 42)
 """Operations of the unit; `sim.kernel._links.entry` describes them."""
 
 AS_PACKETS, AS_TRANSFER, AFTER_DEPARTURE = range(3)

@@ -8,6 +8,7 @@ UNSAMPLED = 1
     BURST_BEGINS,
     DISK_BEGINS,
     TASK_WAITS,  # value: the kind of node
+    TASK_HAS_WAITED,  # the same, from an earlier time on, which is the event's amount
     PACKET_LOST,  # the last packet of its request or response has to be sent again
     TASK_FAILS,  # by a step of its own, and not because a call has failed
     CONNECTION_FAILS,  # value: a code of `codes.CAUSES`
@@ -31,7 +32,7 @@ UNSAMPLED = 1
     ROW_TAKEN,  # value: the relay's task
     ROW_RETURNED,  # the same
     ROW_ENDS,  # value: the outcome
-) = range(32, 59)
+) = range(32, 60)
 
 (
     STEP,  # subject: the instruction, whose step says what it waits for

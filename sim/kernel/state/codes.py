@@ -139,6 +139,7 @@ _DEPARTURE = 27  # a packet has passed the shared resources of its path
 _TRANSFER_DUE = 28  # events of `sim.kernel._links`: a transfer may end, or its window may grow
 _DRAINED = 29  # a resource has sent its backlog
 _STREAM_FREE = 30  # the transfer of a replication stream has ended
+_ARRIVAL = 31  # a planned message is delivered (`sim.kernel.transport._fast_path`)
 
 (
     SEND_REQUEST,
@@ -161,6 +162,8 @@ CONNECT_AHEAD = 43
 """Transport operation for a call and the server that its balancer has picked. Returns 1 if it must pick again."""
 CLOSE_REMOVED = 44
 """Transport operation for a channel whose view has changed: close its connections to the servers that have left."""
+EXPAND_CONNECTION, EXPAND_PLANS = range(45, 47)
+"""Transport operations: turn the planned messages of a connection into packets; likewise all planned messages."""
 
 PROPOSE, READ_INDEX, FLUSHED, LEAD, FOLLOW, REQUIRE, COMMAND, READ, HAND_OVER = range(32, 41)
 """Replica group operations: commit a task's write; serve a task's linearizable read; a flush is done; become leader;

@@ -26,6 +26,7 @@ from sim.kernel.state._common_path import INLINED_CALLS, USUAL_IN_STATE, USUAL_I
 from sim.kernel.state._effect_tables import BLOCK, EFFECT_TOTALS, EFFECTS, MAX_EFFECTS
 from sim.kernel.state._flow_tables import COLLECTOR, DELIVERY_CALL, FLOW, JOB, REPEAT, REQUEST_START
 from sim.kernel.state._period_tables import PERIOD_CELL, PERIOD_WAIT, PERIODS
+from sim.kernel.state._plan_tables import MAX_PIECES, PIECE, PLAN
 from sim.kernel.state.codes import PENDING
 from sim.kernel.state.log_tables import EPOCH, GROUP, PEER, PEER_MESSAGE, PROPOSAL, REPLICA
 from sim.kernel.state.metric_tables import LOAD_STATS, RANGES, RECENT, RECORD, REPORT, SIGNAL, STAT  # noqa: F401 (re-exported)
@@ -218,6 +219,9 @@ STATE_FIELDS = (
     ("resources", ROWS),
     ("transfers", ROWS),
     ("crossings", ROWS),
+    ("needs_packets", "i8"),  # 1: no message takes the fast path (`sim.kernel.transport._fast_path`)
+    ("planned_packets", "i8"),  # rows that expanding all plans would take
+    ("pieces", PIECE, (MAX_PIECES,)),
 )
 
 TABLES: dict[str, tuple[Any, Any]] = {
@@ -352,6 +356,7 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "usage": (_link_tables.USAGE, 1 << 20),
     "usage_bucket": ("i4", 1 << 16),
     "envelope": (_link_tables.ENVELOPE, TABLES["packet"][1]),
+    "plan": (PLAN, 1 << 17),  # by packet; the packets in later rows do without
     "peer_stream": (_link_tables.PEER_STREAM, TABLES["peer"][1]),
     "task_transfer": ("i4", TASKS),  # 1 + the transfer of its request or response; 0: none
     "task_paced": ("f8", TASKS),  # s, when its rate limit has let the packets of its message pass that TCP has sent

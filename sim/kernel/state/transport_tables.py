@@ -153,11 +153,16 @@ FLOW = row(
     ("resend", "f8"),  # s, RTO
     ("arrived", "f8"),  # s, when its last packet reached the receiver
     ("ack_delay", "f8"),  # s that the receiver holds an acknowledgement back, to send it with its reply
+    ("sampled_s", "f8"),  # a round trip that the fast path has measured, and that `smooth` does not include yet,
+    ("sampled_at", "f8"),  # s, when its acknowledgement arrives,
+    ("samples", "i4"),  # and the number of packets that had it
     ("has_probed", "i4"),  # 1: it has sent a tail loss probe since the last acknowledgement
     ("first", "i4"),  # packets sent and not delivered, in order
     ("last", "i4"),
     ("backlog_head", "i4"),  # messages (packet rows) not sent yet
     ("backlog_tail", "i4"),
+    ("first_plan", "i4"),  # planned messages that have not been delivered, in order
+    ("last_plan", "i4"),
 )
 
 CONNECTION = row(
@@ -192,6 +197,8 @@ CONNECTION = row(
     ("setup_packet", "i4"),  # handshake packet that waits for CPU work; -1
     ("setup_host", "i4"),  # instance that does this work
     ("client_closes", "i4"),  # 0: it is reset, or its server closes it first
+    ("has_planned_handshake", "i4"),  # 1: a handshake packet is on the fast path
+    ("gives_up", "f8"),  # s, its connect timeout, as long as that has no timer; inf
     ("ends", "f8"),  # s, when it is too old for its client; inf
     ("dismissed", "f8"),  # s, when it is too old for its server; inf
     ("pinged", "f8"),  # s, when the unanswered ping was sent; inf
@@ -226,7 +233,8 @@ PACKET = row(
     ("known", "i4"),  # 1: its acknowledgement has reached the sender
     ("delivered", "i4"),  # 1: it has been delivered in order
     ("waits", "i4"),  # 1: it waits for its retransmission timer
-    ("begun", "i4"),  # 1: what is left of a message of which a part was sent
+    ("begun", "i2"),  # 1: what is left of a message of which a part was sent
+    ("is_planned", "i2"),  # 1: it is on the fast path, and has a row in `plan`
     ("tries", "i4"),  # sent before
     ("deaths", "i4"),  # responses: of the server with its host, when it was first sent
     ("wait", "i4"),  # what it waits for: a kind of `_path_codes`

@@ -9,7 +9,7 @@ a forwarded attempt also count for the attempts before it, as long as their path
 
 from __future__ import annotations
 
-from sim.core.compiled.jit import b1, i8, kernel, void
+from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.rpc.latency import network_site
 from sim.kernel.state import _payloads, codes
 from sim.kernel.state.codes import NONE
@@ -33,21 +33,35 @@ def can_respond(S, row):
     return network_site(S, client) == NONE or packets.is_reachable(S, server, client)
 
 
-@kernel(void, STATE, i8, b1)
-def note_bytes(S, p, is_continuous):
-    """Note that bytes of a packet move now. Continuous ones keep moving until `end_flow`."""
+@kernel(b1, STATE, i8, inline=True)
+def is_watched(S, row):
+    """Return whether the progress of an attempt can matter to a read timeout, its own or one before a proxy."""
+    edge = S.task[row].edge
+    return S.edge[edge].read_timeout > 0.0 or annex(S).edge_messages[edge].is_forwarded != 0
+
+
+@kernel(void, STATE, i8, b1, f8)
+def note_bytes_at(S, p, is_continuous, time_s):
+    """Note that bytes of a packet have moved at `time_s`. Continuous ones keep moving until `end_flow`."""
     carrier = attempt_of_packet(S, p) if S.read_timeouts else NONE
     row, is_passed_on = carrier, True
     while row != NONE:
         progress = annex(S).progress[row]
         if is_passed_on:
-            progress.moved = S.now
+            progress.moved = max(progress.moved, time_s)
             if is_continuous:
                 progress.carrier, progress.carrier_generation = carrier + 1, S.task[carrier].generation
         elif progress.carrier == carrier + 1:
             progress.moved, progress.carrier = S.now, 0
         row = _payloads.attempt_before_proxy(S, row)
-        is_passed_on = is_passed_on and row != NONE and can_respond(S, row)
+        if row == NONE or not is_watched(S, row):
+            return
+        is_passed_on = is_passed_on and can_respond(S, row)
+
+
+@kernel(void, STATE, i8, b1, inline=True)
+def note_bytes(S, p, is_continuous):
+    note_bytes_at(S, p, is_continuous, S.now)
 
 
 @kernel(void, STATE, i8)

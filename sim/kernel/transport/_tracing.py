@@ -99,6 +99,18 @@ def limit_of_path(S, p, direction, window_bytes):
     return kinds.BANDWIDTH if 2.0 * flow.queued_s > round_trip_s else NONE
 
 
+@kernel(i8, STATE, i8, i8, f8)
+def limit_of_window(S, c, direction, window):
+    """Return which window limits a connection whose congestion window has this many segments."""
+    connection = annex(S).connection[c]
+    rules = S.transport[connection.transport]
+    if np.floor(window) * rules.segment >= rules.window:
+        return kinds.RECEIVE_WINDOW
+    # After a timeout the window also starts slowly, but from below its initial size.
+    is_slow_start = rules.initial <= window < connection.flow[direction].threshold
+    return kinds.SLOW_START if is_slow_start else kinds.CONGESTION_WINDOW
+
+
 @kernel(i8, STATE, i8, i8)
 def limit_of_backlog(S, p, direction):
     """Return what keeps a message in the backlog of its connection."""
@@ -112,10 +124,7 @@ def limit_of_backlog(S, p, direction):
         kind = kinds.BANDWIDTH if has_room else limit_of_path(S, p, direction, window_bytes)
         if kind != NONE:
             return kind
-    if window_bytes == rules.window:
-        return kinds.RECEIVE_WINDOW
-    # After a timeout the window also starts slowly, but from below its initial size.
-    return kinds.SLOW_START if rules.initial <= flow.window < flow.threshold else kinds.CONGESTION_WINDOW
+    return limit_of_window(S, S.packet[p].connection, direction, flow.window)
 
 
 @kernel(void, STATE, i8, i8, inline=True)

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import numpy as np
-
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.state.tables import STATE, annex
 
@@ -31,29 +29,44 @@ def update_rtt(S, c, direction, round_trip):
     flow.resend = min(flow.smooth + spare + _TIMER_SLACK_S, rules.resend_most)
 
 
+@kernel(void, STATE, i8, i8, inline=True)
+def apply_samples(S, c, direction):
+    """Update the retransmission timeout from the round trips that the fast path has measured."""
+    flow = annex(S).connection[c].flow[direction]
+    while flow.samples > 0:
+        update_rtt(S, c, direction, flow.sampled_s + flow.ack_delay)
+        flow.samples -= 1
+
+
 @kernel(void, STATE, i8, i8)
 def learn_ack_delay(S, c, direction):
     """Note that the receiver of a direction replies now. A quick reply carries the acknowledgement, so its time counts
     in the round trips that the sender measures. HTTP/2 answers at once with frames of its own."""
     connection = annex(S).connection[c]
     flow = connection.flow[direction]
+    if flow.sampled_at < S.now:  # that acknowledgement has not waited for this reply
+        apply_samples(S, c, direction)
     waited_s = S.now - flow.arrived
     flow.ack_delay = waited_s if waited_s < _DELAYED_ACK_S and S.transport[connection.transport].streams == 1 else 0.0
 
 
+@kernel(f8, f8, f8, f8, f8, f8, inline=True)
+def grown_window(window, threshold, flight, bytes_, segment):
+    """Return the congestion window after an acknowledgement. It grows only if the sender is limited by it. As in Linux,
+    a segment counts in full however few bytes it has."""
+    is_full = flight + segment > int(window) * segment
+    if not (is_full or (window < threshold and 2.0 * flight >= window * segment)):
+        return window
+    acknowledged = max(bytes_ / segment, 1.0)
+    return min(window + acknowledged, threshold) if window < threshold else window + acknowledged / window
+
+
 @kernel(void, STATE, i8, i8, f8)
 def grow_window(S, c, direction, bytes_):
-    """Grow the congestion window after an acknowledgement, but only if the sender is limited by it. As in Linux, a
-    segment counts in full however few bytes it has."""
+    """Grow the congestion window of a direction after an acknowledgement."""
     connection = annex(S).connection[c]
     flow, segment = connection.flow[direction], S.transport[connection.transport].segment
-    acknowledged = max(bytes_ / segment, 1.0)
-    is_full = flow.flight + segment > np.floor(flow.window) * segment
-    if flow.window < flow.threshold:
-        if is_full or 2.0 * flow.flight >= flow.window * segment:
-            flow.window = min(flow.window + acknowledged, max(flow.threshold, flow.window))
-    elif is_full:
-        flow.window += acknowledged / flow.window
+    flow.window = grown_window(flow.window, flow.threshold, flow.flight, bytes_, segment)
 
 
 @kernel(void, STATE, i8, i8, f8)

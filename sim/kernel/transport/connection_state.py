@@ -15,16 +15,11 @@ from sim.kernel.state.rows import schedule_disconnect
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.traces import trace_event
 from sim.kernel.transport import listeners, packets
+from sim.kernel.transport._fast_path.expansion import expand_connection
+from sim.kernel.transport._fast_path.sending import send_on_connection
 from sim.kernel.transport._ports import enter_time_wait
 from sim.kernel.transport.congestion import shrink_window
-from sim.kernel.transport.streams import (
-    BACK,
-    OUT,
-    abandon_packet,
-    clear_backlog,
-    retransmit_lost_segments,
-    send_message,
-)
+from sim.kernel.transport.streams import BACK, OUT, abandon_packet, clear_backlog, retransmit_lost_segments
 
 put_first, unlink_connection = doubly_linked_list("last", "first", "previous", "next")
 """List operations for a pool's available connections. The links are reversed, so appending inserts at the front."""
@@ -53,7 +48,7 @@ def bind_attempt(S, c, row):
     _meters.change_level(S, annex(S).flow[task.edge].pool_meter, _meters.HELD, 1)
     if connection.streams >= S.transport[connection.transport].streams:
         mark_unavailable(S, pool_row, c)
-    send_message(S, c, row, codes.REQUEST)
+    send_on_connection(S, c, row, codes.REQUEST)
 
 
 @kernel(void, STATE, i8, i8)
@@ -116,6 +111,7 @@ def count_failure_cause(S, row, cause):
 def close_connection(S, c):
     """Close a connection at the client. Nothing more is sent, but packets in flight may still arrive."""
     connection = annex(S).connection[c]
+    expand_connection(S, c)
     mark_unavailable(S, connection.pool, c)
     if not is_connection_replaced(S, c):
         S.pool[connection.pool].open -= 1

@@ -16,6 +16,7 @@ from sim.kernel.state.rows import allocate_row, crash_count
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.traces import trace_event
 from sim.kernel.transport import _tracing, listeners, packets
+from sim.kernel.transport._fast_path.handshakes import send_handshake, set_connect_timer
 from sim.kernel.transport._ports import has_free_port
 from sim.kernel.transport.connection_state import count_failure_cause
 from sim.kernel.transport.listeners import DIAL_SALT
@@ -77,7 +78,8 @@ def _allocate_connection(S, pool_row, transport):
     connection.cause = NONE
     connection.requests = 0
     connection.retired = 0
-    connection.alarm = NEVER
+    connection.alarm = connection.gives_up = NEVER
+    connection.has_planned_handshake = 0
     connection.streams = 0
     connection.first_stream = NONE
     connection.listed = 0
@@ -94,14 +96,15 @@ def _allocate_connection(S, pool_row, transport):
         flow.threshold = NEVER
         flow.flight = 0.0
         flow.cut = -1.0
-        flow.torn = flow.has_probed = 0
-        flow.arrived = -NEVER
+        flow.torn = flow.has_probed = flow.samples = 0
+        flow.arrived = flow.sampled_at = -NEVER
         flow.smooth = flow.queued_s = flow.latency_s = flow.ack_delay = 0.0
         flow.resend = rules.resend_first
         flow.first = NONE
         flow.last = NONE
         flow.backlog_head = NONE
         flow.backlog_tail = NONE
+        flow.first_plan = NONE
     return c
 
 
@@ -146,8 +149,7 @@ def _start_dial(S, c, timeout_s):
     p = packets.new_packet(S, codes.SYN, connection.transport, sender, receiver, connection.key, connection.index)
     packet = S.packet[p]
     packets.attach_to_connection(S, p, c)
-    if timeout_s < NEVER:
-        schedule(S, S.now + timeout_s, codes.LATE, codes.GIVE_UP, c, connection.generation)
+    connection.gives_up = S.now + timeout_s
     resolver = annex(S).resolver[pool.resolver]
     if not has_free_port(S, c):
         annex(S).connection[c].cause = codes.NO_PORT
@@ -159,7 +161,8 @@ def _start_dial(S, c, timeout_s):
         packet.kind = codes.LOOKUP
         schedule(S, S.now + LOOKUP_S, DATA, codes.RESEND, p, packet.generation)
     else:
-        packets.send_packet(S, p)
+        send_handshake(S, p)
+    set_connect_timer(S, c)
     if packet.kind == codes.LOOKUP:
         _tracing.trace_dial(S, c, _path_codes.DNS_LOOKUP)
 

@@ -39,6 +39,8 @@ from sim.kernel.transport import (
     packets,
     streams,
 )
+from sim.kernel.transport._fast_path import expansion, sending
+from sim.kernel.transport._fast_path.handshakes import end_handshake_plan, expand_handshakes, set_connect_timer
 
 
 @kernel(i8, STATE, i8)
@@ -57,7 +59,7 @@ def send_request(S, row):
     task.connection = NONE
     pool = attempt_connection_pool(S, row)
     if pool == NONE:
-        packets.send_packet(S, streams.new_message(S, row, codes.REQUEST))
+        sending.send_without_connection(S, row, codes.REQUEST)
     else:
         connections.acquire_connection(S, pool, row)
 
@@ -72,13 +74,15 @@ def send_response(S, row):
         if S.listener[task.instance].in_pause:
             S.listener[task.instance].in_pause = 0
             measure_accept_queue(S, task.instance)
-        streams.send_message(S, task.connection, row, codes.RESPONSE)
+        sending.send_on_connection(S, task.connection, row, codes.RESPONSE)
+        return
+    if pool == NONE:
+        sending.send_without_connection(S, row, codes.RESPONSE)
         return
     p = streams.new_message(S, row, codes.RESPONSE)
-    if pool != NONE:
-        S.packet[p].kind = codes.RESETTING
-        if task.connection >= 0:
-            packets.attach_to_connection(S, p, task.connection)
+    S.packet[p].kind = codes.RESETTING
+    if task.connection >= 0:
+        packets.attach_to_connection(S, p, task.connection)
     packets.send_packet(S, p)
 
 
@@ -205,6 +209,14 @@ def receive_packet(S, p):
 
 
 @kernel(void, STATE, i8)
+def receive_planned_handshake(S, p):
+    c = S.packet[p].connection
+    end_handshake_plan(S, p)
+    handshakes.receive_handshake(S, p)
+    set_connect_timer(S, c)
+
+
+@kernel(void, STATE, i8)
 def handle_retransmission_timer(S, p):
     """Handle a packet's retransmission timer."""
     packet = S.packet[p]
@@ -270,6 +282,7 @@ def _depart(S, p):
     if envelope.stage != _link_tables.WAITED and (packet.connection == NONE or envelope.is_stream):
         _keep_what_is_left(S, p)
     if envelope.is_stream:
+        expansion.expand_connection(S, packet.connection)
         streams._return_to_backlog(S, p)
     elif envelope.stage == _link_tables.INTERRUPTED:
         packets.lose_packet(S, p)
@@ -289,11 +302,13 @@ def handle_transport_operation(address, row, key, value, unused, operation):
 
     For an event, `row` is a packet or connection and `value` its generation. For an operation, `row` is a task and
     `value` an outcome. For STOPPING and DIED, `row` is an instance; for _CANCEL_BACKOFFS and
-    CLOSE_REMOVED, a channel; for CONNECT_AHEAD, a call.
+    CLOSE_REMOVED, a channel; for CONNECT_AHEAD, a call; for EXPAND_CONNECTION, a connection.
     """
     S = state_at(address)
     if operation == codes.HOP:
-        if S.packet[row].generation == value and packets.arrive_at_hop(S, row):
+        if S.packet[row].generation == value and S.packet[row].is_planned:
+            receive_planned_handshake(S, row)
+        elif S.packet[row].generation == value and packets.arrive_at_hop(S, row):
             receive_packet(S, row)
     elif operation == codes._DEPARTURE:
         if S.packet[row].generation == value:
@@ -337,7 +352,13 @@ def handle_transport_operation(address, row, key, value, unused, operation):
     elif operation == codes.STOPPING:
         lifetimes.drain_connections(S, row)
     elif operation == codes.DIED:
+        expansion.expand_connections_of(S, row)
         listeners.release_slots_after_crash(S, row, value)
+    elif operation == codes.EXPAND_CONNECTION:
+        expansion.expand_connection(S, row)
+    elif operation == codes.EXPAND_PLANS:
+        expand_handshakes(S)
+        expansion.expand_all(S)
     elif operation == codes._CANCEL_BACKOFFS:
         _backoff.cancel_backoffs(S, row, value)
     return 0

@@ -19,6 +19,7 @@ from sim.kernel.state.rows import crash_count, is_instance_up
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import _neighbours, _tracing, lifetimes, listeners, packets
 from sim.kernel.transport._backoff import fail_dial, mark_ready
+from sim.kernel.transport._fast_path.handshakes import answer_handshake, send_handshake
 from sim.kernel.transport._setup_work import end_setup_work, start_setup_work
 from sim.kernel.transport.congestion import update_rtt
 from sim.kernel.transport.connections import serve_waiting_attempts, use_connection
@@ -72,7 +73,7 @@ def advance_dns_lookup(S, p):
         packet.kind, packet.tries, connection.cause = codes.SYN, 0, NONE
         connection.flow[OUT].busy = S.now
         _tracing.trace_dial_continues(S, c)
-        packets.send_packet(S, p)
+        send_handshake(S, p)
     elif packet.tries == resolver.tries:
         connection.cause = codes.NO_ADDRESS
         fail_dial(S, c, codes.UNAVAILABLE)
@@ -159,7 +160,7 @@ def receive_handshake(S, p):
         if connection.rounds < S.transport[connection.transport].rounds:
             packet.kind = codes.SYN
             packet.key = derive(packet.key, DIAL_SALT)
-            packets.send_reply(S, p)
+            answer_handshake(S, p)
         elif work > 0.0 and caller != NONE and crash_count(S, caller) == connection.client_deaths:
             start_setup_work(S, p, caller, work)
         else:

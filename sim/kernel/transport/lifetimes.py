@@ -21,6 +21,7 @@ from sim.kernel.state.events import schedule
 from sim.kernel.state.rows import crash_count
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import packets
+from sim.kernel.transport._fast_path.expansion import expand_connection
 from sim.kernel.transport.connection_state import abort_connection
 from sim.kernel.transport.connections import retire_connection
 from sim.kernel.transport.streams import BACK, OUT, is_server_gone
@@ -137,7 +138,8 @@ def check_server_timeouts(S, c):
         return S.now + PAUSED_CHECK_INTERVAL_S
     idle_for, back = S.listener[connection.server].idle_for, connection.flow[BACK]
     is_shared = S.transport[connection.transport].streams > 1
-    is_busy = back.flight > 0.0 or (connection.streams if is_shared else connection.asked) > 0
+    is_unacknowledged = back.flight > 0.0 or back.sampled_at > S.now
+    is_busy = is_unacknowledged or (connection.streams if is_shared else connection.asked) > 0
     idle_until = (S.now if is_busy else back.busy) + idle_for if idle_for > 0.0 else NEVER
     due = min(idle_until, connection.dismissed)
     if due > S.now:
@@ -171,6 +173,7 @@ def check_ping(S, c):
 @kernel(void, STATE, i8)
 def check_lifetime(S, c):
     """Check an open connection's age, idle time and pings, and schedule the next check."""
+    expand_connection(S, c)
     connection = annex(S).connection[c]
     rules = S.transport[connection.transport]
     is_spare = connection.streams == 0 and S.pool[connection.pool].open > rules.least_open
@@ -208,6 +211,7 @@ def handle_keep_alive_timer(S, c, generation):
     connection = annex(S).connection[c]
     if connection.generation != generation or connection.state == codes.CLOSING:
         return
+    expand_connection(S, c)
     rules = S.transport[connection.transport]
     due = connection.heard + rules.probe_after
     if connection.flow[OUT].flight > 0.0 or due > S.now:

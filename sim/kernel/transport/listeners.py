@@ -21,6 +21,7 @@ from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.rows import crash_count
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import _tracing, packets
+from sim.kernel.transport._fast_path.handshakes import answer_handshake
 from sim.kernel.transport._setup_work import lose_setup_work, start_setup_work
 
 UNCOUNTED, DIALLED, ACCEPTED, SERVED = range(4)
@@ -39,7 +40,7 @@ def send_syn_ack(S, p, is_taken):
     packet.key = derive(packet.key, DIAL_SALT)
     packet.known = 1 if packet.tries > 0 else packet.known
     _tracing.trace_dial_continues(S, packet.connection)
-    packets.send_reply(S, p)
+    answer_handshake(S, p)
 
 
 @kernel(void, STATE, i8)

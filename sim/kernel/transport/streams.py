@@ -193,9 +193,9 @@ def send_backlog(S, c, direction):
     _tracing.trace_backlog(S, flow.backlog_head, direction)
 
 
-@kernel(void, STATE, i8, i8, i8)
-def send_message(S, c, row, kind):
-    """Send a task's message through a connection."""
+@kernel(i8, STATE, i8, i8, i8, inline=True)
+def begin_message(S, c, row, kind):
+    """Return the packet of a task's message, and prepare its connection to send it."""
     p = new_message(S, row, kind)
     packets.attach_to_connection(S, p, c)
     direction = OUT if kind == codes.REQUEST else BACK
@@ -204,12 +204,26 @@ def send_message(S, c, row, kind):
     if direction == BACK:
         connection.asked = 0
     congestion.learn_ack_delay(S, c, BACK - direction)
+    congestion.apply_samples(S, c, direction)
     if flow.flight <= 0.0 and S.now - flow.busy > flow.resend:
         flow.window = min(flow.window, S.transport[connection.transport].initial)
+    return p
+
+
+@kernel(void, STATE, i8, i8, i8)
+def queue_message(S, c, p, direction):
+    """Append a message to the backlog of its connection, and send as much as the windows allow."""
+    flow = annex(S).connection[c].flow[direction]
     append_message(flow, S.packet, p)
     send_backlog(S, c, direction)
     if flow.backlog_head != NONE:  # it keeps this label until it is the first in the backlog
         _tracing.trace_backlog(S, flow.backlog_tail, direction)
+
+
+@kernel(void, STATE, i8, i8, i8)
+def send_message(S, c, row, kind):
+    """Send a task's message as packets, through a connection that has no planned messages."""
+    queue_message(S, c, begin_message(S, c, row, kind), OUT if kind == codes.REQUEST else BACK)
 
 
 @kernel(void, STATE, i8)

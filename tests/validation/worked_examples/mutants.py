@@ -118,7 +118,7 @@ MUTANTS = {
         "link-first-come",
     ),
     "windows do not grow": (
-        Mutant("sim.kernel.transport.congestion", "grow_window", "flow.window + acknowledged, ", "flow.window, "),
+        Mutant("sim.kernel.transport.congestion", "grown_window", "min(window + acknowledged, ", "min(window, "),
         "tcp-slow-start",
     ),
     "who waits for a connection that is reset waits on": (
