@@ -173,7 +173,8 @@ def check_wording(results: Results) -> Iterator[str]:
     for block in text.replace("– (", "").split("\n\n"):
         assert "–:" in block or not re.search(r" –(?!\S)", block), block
     if len(results.variants) == 1:
-        clauses = Counter(clause.strip().lower() for clause in re.split(r"[;.:] |\s{2,}", text))
+        without_events = re.sub(r"(?s)Events in run \d+\n.*?(\n\n|$)", "", text)  # each wave of a rollout has the same
+        clauses = Counter(clause.strip().lower() for clause in re.split(r"[;.:] |\s{2,}", without_events))
         figures = [clause for clause in clauses if re.match(r"\d\S* (% of |[a-z]{4,} )", clause)]
         assert not [one for one in figures if sum(n for other, n in clauses.items() if other.startswith(one)) > 1], text
     yield "wording"

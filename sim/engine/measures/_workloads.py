@@ -64,7 +64,8 @@ class GuaranteeViolations(WorkloadMeasure):
     def sentence(self, of: Estimate, seen: MeasureInput) -> str:
         status, reason = self.judge(seen.runs)
         if status == "fails":
-            return f"{self.text(of)} violations per run; {reason}"
+            count = self.text(of)
+            return f"{count} {'violation' if count == '1' else 'violations'} per run; {reason}"
         return f"undecided: {reason}" if reason else "no violation"
 
     def missing_value_sentence(self, of: Estimate) -> str:
