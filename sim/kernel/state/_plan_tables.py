@@ -23,7 +23,7 @@ PLAN = row(
     ("earlier_arrive", "f8"),  # s, when all other pieces have arrived
     ("arrives", "f8"),  # s, when it is delivered
     ("acked", "f8"),  # s, when all pieces are acknowledged
-    ("round_trip_s", "f8"),  # the mean of its pieces
+    ("round_trip_s", "f8"),  # the mean of its pieces; with random latencies, that of the last to be acknowledged
 )
 """The times that the packet model would give a message, by the row of the packet that holds it."""
 

@@ -205,7 +205,7 @@ def begin_message(S, c, row, kind):
         connection.asked = 0
     congestion.learn_ack_delay(S, c, BACK - direction)
     congestion.apply_samples(S, c, direction)
-    if flow.flight <= 0.0 and S.now - flow.busy > flow.resend:
+    if flow.flight <= 0.0 and flow.sampled_at <= S.now and S.now - flow.busy > flow.resend:
         flow.window = min(flow.window, S.transport[connection.transport].initial)
     return p
 

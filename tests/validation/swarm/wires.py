@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 
 from sim.kernel.state.codes import (
+    _ARRIVAL,
     _DEPARTURE,
     ACKED,
     CLOSED,
@@ -92,7 +93,10 @@ def drivers_of_packets(t: Snapshot) -> Iterator[str]:
     pending: Counter[int] = Counter()
     for rows in (t.heap, t.ready):
         for order, slot, generation in zip(rows.order, rows.slot, rows.generation, strict=True):
-            if order & KIND_MASK in (HOP, ACKED, RESEND, _DEPARTURE) and t.packet.generation[slot] == generation:
+            if (
+                order & KIND_MASK in (HOP, ACKED, RESEND, _DEPARTURE, _ARRIVAL)
+                and t.packet.generation[slot] == generation
+            ):
                 pending[slot] += 1
     for row in errand_rows(t):
         p = t.task.carries[row]
@@ -107,6 +111,26 @@ def drivers_of_packets(t: Snapshot) -> Iterator[str]:
     for p in used_packets(t):
         if pending[p] != (p not in in_turn):
             yield f"packet {p}: {pending[p]} things will happen to it, in its turn: {p in in_turn}"
+
+
+def plans(t: Snapshot) -> Iterator[str]:
+    """Connections list their planned messages in order of arrival, and know of a planned handshake."""
+    tables = annex(t.state)
+    planned = [p for p in used_packets(t) if t.packet.is_planned[p] and t.packet.connection[p] != NONE]
+    messages = [p for p in planned if t.packet.kind[p] <= RESPONSE]
+    if sorted(queued(t, "first_plan")) != messages:
+        yield f"planned are {messages}, and listed {queued(t, 'first_plan')}"
+    if t.number("planned_packets") != sum(int(tables["plan"]["pieces"][p]) - 1 for p in messages):
+        yield f"planned_packets: {t.number('planned_packets')} for the messages {messages}"
+    for p in messages:
+        if t.packet.next[p] != NONE and tables["plan"]["arrives"][t.packet.next[p]] < tables["plan"]["arrives"][p]:
+            yield f"packet {p}: is overtaken by the next plan of its connection"
+    dialling = sorted(t.packet.connection[p] for p in planned if p not in messages)
+    if dialling != [c for c in used_connections(t) if t.connection.has_planned_handshake[c]]:
+        yield f"connections {dialling} have planned handshakes, and know otherwise"
+    for c in set(used_connections(t)) - set(dialling):
+        if t.connection.state[c] == OPENING and t.connection.gives_up[c] < float("inf"):
+            yield f"connection {c}: its connect timeout has no timer"
 
 
 def transferred_packets(t: Snapshot) -> list[int]:
@@ -281,6 +305,7 @@ def pools(t: Snapshot) -> Iterator[str]:
 CHECKS: tuple[Callable[[Snapshot], Iterator[str]], ...] = (
     rows_of_the_wire,
     drivers_of_packets,
+    plans,
     shared_resources,
     flows,
     streams,

@@ -55,9 +55,10 @@ def arrive_on_connection(S, p):
     note_arrival(S, packet.connection, direction, S.now)
     if S.read_timeouts and (direction != OUT or plan.pieces > 1):
         _progress.note_bytes_at(S, p, False, plan.earlier_arrive if direction == OUT else S.now)
-    flow.sampled_s, flow.sampled_at, flow.samples = plan.round_trip_s, plan.acked, flow.samples + plan.pieces
-    # Without multiplexing, the next message in this direction is a reply to the reply, so it comes no earlier than the
-    # acknowledgement. One packet takes next to nothing of a window.
+    flow.sampled_s, flow.sampled_at = plan.round_trip_s, plan.acked
+    flow.samples += 1 if plan.is_random else plan.pieces
+    # Without multiplexing, the next message in this direction is a reply to the reply. It comes no earlier than the
+    # acknowledgement, or with random latencies finds room beside this one. One packet takes little of a window.
     if S.transport[packet.transport].streams == 1 or (connection.streams <= 1 and plan.pieces == 1):
         acknowledge_at_once(S, p)
     else:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from sim.core.compiled.addresses import address_of, call_by_address
-from sim.core.compiled.jit import b1, f8, i8, kernel, void
+from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.rpc.latency import network_site
 from sim.kernel.state import _link_tables, _path_codes, codes
+from sim.kernel.state._plan_tables import PLAN
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.tables import STATE, annex
@@ -44,9 +45,9 @@ def expand_without_connection(S, p):
     put_on_route(S, p, annex(S).plan[p].last_departs)
 
 
-@kernel(void, STATE, i8, i8, b1)
-def restore_piece(S, p, number, has_own_window):
-    """Give the packet `p` the state that the piece `number` has by now."""
+@kernel(void, STATE, i8, i8, PLAN)
+def restore_piece(S, p, number, plan):
+    """Give the packet `p` the state that the piece `number` of a plan has by now."""
     packet, piece, direction = S.packet[p], S.pieces[number], timing.direction_of(S, p)
     connection = annex(S).connection[packet.connection]
     flow = connection.flow[direction]
@@ -67,8 +68,9 @@ def restore_piece(S, p, number, has_own_window):
         return
     packet.known = 1
     flow.flight -= piece.bytes
-    update_rtt(S, packet.connection, direction, piece.acked - piece.sent + flow.ack_delay)
-    if has_own_window:
+    if not plan.is_random:  # otherwise its sender has done that
+        update_rtt(S, packet.connection, direction, piece.acked - piece.sent + flow.ack_delay)
+    if plan.final_window > plan.window:
         flow.window = max(flow.window, piece.window)
     if direction == OUT:
         connection.heard = max(connection.heard, piece.acked)
@@ -92,7 +94,7 @@ def expand_message(S, p):
                 call_by_address(S.links_unit, address_of(S), p, key, count - number, 0.0, _link_tables.GIVE_BACK)
             return
         sent_packet = p if number == count - 1 else streams.split_packet(S, p, piece.bytes)
-        restore_piece(S, sent_packet, number, plan.final_window > plan.window)
+        restore_piece(S, sent_packet, number, plan)
 
 
 @kernel(void, STATE, i8, i8)

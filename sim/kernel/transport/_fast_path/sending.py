@@ -13,6 +13,7 @@ from sim.kernel.transport._fast_path import routes, timing, waits
 from sim.kernel.transport._fast_path.arrival import append_plan
 from sim.kernel.transport._fast_path.expansion import expand_flow
 from sim.kernel.transport._routes import AT_ONCE
+from sim.kernel.transport.congestion import update_rtt
 
 
 @kernel(b1, STATE, i8, inline=True)
@@ -97,6 +98,16 @@ def is_flow_clear(S, p, direction):
     return is_alone or timing.leaves_window_alone(S, p, flow.window, flow.flight)
 
 
+@kernel(void, STATE, i8, i8)
+def sample_early_round_trips(S, p, direction):
+    """Update the retransmission timeout from all pieces of a message that was just timed, except the last to be
+    acknowledged. Their mean would hide the variance of random latencies, on which that timeout rests."""
+    c = S.packet[p].connection
+    for rank in range(annex(S).plan[p].pieces - 1):
+        piece = S.pieces[S.pieces[rank].acked_at_rank]
+        update_rtt(S, c, direction, piece.acked - piece.sent + annex(S).connection[c].flow[direction].ack_delay)
+
+
 @kernel(void, STATE, i8, i8, i8)
 def send_on_connection(S, c, row, kind):
     """Send a task's request or response through a connection."""
@@ -109,6 +120,8 @@ def send_on_connection(S, c, row, kind):
     flow, plan = annex(S).connection[c].flow[direction], annex(S).plan[p]
     if flow.first_plan != NONE:  # TCP delivers in order
         plan.arrives = max(plan.arrives, annex(S).plan[flow.last_plan].arrives)
+    if plan.is_random:
+        sample_early_round_trips(S, p, direction)
     append_plan(flow, S.packet, p)
     flow.flight += S.packet[p].bytes
     flow.busy = S.now

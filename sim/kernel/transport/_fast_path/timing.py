@@ -140,7 +140,9 @@ def time_pieces(S, p):
         round_trips_s += S.pieces[number].acked - S.pieces[number].sent
     plan.pieces, plan.last_sent, plan.last_departs = count, last.sent, last.departs
     plan.earlier_arrive, plan.arrives = earlier_arrive, max(earlier_arrive, last.arrives)
-    plan.acked, plan.round_trip_s = S.pieces[last.acked_at_rank].acked, round_trips_s / count
+    latest = S.pieces[last.acked_at_rank]
+    plan.acked = latest.acked
+    plan.round_trip_s = latest.acked - latest.sent if plan.is_random else round_trips_s / count
     return True
 
 
@@ -161,8 +163,11 @@ def time_message(S, p):
         time_one_piece(S, p)
         return True
     most_segments = PIECE_SEGMENTS if plan.is_random else PIECE_SEGMENTS * MAX_PIECES
-    if packet.segments <= most_segments and leaves_window_alone(S, p, plan.window, 0.0):
+    has_room = leaves_window_alone(S, p, plan.window, 0.0)
+    if has_room and packet.segments <= most_segments:
         time_one_window(S, p)
+    elif not has_room and plan.is_random and S.transport[packet.transport].most_idle > 0:
+        return False  # a late acknowledgement could hold up the next message on its connection
     elif not time_pieces(S, p):
         return False
     return not (plan.pieces > 1 and S.read_timeouts and outlasts_read_timeout(S, p))

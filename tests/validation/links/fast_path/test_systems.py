@@ -76,3 +76,21 @@ def test_a_call_over_tcp_needs_few_more_events(profile, more_events, bandwidth):
         return events(sim.run(document, workers=1)) / 10_000
 
     assert events_per_request({"profile": profile}, bandwidth) < events_per_request({}, {}) + more_events
+
+
+@pytest.mark.parametrize("size", ["8kB", "20kB", "100kB"])
+@pytest.mark.parametrize("transport", ["tcp", "nginx", "grpc-go"])
+@pytest.mark.parametrize("latency", ["exponential(100ms)", "uniform(50ms, 150ms)"])
+def test_a_long_path_with_much_jitter(latency, transport, size):
+    """The variance of the round trips then sets the time after which an idle connection loses its window, and an
+    acknowledgement often comes later than the next message. Both models have the same draws, so 1 % is ample."""
+    document = {
+        "run": {"duration": "40s", "warmup": "5s", "replications": 2},
+        "nodes": {"clients": {"zones": ["a"]}},
+        "network": {"across_zones": {"latency": latency}, "transport": transport},
+        "services": {"files": {"zone": "b", "io": "1ms", "request": size, "response": size}},
+        "traffic": {"users": {"to": "files", "from": {"zone": "a"}, "arrivals": "poisson(60/s)"}},
+    }
+    fast, packets = run_both(document)
+    assert events(fast) < events(packets)
+    assert fast.summary().latency_mean_s[0] == pytest.approx(packets.summary().latency_mean_s[0], rel=0.01)
