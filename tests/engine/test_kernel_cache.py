@@ -195,6 +195,21 @@ def wheel_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, compilations: 
     return folder
 
 
+def test_a_unit_is_hashed_once_to_find_and_load_it(wheel_folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    small = unit()
+    assert not small.needs_compiling
+    monkeypatch.delattr(UnitHasher, "hash_entries")
+    assert small.callable(double)(21) == 42
+
+
+def test_found_code_is_dropped_when_an_entry_point_is_added(wheel_folder: Path, compilations: list[str]) -> None:
+    small = unit()
+    assert not small.needs_compiling
+    small.entry(i8, i8)(triple)
+    assert small.address(triple)
+    assert compilations == ["small_double", "small_triple"]
+
+
 def test_a_prebuilt_unit_is_not_compiled(wheel_folder: Path, compilations: list[str]) -> None:
     assert not unit().needs_compiling
     assert unit().callable(double)(21) == 42

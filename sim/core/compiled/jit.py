@@ -100,6 +100,8 @@ class CompilationUnit:
         self._entries: dict[Callable[..., Any], KernelSignature] = {}
         self._addresses: dict[Callable[..., Any], int] = {}
         self._callables: dict[Callable[..., Any], Callable[..., Any]] = {}
+        self._found_code: bytes | None = None
+        """The object file that `needs_compiling` has found. Loading uses it, and so need not hash the unit again."""
 
     def entry(self, result: Any, *arguments: Any) -> Callable[[Any], Any]:
         """Return a decorator that adds a function to this unit as an entry point, with the given result and argument
@@ -107,6 +109,7 @@ class CompilationUnit:
 
         def decorate(function: Any) -> Any:
             self._entries[function] = KernelSignature(result, arguments)
+            self._found_code = None  # it lacks this entry point
             if not self._source:
                 declared[function] = self._entries[function]
             return function
@@ -123,8 +126,8 @@ class CompilationUnit:
         """Whether using this unit would start the compiler."""
         if INTERPRETED or _wasm.IN_BROWSER or self._addresses:
             return False
-        unit_hash = self._hash(UnitHasher())
-        return not (self._prebuilt_code(unit_hash) or self._cache_path(unit_hash).exists())
+        self._found_code = self._stored_code(self._hash(UnitHasher()))
+        return not self._found_code
 
     def address(self, function: Callable[..., Any]) -> int:
         """Return the address of an entry point, loading or compiling the unit if necessary."""
@@ -153,7 +156,8 @@ class CompilationUnit:
             return {function: _wasm.function_address(self._symbol(function)) for function in self._entries}
         if self.compiles_only and not self.compiles_only(self.name):
             return dict.fromkeys(self._entries, 1)
-        code = self._machine_code()
+        code = self._found_code or self._machine_code()
+        self._found_code = None
         addresses = _load_object_file(code, map(self._symbol, self._entries)) if isinstance(code, bytes) else code
         return dict(zip(self._entries, addresses, strict=True))
 
@@ -161,7 +165,7 @@ class CompilationUnit:
         """Return the unit's object file: prebuilt, cached or newly compiled. See `_compile` for the other result."""
         hasher = UnitHasher()
         unit_hash = self._hash(hasher)
-        if stored := self._prebuilt_code(unit_hash) or read_cached(self._cache_path(unit_hash)):
+        if stored := self._stored_code(unit_hash):
             return stored
         self.before_compiling()
         from sim.core.compiled._progress import reporting_progress
@@ -197,6 +201,9 @@ class CompilationUnit:
 
     def _cache_path(self, unit_hash: str) -> Path:
         return cache_folder() / f"{self.name}-{unit_hash[:32]}.o"
+
+    def _stored_code(self, unit_hash: str) -> bytes | None:
+        return self._prebuilt_code(unit_hash) or read_cached(self._cache_path(unit_hash))
 
     def _prebuilt_code(self, unit_hash: str) -> bytes | None:
         return prebuilt._read_code(self.name, unit_hash) if prebuilt.is_enabled() else None
