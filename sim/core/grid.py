@@ -6,11 +6,10 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from html import escape
 from textwrap import wrap
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from rich import markup
-from rich.box import SIMPLE_HEAD
-from rich.table import Table
+if TYPE_CHECKING:
+    from rich.table import Table
 
 PADDING = 3
 """Characters that a terminal table adds to each column: a border and two spaces."""
@@ -91,6 +90,10 @@ def longest_word_length(texts: Iterable[str]) -> int:
 
 def to_rich(grid: TextTable, width: int = 10_000) -> Table:
     """Render a table for a terminal of the given width, without splitting words or numbers if possible."""
+    from rich import markup
+    from rich.box import SIMPLE_HEAD
+    from rich.table import Table
+
     grid = grid.with_wrapped_headers(width)
     folding = grid.wrappable_columns(width)
     table = Table(

@@ -10,7 +10,7 @@ from dataclasses import replace
 from functools import cache
 from pathlib import Path
 from threading import current_thread, main_thread
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 from simpy.core import StopSimulation
@@ -60,10 +60,12 @@ from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.engine.observed.traces import Tracing
 from sim.engine.sampling.eligibility import is_sampled
-from sim.engine.sampling.sampler import PeriodSampler
 from sim.kernel._paths.entry import TRACER, handle_event
 from sim.kernel.state.codes import BROKEN, DONE, FREE, FULL, LIMIT, NONE
 from sim.model import Fault, Model
+
+if TYPE_CHECKING:
+    from sim.engine.sampling.sampler import PeriodSampler
 
 _FIRST_CHECK_S = 0.05
 """The first interval between checks for abandoned work. Each further interval is twice as long."""
@@ -354,6 +356,8 @@ class Simulation:
         needs_traces = tracing is not None and (tracing.until_s < np.inf or not (tracing.thins or is_brief))
         if needs_traces or self.env.has_processes or self.tables.behaviours or self.cluster.messages.trace is not None:
             return None
+        from sim.engine.sampling.sampler import PeriodSampler  # only runs of many hours need it
+
         return PeriodSampler(self.cluster, observer)
 
     def _flush_record_buffers(self) -> None:

@@ -16,7 +16,6 @@ from sim.core.distributions.files import _find_column, cell_error, line_hint, lo
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameters, Signature
 from sim.core.traffic._fields import read_field
-from sim.core.traffic._tables.detection import table_warning, table_warning_for_file
 from sim.core.traffic._tables.rows import FileWarning, order_warnings
 from sim.core.traffic.base import TRACE, Arrivals, CompiledArrivals
 from sim.core.traffic.clocks import read_timestamps
@@ -72,6 +71,8 @@ class Trace(Arrivals):
 
     @classmethod
     def from_parameters(cls, **values: Any) -> Trace:
+        from sim.core.traffic._tables.detection import table_warning, table_warning_for_file
+
         path, fields = values["file"], values.get("fields") or {}
         frame, column, times_s = _read_times(path, values["column"], values["unit"], values["from_zero"])
         named = [values["endpoint"], values["key"], values["size"], *fields.values()]
@@ -149,6 +150,8 @@ def _read_times(
     path: Path, column: str | None, unit_s: float | None, from_zero: bool
 ) -> tuple[pd.DataFrame, str, np.ndarray]:
     """Return a file's table, the column of its times, and these times in the order of the file."""
+    from sim.core.traffic._tables.detection import table_warning_for_file  # few scenarios name such a file
+
     try:
         frame = load_table(path)
         column = pick_column(frame, path, column)

@@ -24,8 +24,7 @@ from sim.model.forms.named_files import resolve_allowed_file
 from sim.model.forms.names import read_vertex
 from sim.model.network._attributes import number_pair
 from sim.model.network._geography import Place, cities_by_name, find_cities, plain_name
-from sim.model.network._latency_columns import ColumnChoice
-from sim.model.network._latency_matrix import LatencyMatrix, read_latency_matrix
+from sim.model.network._latency_matrix import LatencyMatrix
 
 UNITS_S = {"ms": 1e-3, "us": 1e-6, "s": 1.0}
 COORDINATES = "[latitude, longitude] in degrees, such as [50.1, 8.7]"
@@ -95,6 +94,9 @@ class MatrixForm(Form):
 
 def _read_matrix(value: Any, info: ValidationInfo) -> LatencyMatrix:
     """Return the one-way latencies in seconds."""
+    from sim.model.network._latency_columns import ColumnChoice
+    from sim.model.network._latency_tables import read_latency_matrix  # few scenarios name such a file
+
     form = validate_form(MatrixForm, value, info.context)
     choice = ColumnChoice(form.from_column, form.to_column, form.column)
     with inside("file"):

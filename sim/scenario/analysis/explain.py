@@ -16,7 +16,6 @@ from sim.scenario.analysis.explanation import (
     Explanation,
 )
 from sim.scenario.analysis.operational import Loads, OperationalAnalysis, analyse_loads, analyse_model, explain  # noqa: F401 (re-exported)
-from sim.scenario.analysis.outlook import outlook
 
 if TYPE_CHECKING:
     from sim.scenario import ScenarioLike
@@ -30,6 +29,7 @@ def explain_scenario(scenario: ScenarioLike, variant: str | None = None) -> Expl
     """Explain one variant of a scenario, by default its baseline. Raises: DsimError for an unknown variant."""
     from sim.scenario import scenario_of
     from sim.scenario.analysis._system.describe import describe_system
+    from sim.scenario.analysis.outlook import outlook
 
     scenario = scenario_of(scenario)
     variant = variant or scenario.baseline

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import asdict, dataclass
-from typing import Any, Literal
+from typing import TYPE_CHECKING, Any, Literal
 
 from sim.core.equality import equal_nan
-from sim.scenario.analysis._system_summary import SystemSummary
+
+if TYPE_CHECKING:
+    from sim.scenario.analysis._system_summary import SystemSummary
 
 StationKind = Literal[
     "node",

@@ -6,6 +6,7 @@ import ast
 import subprocess
 import sys
 from collections.abc import Sequence
+from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
@@ -20,6 +21,12 @@ NOT_FOR_RUNS = (
     "asyncio", "sim.engine._event_log",
 )  # fmt: skip
 """Each takes a noticeable part of the time of a small run."""
+NOT_FOR_COMPARISONS = (
+    "rich.table", "sim.core.traffic._tables.columns", "sim.engine.sampling.sampler",
+    "sim.model.network._latency_columns", "sim.scenario.analysis._system_summary", "sim.scenario.analysis.outlook",
+    "sim.systems.failures._outages.reader",
+)  # fmt: skip
+"""These serve data files, runs of many hours, wide tables and `dsim explain`."""
 KNEE = """\
 scenario: knee
 run: {duration: 2s, replications: 2}
@@ -66,6 +73,14 @@ def test_the_quickstart_needs_no_scipy(command: str) -> None:
     """It has a fault, parallel calls and many requests, each of which needs special functions."""
     code = f"sys.argv = ['dsim', {command!r}, 'quickstart']\nfrom sim.ui.cli import main\nmain()"
     text, loaded = loaded_by(code, ["scipy.special"])
+    assert "microservices" in text
+    assert not loaded
+
+
+def test_a_comparison_imports_what_it_needs() -> None:
+    assert all(map(find_spec, NOT_FOR_COMPARISONS))
+    code = "sys.argv = ['dsim', 'compare', 'quickstart']\nfrom sim.ui.cli import main\nmain()"
+    text, loaded = loaded_by(code, NOT_FOR_COMPARISONS)
     assert "microservices" in text
     assert not loaded
 

@@ -10,8 +10,6 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameter, Parameters, Signature
-from sim.core.traffic._tables.columns import MEANINGS
-from sim.core.traffic._tables.reader import TableReader
 from sim.core.traffic._tables.rows import FileWarning
 from sim.core.traffic.varying import PiecewiseLinearRate, Segment
 from sim.core.units import format_duration
@@ -56,6 +54,9 @@ class RateTable(PiecewiseLinearRate):
 
     @classmethod
     def from_parameters(cls, **values: Any) -> RateTable:
+        from sim.core.traffic._tables.columns import MEANINGS
+        from sim.core.traffic._tables.reader import TableReader  # few scenarios name such a file
+
         reader = TableReader(values["file"], values["column"], values["unit"])
         given = next(((meaning, values[meaning]) for meaning in MEANINGS if meaning in values), None)
         meaning, pattern = given or reader.stated_load()

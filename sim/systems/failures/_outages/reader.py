@@ -5,10 +5,8 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Annotated, Any
 
 import numpy as np
-from pydantic import ValidationInfo
 
 from sim.core._long_durations import format_rounded_duration
 from sim.core._spans import merged_spans
@@ -16,9 +14,6 @@ from sim.core.errors import DsimError
 from sim.core.traffic._tables.rows import count_text
 from sim.core.traffic._time_columns import WEEK_S
 from sim.model.forms import MistakeError, inside
-from sim.model.forms.base import validate_form
-from sim.model.forms.fields import custom_parser_metadata, scenario_folder
-from sim.model.forms.named_files import resolve_allowed_file
 from sim.systems.failures._outages.columns import EventColumns, SpanColumns, target_column, time_columns
 from sim.systems.failures._outages.events import RowOutage, pair_events, read_events
 from sim.systems.failures._outages.form import OutagesForm
@@ -120,18 +115,3 @@ def _spans_by_target(
     for position in np.flatnonzero(has_length).tolist():
         positions[targets[outages[position].row]].append(position)
     return {name: tuple(map(tuple, merged_spans(*edges_s[own].T).tolist())) for name, own in positions.items()}
-
-
-def _read_outages(value: Any, info: ValidationInfo) -> OutageRecord:
-    form = validate_form(OutagesForm, value, info.context)
-    with inside(*(() if isinstance(value, str) else ("file",))):
-        path = resolve_allowed_file(form.file, scenario_folder(info))
-    try:
-        return read_record(path, form)
-    except DsimError as error:
-        # A located problem gets no example of the key appended, which would not help with a row of the file.
-        with inside():
-            raise MistakeError(str(error)) from None
-
-
-OutagesField = Annotated[OutageRecord, *custom_parser_metadata(_read_outages, OutagesForm.schema_part())]
