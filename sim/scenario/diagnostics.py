@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+import numpy as np
+
 from sim.core.names import CallName
 from sim.core.numbers import format_configured_duration
 from sim.core.units import format_bit_rate, format_share, format_size
@@ -232,9 +234,13 @@ def ineffective_policies(model: Model) -> tuple[str, ...]:
     """Return a sentence for each policy of the model that can never act."""
     if not _has_protective_policies(model):
         return ()
-    from sim.scenario.analysis import explain
+    from sim.scenario.analysis.inactive_policies import inactive_policies
+    from sim.scenario.analysis.operational import analyse_model
 
-    return explain(model).idle
+    # Every command calls this before it simulates, and a whole explanation would take twice as long.
+    with np.errstate(invalid="ignore", over="ignore"):  # means may be infinite
+        analysis = analyse_model(model)
+        return inactive_policies(analysis.model, analysis.traffic, analysis.rates)
 
 
 def _has_protective_policies(model: Model) -> bool:

@@ -94,3 +94,13 @@ def test_the_rows_of_a_scorecard_share_the_list_of_concerns(monkeypatch: pytest.
     spy = spy_on(monkeypatch, concerns, "concerns")
     assert [concerns.is_of_data(name) for name in ("lost_writes", "restarts", "doubled")] == [True, False, True]
     assert spy.call_count <= 1
+
+
+def test_ineffective_policies_are_found_without_a_whole_explanation(monkeypatch: pytest.MonkeyPatch) -> None:
+    model = sim.load_text(
+        SCENARIO.replace("timeout:", "balance: ring_hash, deadline: 1s, timeout:"), "work.yaml"
+    ).resolve("small")
+    expected = operational.explain(model).idle
+    monkeypatch.delattr(operational.OperationalAnalysis, "explanation")
+    assert ineffective_policies(model) == expected
+    assert expected
