@@ -148,3 +148,10 @@ def test_a_source_is_parsed_once(load: Loader, monkeypatch: pytest.MonkeyPatch) 
     first = unit_hash(load(SOURCE))
     monkeypatch.delattr(_code_summaries, "_summaries_in_text")
     assert unit_hash(load(SOURCE)) == first
+
+
+def test_units_that_share_a_function_hash_its_bytecode_once(load: Loader, monkeypatch: pytest.MonkeyPatch) -> None:
+    variables = load(SOURCE)
+    first = unit_hash(variables)
+    monkeypatch.delattr(_code_summaries, "_bytecode_hash")
+    assert unit_hash(variables) == first

@@ -17,6 +17,7 @@ from hashlib import sha256
 from pathlib import Path
 from types import CodeType, FunctionType
 from typing import NamedTuple
+from weakref import WeakKeyDictionary
 
 from sim.core.cache import _evict_files, read_cached, writable_root, write_cached
 
@@ -42,7 +43,7 @@ def summarize(function: FunctionType) -> CodeSummary:
     code = function.__code__
     generated = vars(function).get(GENERATED_SOURCE)
     summaries = _summaries_in_text(generated.encode()) if generated else _summaries_in_file(code.co_filename)
-    return summaries.get(_bytecode_hash(code)) or summarize_bytecode(code)
+    return summaries.get(_loaded_bytecode_hash(function)) or summarize_bytecode(code)
 
 
 def summarize_bytecode(code: CodeType) -> CodeSummary:
@@ -129,6 +130,17 @@ def _nested_code(code: CodeType) -> Iterator[CodeType]:
         if isinstance(constant, CodeType):
             yield constant
             yield from _nested_code(constant)
+
+
+def _loaded_bytecode_hash(function: FunctionType) -> str:
+    """Return the hash of a function's current bytecode. It is remembered, because units share many functions."""
+    code, digest = _bytecode_hashes.get(function, (None, ""))
+    if code is not function.__code__:  # a reloader may have replaced it
+        code, digest = _bytecode_hashes[function] = function.__code__, _bytecode_hash(function.__code__)
+    return digest
+
+
+_bytecode_hashes: WeakKeyDictionary[FunctionType, tuple[CodeType, str]] = WeakKeyDictionary()
 
 
 def _bytecode_hash(code: CodeType) -> str:
