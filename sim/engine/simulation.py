@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Callable
-from contextlib import nullcontext, redirect_stdout, suppress
+from contextlib import ExitStack, nullcontext, redirect_stdout, suppress
 from dataclasses import replace
 from functools import cache
 from pathlib import Path
@@ -450,14 +450,17 @@ def simulate(
     """Run one replication. Raise DsimError if the model cannot run. A run that hits a limit returns normally, with
     `stopped` set."""
     blocks_before = sys.getallocatedblocks()
-    simulation = Simulation(model, replication, requests_path=requests_path, progress=progress, tracing=tracing)
-    simulation._may_be_inspected = False
-    if len(simulation.tables.endpoint_rows) >= LARGE:  # an earlier run's results may have left tens of megabytes
-        trim_heap()
-    memory = watch_memory(simulation.tables.state)
-    # The runtime of a user's code decides by itself when to collect garbage.
-    runs_user_code = simulation.behaviours._runs_user_code
-    with nullcontext() if runs_user_code else rare_garbage_collection():
+    with ExitStack() as collector_settings:
+        # This includes lowering. If its objects were promoted, they would keep the whole run until a full collection.
+        collector_settings.enter_context(rare_garbage_collection())
+        simulation = Simulation(model, replication, requests_path=requests_path, progress=progress, tracing=tracing)
+        simulation._may_be_inspected = False
+        if len(simulation.tables.endpoint_rows) >= LARGE:  # an earlier run's results may have left tens of megabytes
+            trim_heap()
+        memory = watch_memory(simulation.tables.state)
+        runs_user_code = simulation.behaviours._runs_user_code
+        if runs_user_code:  # its runtime decides by itself when to collect garbage
+            collector_settings.close()
         try:
             run = simulation.run()
         finally:

@@ -45,7 +45,13 @@ class ScheduledTimer(Timer):
 
     def cancel(self) -> None:
         self.is_cancelled = True
+        # A request and its timeout refer to each other. Without this, only the garbage collector could free them.
+        self.act = _do_nothing
         self._env.cancel_call(self._event)
+
+
+def _do_nothing() -> None:
+    """Stand in for the callback of a cancelled timer."""
 
 
 class PeriodicTimer(Timer):
