@@ -6,6 +6,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from dataclasses import dataclass
+from functools import lru_cache
 
 import numpy as np
 
@@ -94,18 +95,24 @@ class ZipfKeys(Keys):
     exponent: float = setting("number", "the skew; 0 is uniform", 1.0, at_least=0, at_most=10)
 
     def ranges(self) -> np.ndarray:
-        single = min(self.keys, SINGLE)
-        starts = [*range(1, single + 1)]
-        while starts[-1] + 1 <= self.keys:
-            width = 1 if starts[-1] < single else max(1, int(starts[-1] * STEP))
-            starts.append(starts[-1] + width)
-        first = np.array([start for start in starts if start <= self.keys], dtype=np.float64)
-        after = np.append(first[1:], self.keys + 1.0)
-        weight = first**-self.exponent
-        wide = after - first > 1.0
-        low, high, power = first[wide] - 0.5, after[wide] - 0.5, 1.0 - self.exponent
-        weight[wide] = np.log(high / low) if power == 0.0 else (high**power - low**power) / power
-        return np.column_stack([weight / weight.sum(), first - 1.0, after - first])
+        return _zipf_ranges(self.keys, self.exponent).copy()
+
+
+@lru_cache(maxsize=16, typed=True)
+def _zipf_ranges(keys: int, exponent: float) -> np.ndarray:
+    """Return `ZipfKeys.ranges`. Building the thousands of ranges takes milliseconds, and each run needs them twice."""
+    single = min(keys, SINGLE)
+    starts = [*range(1, single + 1)]
+    while starts[-1] + 1 <= keys:
+        width = 1 if starts[-1] < single else max(1, int(starts[-1] * STEP))
+        starts.append(starts[-1] + width)
+    first = np.array([start for start in starts if start <= keys], dtype=np.float64)
+    after = np.append(first[1:], keys + 1.0)
+    weight = first**-exponent
+    wide = after - first > 1.0
+    low, high, power = first[wide] - 0.5, after[wide] - 0.5, 1.0 - exponent
+    weight[wide] = np.log(high / low) if power == 0.0 else (high**power - low**power) / power
+    return np.column_stack([weight / weight.sum(), first - 1.0, after - first])
 
 
 @dataclass(frozen=True)

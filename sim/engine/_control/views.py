@@ -84,9 +84,11 @@ class ClientViews:
     def _view_row(self, service: str, view: tuple[str, ...]) -> int:
         service = service_of_view(service)
         ordinals = self._ordinals[service]
-        if unknown := [name for name in view if name not in ordinals]:
-            raise DsimError(f"service {service} has no instance {unknown[0]!r}; there are: {', '.join(ordinals)}")
-        key = self._service_row[service], tuple(ordinals[name] for name in view)
+        try:
+            key = self._service_row[service], tuple(map(ordinals.__getitem__, view))
+        except KeyError as error:
+            unknown, known = error.args[0], ", ".join(ordinals)
+            raise DsimError(f"service {service} has no instance {unknown!r}; there are: {known}") from None
         if key not in self._rows:
             self._rows[key] = self._write_list(key[1])
         return self._rows[key]

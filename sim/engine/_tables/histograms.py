@@ -7,12 +7,14 @@ import numpy as np
 from sim.core._address_space.limits import is_limited
 from sim.core._memory import reserve_zeroed
 from sim.core.compiled._wasm import IN_BROWSER
-from sim.core.compiled.histogram import BINS, latency_bin_index
+from sim.core.compiled.histogram import BINS, bin_edges
 from sim.core.errors import DsimError
 
 LARGE = 200
 """Number of latency histograms from which small memory pages are used, since each occupies few of its bins."""
-NO_BINS = np.empty(0, np.int32), np.empty(0, np.int64)
+SparseHistogram = tuple[np.ndarray, np.ndarray]
+"""The non-empty bins of a histogram, and their counts."""
+NO_BINS: SparseHistogram = np.empty(0, np.int32), np.empty(0, np.int64)
 
 
 def allocate_histograms(histograms: int, instances: int) -> np.ndarray:
@@ -39,20 +41,37 @@ class SparseHistogramReader:
     """The occupied bins of the histograms. Each histogram is scanned once, between its extreme latencies."""
 
     def __init__(self, bins: np.ndarray, stats: np.ndarray) -> None:
-        self._least_s, self._most_s = stats["minimum"], stats["maximum"]
+        self._first_bins, self._last_bins = _bin_indexes(stats["minimum"]), _bin_indexes(stats["maximum"])
         self._bins = bins.reshape(-1, BINS)
-        self._found: dict[tuple[int, ...], tuple[np.ndarray, np.ndarray]] = {(): NO_BINS}
+        self._found: dict[tuple[int, ...], SparseHistogram] = {(): NO_BINS}
 
-    def sum_rows(self, rows: tuple[int, ...]) -> tuple[np.ndarray, np.ndarray]:
+    def sum_rows(self, rows: tuple[int, ...]) -> SparseHistogram:
         """Sum the histograms in the given rows, and return the non-empty bins with their counts."""
         if rows not in self._found:
-            first = 0
-            if len(rows) == 1:
-                first, last = (latency_bin_index(limits[rows[0]]) for limits in (self._least_s, self._most_s))
-                counts = self._bins[rows[0], first : last + 1]
-            else:
-                parts = [self.sum_rows((row,)) for row in rows]
-                counts = np.bincount(*(np.concatenate(column) for column in zip(*parts, strict=True)))
-            at = (counts != 0).nonzero()[0]  # five times as fast on booleans as on numbers
-            self._found[rows] = (at + first).astype(np.int32), counts[at].astype(np.int64)
+            self._found[rows] = self._read_row(rows[0]) if len(rows) == 1 else self._merge_rows(rows)
         return self._found[rows]
+
+    def _read_row(self, row: int) -> SparseHistogram:
+        first, last = self._first_bins[row], self._last_bins[row]
+        return _occupied_bins(self._bins[row, first : last + 1], first)
+
+    def _merge_rows(self, rows: tuple[int, ...]) -> SparseHistogram:
+        parts = [self.sum_rows((row,)) for row in rows]
+        parts = [(bins, counts) for bins, counts in parts if len(bins)]
+        if len(parts) < 2:
+            return parts[0] if parts else NO_BINS
+        bins, counts = (np.concatenate(column) for column in zip(*parts, strict=True))
+        first = int(bins.min())  # about 10,000 empty bins lie below a millisecond
+        return _occupied_bins(np.bincount(bins - first, counts), first)
+
+
+def _bin_indexes(latencies_s: np.ndarray) -> list[int]:
+    """Return `latency_bin_index` of each latency."""
+    indexes: list[int] = np.clip(bin_edges().searchsorted(latencies_s, side="right") - 1, 0, BINS - 1).tolist()
+    return indexes
+
+
+def _occupied_bins(counts: np.ndarray, first: int) -> SparseHistogram:
+    """Return the non-empty bins of a part of a histogram that begins at the bin `first`."""
+    occupied = (counts != 0).nonzero()[0]  # five times as fast on booleans as on numbers
+    return (occupied + first).astype(np.int32), counts[occupied].astype(np.int64)

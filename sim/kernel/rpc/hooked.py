@@ -10,6 +10,7 @@ import inspect
 import re
 from collections.abc import Mapping
 from dis import get_instructions
+from functools import lru_cache
 from pathlib import Path
 from types import FunctionType
 from typing import Any, ClassVar, NamedTuple, TypeVar
@@ -219,8 +220,12 @@ def outcome_mask(outcomes: tuple[str, ...]) -> int:
     return sum(1 << code for code in codes | ({CONNECT_TIMEOUT} if TIMEOUT in codes else set()))
 
 
+_cached_row = lru_cache(maxsize=256)(row)
+"""NumPy is slow to parse array types such as "100i8", and each client of each run needs the same record types."""
+
+
 def _record_type(fields: dict[str, str]) -> np.dtype[Any]:
-    return row(*(fields or {"unused": "i8"}).items())
+    return _cached_row(*(fields or {"unused": "i8"}).items())
 
 
 Kind = TypeVar("Kind", bound=type[HookPlugin])
