@@ -6,6 +6,7 @@ The format is a length prefix, the run as JSON, and then the bytes of its arrays
 from __future__ import annotations
 
 import json
+import math
 from dataclasses import fields
 from typing import Any
 
@@ -80,7 +81,7 @@ def unpack_run(content: bytes | memoryview) -> Run:
             kind = np.dtype(narrow)
             if {kind.kind, np.dtype(wide).kind} - set("biuf"):
                 raise ValueError("an array that is not numeric")
-            count = int(np.prod(shape))
+            count = math.prod(map(int, shape))
             values = np.frombuffer(content, kind, count, offset).reshape(shape)
             offset += values.nbytes
             return values.astype(wide)
