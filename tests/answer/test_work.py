@@ -8,15 +8,21 @@ from importlib import import_module
 from io import StringIO
 from unittest.mock import Mock
 
+import numpy as np
 import pytest
 from rich.console import Console
 
 import sim
 from sim.answer import answers
+from sim.core.statistics import samples
+from sim.engine.measures import MEASURES, MeasureInput
+from sim.engine.measures._flow_input import RunPart
+from sim.engine.observed import collapse
 from sim.engine.observed.outline import ServiceOutline
 from sim.experiment import Results
 from sim.experiment._selection import resource_use, resources
 from sim.experiment._selection.activity import Activity
+from sim.experiment._selection.flows import FlowInRun
 from sim.experiment._selection.windowed import Measures
 from sim.experiment._verdicts import concerns
 from sim.scenario.analysis import operational
@@ -104,3 +110,29 @@ def test_ineffective_policies_are_found_without_a_whole_explanation(monkeypatch:
     monkeypatch.delattr(operational.OperationalAnalysis, "explanation")
     assert ineffective_policies(model) == expected
     assert expected
+
+
+def test_a_comparison_merges_the_periods_of_a_flow_once(results: Results, monkeypatch: pytest.MonkeyPatch) -> None:
+    merged, merge = Counter[tuple[FlowInRun, bytes, bool]](), FlowInRun._merge_part
+
+    def counted(flow: FlowInRun, periods: np.ndarray, *, with_all_work: bool) -> RunPart:
+        merged[flow, periods.tobytes(), with_all_work] += 1
+        return merge(flow, periods, with_all_work=with_all_work)
+
+    monkeypatch.setattr(FlowInRun, "_merge_part", counted)
+    print_comparison(results, results.compare(), Console(file=StringIO()))
+    assert set(merged.values()) == {1}
+
+
+def test_a_comparison_judges_the_end_of_each_run_once(results: Results, monkeypatch: pytest.MonkeyPatch) -> None:
+    spy = spy_on(monkeypatch, collapse, "_judge_traffic")
+    print_comparison(results, results.compare(), Console(file=StringIO()))
+    assert spy.call_count == len(results.runs)
+
+
+def test_a_percentile_is_estimated_once(results: Results, monkeypatch: pytest.MonkeyPatch) -> None:
+    spy = spy_on(monkeypatch, samples, "pooled_quantile")
+    inputs = [MeasureInput(results.of("small"), ["users"]) for _ in range(2)]
+    first, second = (MEASURES["latency_p50_s"].samples(one).estimate() for one in inputs)
+    assert first == second
+    assert spy.call_count == 1

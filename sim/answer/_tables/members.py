@@ -38,6 +38,7 @@ class Members:
         self.whole, self._family, self._windows = whole, whole.family, whole.windows
         self._names = list(whole.family.members)
         self._usages: dict[tuple[int, ...], Usage] = {}
+        self._means_by_phase: dict[Phase, tuple[np.ndarray, float]] = {}
 
     @cached_property
     def _levels(self) -> list[tuple[np.ndarray, np.ndarray]]:
@@ -67,12 +68,18 @@ class Members:
 
     def _means(self, phase: Phase) -> tuple[np.ndarray, float]:
         """Return the utilizations in a phase with shape (runs, members), and the standard error of a member's mean."""
+        if phase not in self._means_by_phase:
+            self._means_by_phase[phase] = self._measure_means(phase)
+        return self._means_by_phase[phase]
+
+    def _measure_means(self, phase: Phase) -> tuple[np.ndarray, float]:
         rows, variances, windows = [], [], 0
         for (busy, running), mask in zip(self._levels, self._windows.grid.masks(phase), strict=True):
             present = running @ mask
             rows.append(ratio(busy @ mask, np.where(present >= PRESENT * mask.sum(), present, 0.0)))
             if mask.any():
-                variances.append((busy[:, mask] - busy[:, mask].mean(axis=0)).var(axis=1).mean())
+                in_phase = busy[:, mask]
+                variances.append((in_phase - in_phase.mean(axis=0)).var(axis=1).mean())
                 windows += int(mask.sum())
         return np.array(rows), float(np.sqrt(np.mean(variances) / windows)) if windows else 0.0
 

@@ -130,8 +130,10 @@ class OverTime:
         shares = self._share_rows(variant, flow)
         yield from shares
         has_worse_harm = any(row.label == "late" or max(row.values) > MANY_FAILED for row in shares)
+        if has_worse_harm or flow.kind == "connections":
+            return
         latency = self._row(variant, flow.subject, "mean", "mean latency")
-        if not has_worse_harm and flow.kind != "connections" and is_much_slower(self._well_measured(latency)):
+        if is_much_slower(self._well_measured(latency)):
             yield latency
 
     def _job_rows(self, variant: str, flow: NamedFlow) -> Iterator[Row]:

@@ -25,7 +25,7 @@ class Phase:
     """Its start and end, if they are the same in all runs."""
     fault: str = ""
     """The entry of `failures` whose episodes it is, if `select(fault=…)` gives the same time."""
-    _masks: dict[tuple[int, int], np.ndarray] = field(default_factory=dict, init=False)
+    _masks: dict[tuple[int, bytes], np.ndarray] = field(default_factory=dict, init=False)
 
     @classmethod
     def between(cls, label: str, from_s: float, to_s: float) -> Phase:
@@ -38,7 +38,7 @@ class Phase:
 
     def mask(self, run: Run, edges_s: np.ndarray) -> np.ndarray:
         """Return the chosen periods, without those of the warm-up."""
-        key = id(run), id(edges_s)  # both outlive the phase
+        key = id(run), edges_s.tobytes()  # the run outlives the phase; each subject has its own array of equal edges
         if key not in self._masks:
             self._masks[key] = self.choose(run, edges_s) & (edges_s[:-1] >= run.warmup_s - SLACK_S)
         return self._masks[key]

@@ -9,10 +9,11 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import Protocol, Self
+from typing import NamedTuple, Protocol, Self
 
 import numpy as np
 
+from sim.core._recent import RecentValues
 from sim.core.statistics._pooling import pooled_estimate
 from sim.core.statistics.availability import availability
 from sim.core.statistics.contrast import Contrast
@@ -70,12 +71,40 @@ class Latencies:
     """The relative error of histograms whose bins were merged. It widens the interval."""
 
     def estimate(self, confidence: float = CONFIDENCE) -> Estimate:
-        found = pooled_quantile(self.histograms, self.failures, self.q, confidence)
+        found = _cached_quantile(self.histograms, self.failures, self.q, confidence)
         return replace(found, low=found.low * (1.0 - self.resolution), high=found.high * (1.0 + self.resolution))
 
     def difference_from(self, base: Latencies, factor: float = 1.0) -> Contrast:
         found = quantile_contrast((base.histograms, base.failures), (self.histograms, self.failures), self.q, factor)
         return replace(found, resolution=found.resolution * max(self.resolution / RESOLUTION, 1.0))
+
+
+class _PooledQuantile(NamedTuple):
+    estimate: Estimate
+    histograms: Sequence[np.ndarray]
+    """These are kept, so that no other array can get one of the ids in the cache's key."""
+
+    def size_bytes(self) -> int:
+        return sum(histogram.nbytes for histogram in self.histograms)
+
+
+_QUANTILE_CACHE_BYTES = 32 << 20
+_RECENT_QUANTILES = RecentValues[_PooledQuantile](_QUANTILE_CACHE_BYTES, _PooledQuantile.size_bytes)
+"""A comparison asks for most percentiles several times: for its verdict, its tables and its remarks."""
+
+
+def _cached_quantile(
+    histograms: Sequence[np.ndarray], failures: Sequence[int], q: float, confidence: float
+) -> Estimate:
+    """Return `pooled_quantile`. Only histograms that cannot change are cached."""
+
+    def compute() -> _PooledQuantile:
+        return _PooledQuantile(pooled_quantile(histograms, failures, q, confidence), tuple(histograms))
+
+    if len(histograms) == 0 or any(one.flags.writeable or not one.flags.owndata for one in histograms):
+        return compute().estimate
+    key = tuple(map(id, histograms)), tuple(failures), q, confidence
+    return _RECENT_QUANTILES.get(histograms[0], key, compute).estimate
 
 
 @dataclass(frozen=True, slots=True)

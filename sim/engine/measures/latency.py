@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from sim.core.statistics import Latencies
 from sim.core.statistics.quantiles import count_below
+from sim.engine.measures._histograms import shared_histogram
 from sim.engine.measures.measure import Measure, MeasureInput, Table, register
 from sim.engine.observed.run import Run
 
@@ -51,7 +52,8 @@ class LatencyQuantile(_Latency):
 
     def samples(self, seen: MeasureInput) -> Latencies:
         failures = [scope.unsuccessful_count * self.counts_failures for scope in seen.scopes]
-        return Latencies(seen.histograms, failures, self.q, seen._resolution)
+        histograms = [shared_histogram(scope.latency) for scope in seen.scopes]
+        return Latencies(histograms, failures, self.q, seen._resolution)
 
     def excess(self, run: Run, seen: MeasureInput, limit: float) -> tuple[float, float]:
         """Measure the slow requests against the error budget: `p99 < 300ms` allows 1 % of the requests to take longer

@@ -41,7 +41,9 @@ def _outbox_backlogs(run: Run) -> dict[_FlowName, np.ndarray]:
 def growing_backlogs(runs: Sequence[Run], outline: Outline) -> dict[str, np.ndarray]:
     """Return the mean size in each quarter of the run for each backlog that grows steadily in every run."""
     found: dict[str, list[np.ndarray]] = {}
-    for run in runs:
+    for position, run in enumerate(runs):
+        if position and not found:  # usually, the first run rules out every backlog
+            break
         parts = split_windows(run, run.warmup_s)
         for name, present, outcomes in _work_in_progress(run, outline) if parts else ():
             sizes = np.array([present[part].mean() for part in parts])

@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 import numpy as np
 
+from sim.core._recent import RecentValues
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.recovery import OUT_OF_MEMORY, disturbance_intervals
 from sim.engine.observed.run import Run
@@ -37,6 +38,10 @@ class FinalFailure(NamedTuple):
     may_recover: bool = False
     """Whether a fault or spike was still active, a backlog or the failures were shrinking, or such outages come and
     go. Otherwise the run has collapsed."""
+
+
+_RECENT_FAILURES = RecentValues[FinalFailure | None](1024)
+"""The verdict and several remarks of an answer all ask whether a run has collapsed."""
 
 
 def has_collapsed(run: Run, outline: Outline | None = None) -> bool:
@@ -161,6 +166,14 @@ class _Traffic:
 
 
 def _traffic_failure(
+    run: Run, source: str, intervals: Sequence[tuple[float, float]], *, is_varying: bool
+) -> FinalFailure | None:
+    """Return the cached result of `_judge_traffic`."""
+    key = source, tuple(intervals), is_varying
+    return _RECENT_FAILURES.get(run, key, lambda: _judge_traffic(run, source, intervals, is_varying=is_varying))
+
+
+def _judge_traffic(
     run: Run, source: str, intervals: Sequence[tuple[float, float]], *, is_varying: bool
 ) -> FinalFailure | None:
     """Judge one traffic class, or all for "". Late responses count only after a disturbance, since a busy queue is slow

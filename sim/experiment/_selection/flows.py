@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
+from sim.core._recent import RecentValues
 from sim.core.names import _FlowName
 from sim.engine.measures._flow_input import RunPart, without_counters
 from sim.engine.observed._clients import client_time
@@ -25,6 +26,19 @@ from sim.engine.observed._period_table import (
 from sim.engine.observed._subjects import Flow, TrafficClass
 from sim.engine.observed.run import Run, Scope
 from sim.engine.observed.series import Series
+
+_CACHE_BYTES = 4 << 20
+_PART_OVERHEAD_BYTES = 3000
+"""The memory that a part takes apart from its histograms."""
+
+
+def _size_bytes(part: RunPart) -> int:
+    latencies = [scope.latency for scope in (part.items, part.items_with_all_work) if scope]
+    return _PART_OVERHEAD_BYTES + sum(latency.bins.nbytes + latency.bin_counts.nbytes for latency in latencies)
+
+
+_RECENT_PARTS = RecentValues[RunPart](_CACHE_BYTES, _size_bytes)
+"""A table reads several measures of a flow, one after the other, and each in the same phases of all runs."""
 
 
 @dataclass(frozen=True)
@@ -114,7 +128,11 @@ class FlowInRun:
         return scope
 
     def part(self, periods: np.ndarray, *, with_all_work: bool) -> RunPart:
-        """Return what measures read of these periods."""
+        """Return what measures read of these periods. The caller must not change it."""
+        key = periods.tobytes(), with_all_work
+        return _RECENT_PARTS.get(self, key, lambda: self._merge_part(periods, with_all_work=with_all_work))
+
+    def _merge_part(self, periods: np.ndarray, *, with_all_work: bool) -> RunPart:
         scope, length_s = self.scope(periods), float(np.diff(period_edges_s(self._run))[periods].sum())
         all_work = next(iter(self.all_work(periods, scope)), None) if with_all_work else None
         if not self.is_whole(periods):

@@ -9,7 +9,7 @@ import pytest
 from scipy import stats
 
 from sim.core.compiled.histogram import BINS, HistogramRanks, bin_edges
-from sim.core.statistics import pooled_quantile
+from sim.core.statistics import Latencies, pooled_quantile
 from sim.core.statistics.quantiles import interpolated_quantile, jackknife_error, share_interval
 
 EDGES = bin_edges()
@@ -184,3 +184,27 @@ def test_ranks_are_found_as_in_the_cumulative_sum_of_all_bins(bins: int) -> None
     for rank in range(63):
         index = np.searchsorted(cumulative, rank)
         assert ranks.locate(rank) == (index, cumulative[index])
+
+
+def test_an_estimate_follows_a_change_of_its_histograms() -> None:
+    histograms = [histogram(np.full(100, 0.01)) for _ in range(2)]
+    before = Latencies(histograms, [0, 0], 0.5).estimate()
+    histograms[1] += histogram(np.full(1000, 1.0))
+    assert before.value < 0.1 < Latencies(histograms, [0, 0], 0.5).estimate().value
+
+
+def test_shared_histograms_have_an_estimate_for_each_question() -> None:
+    generator = np.random.default_rng(1)
+    first, second, third = (histogram(generator.exponential(0.01, 1000)) for _ in range(3))
+    for one in (first, second, third):
+        one.flags.writeable = False
+    questions = [
+        ([first, second], [0, 0], 0.5, 0.95),
+        ([first, third], [0, 0], 0.5, 0.95),
+        ([first, second], [0, 100], 0.5, 0.95),
+        ([first, second], [0, 0], 0.9, 0.95),
+        ([first, second], [0, 0], 0.5, 0.99),
+    ]
+    for histograms, failures, q, confidence in questions:
+        expected = pooled_quantile(histograms, failures, q, confidence)
+        assert Latencies(histograms, failures, q).estimate(confidence) == expected

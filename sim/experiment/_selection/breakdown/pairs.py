@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
-from functools import reduce
+from functools import cached_property, partial, reduce
 from typing import NamedTuple
 
 import numpy as np
@@ -48,10 +48,14 @@ class PairedItems:
         self._counts = [len(next(iter(positions.values()))) for positions in chosen]
         self._block = np.repeat(np.arange(len(runs)) % self._blocks, self._counts)
         self._weight = np.max([self._column(variant, "weight") for variant in runs[0]], axis=0).astype(float)
-        self._latencies_s = [self._column(variant, "latency_s") for variant in runs[0]]
 
     def __len__(self) -> int:
         return len(self._weight)
+
+    @cached_property
+    def _latency_ranks(self) -> list[np.ndarray]:
+        """The rank of each item in each variant. The slowest has rank 0, and equally slow items share a rank."""
+        return [np.unique(-self._column(variant, "latency_s"), return_inverse=True)[1] for variant in self._runs[0]]
 
     def _column(self, variant: str, name: str) -> np.ndarray:
         by_run = zip(self._runs, self._chosen, strict=True)
@@ -67,7 +71,7 @@ class PairedItems:
         weights = np.array([own[self._block] * self._weight for own in block_weights(self._blocks)])
         if quantile is not None:
             for own in weights:
-                own *= np.max([_share_in_tail(latency_s, own, quantile) for latency_s in self._latencies_s], axis=0)
+                own *= np.max([_share_in_tail(ranks, own, quantile) for ranks in self._latency_ranks], axis=0)
         totals = weights.sum(axis=1, keepdims=True)
         shares = weights / np.where(totals > 0.0, totals, math.nan)
         return {variant: self._table(variant, shares) for variant in self._runs[0]}
@@ -106,7 +110,7 @@ def _common_successes(run: Mapping[str, RunSample]) -> dict[str, np.ndarray] | N
     identities = [own for sample in run.values() if (own := _identities(sample, sources))]
     if len(identities) < len(run):
         return None
-    common = reduce(np.intersect1d, (own.numbers for own in identities))
+    common = reduce(partial(np.intersect1d, assume_unique=True), (own.numbers for own in identities))
     if len(common) < LEAST_COMMON * min(len(own.numbers) for own in identities):
         return None
     positions = dict(zip(run, (own.positions[own.numbers.searchsorted(common)] for own in identities), strict=True))
@@ -132,10 +136,9 @@ def _identities(sample: RunSample, sources: Sequence[str]) -> Identities | None:
     return Identities(own[first[is_single]], distinct[is_single])
 
 
-def _share_in_tail(latency_s: np.ndarray, weights: np.ndarray, quantile: float) -> np.ndarray:
+def _share_in_tail(ranks: np.ndarray, weights: np.ndarray, quantile: float) -> np.ndarray:
     """Return 1 for the items above a quantile, and 0 for those below. Equally slow items share what is left of the
     tail, so that a constant latency does not put all of them into it."""
-    distinct, ranks = np.unique(-latency_s, return_inverse=True)
-    tied = np.bincount(ranks, weights, len(distinct))
+    tied = np.bincount(ranks, weights)
     room = (1.0 - quantile) * tied.sum() - (tied.cumsum() - tied)
     return np.asarray(np.clip(room / np.where(tied > 0.0, tied, math.inf), 0.0, 1.0)[ranks])
