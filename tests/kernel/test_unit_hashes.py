@@ -211,7 +211,9 @@ def test_every_module_that_generates_code_is_hashed() -> None:
         path for path in modules().values() if "_legacy" not in path.parts and uses_compiler(path.read_text("utf-8"))
     }
     hashed = {_unit_hash.FOLDER / name for name in (*_unit_hash.GENERATOR_FILES, "_wasm.py")}
-    assert users - hashed == {Path(jit.__file__), _unit_hash.FOLDER / "_progress.py"}  # they only load and count
+    loading_or_counting = {Path(jit.__file__), _unit_hash.FOLDER / "_progress.py"}
+    never_stored = _unit_hash.FOLDER.parent / "_address_space" / "fault_handler.py"  # it is part of no unit
+    assert users - hashed == {*loading_or_counting, never_stored}
 
 
 def uses_compiler(source: str) -> bool:

@@ -92,5 +92,5 @@ def test_a_long_path_with_much_jitter(latency, transport, size):
         "traffic": {"users": {"to": "files", "from": {"zone": "a"}, "arrivals": "poisson(60/s)"}},
     }
     fast, packets = run_both(document)
-    assert events(fast) < events(packets)
-    assert fast.summary().latency_mean_s[0] == pytest.approx(packets.summary().latency_mean_s[0], rel=0.01)
+    assert events(fast) <= events(packets)  # a connection whose window is always tight uses packets
+    assert fast.summary().latency_mean_s.item() == pytest.approx(packets.summary().latency_mean_s.item(), rel=0.01)
