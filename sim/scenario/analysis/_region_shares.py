@@ -8,7 +8,7 @@ from sim.model import Model
 from sim.model.steps._by_region import ByRegion
 from sim.model.steps.step import EndpointName, walk_steps
 from sim.scenario.analysis.load_spread import attempt_shares, execution_shares
-from sim.scenario.analysis.operational import OperationalAnalysis, analyse_model
+from sim.scenario.analysis.operational import OperationalAnalysis, analyse_without_cache
 
 MAX_ROUNDS = 5
 """Each round settles one more tier of consumers, whose work follows from the shares of their publishers."""
@@ -26,7 +26,7 @@ def fill_region_shares(model: Model) -> None:
     for _ in range(MAX_ROUNDS if steps else 0):
         before = [weight for _, step in steps for weight in step.weights]
         with np.errstate(invalid="ignore", over="ignore"):
-            analysis = analyse_model(model)
+            analysis = analyse_without_cache(model)
             requests = _requests_per_s(analysis)
         for endpoint, step in ((endpoint, step) for endpoint, step in steps if endpoint in requests):
             instances = analysis.times.locations[step.service]

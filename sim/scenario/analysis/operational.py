@@ -84,10 +84,11 @@ def analyse_loads(model: Model) -> Loads:
 def analyse_model(model: Model) -> OperationalAnalysis:
     """Return the request flows and resource demands of a model, assuming warm caches and autoscalers at their
     maximum. The result is shared, and must not be changed."""
-    return _RECENT.get(model, None, lambda: _analyse(model))
+    return _RECENT.get(model, None, lambda: analyse_without_cache(model))
 
 
-def _analyse(model: Model) -> OperationalAnalysis:
+def analyse_without_cache(model: Model) -> OperationalAnalysis:
+    """Return `analyse_model` of a model that is still being completed."""
     found = OperationalAnalysis(_at_maximum_scale(model), {})
     hits = cache_hit_ratios(found.model, found.traffic, found.wanted)
     cached, adjusted = found, hits
