@@ -16,6 +16,7 @@ from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import packets
 from sim.kernel.transport._fast_path.routes import walk_route
+from sim.kernel.transport._tracing import limit_of_window
 from sim.kernel.transport.congestion import grown_window
 from sim.kernel.transport.streams import BACK, MAX_SEGMENTS, OUT
 
@@ -156,6 +157,16 @@ def leaves_window_alone(S, p, window, flight):
 
 
 @kernel(b1, STATE, i8, inline=True)
+def changes_limit(S, p):
+    """Return whether a timed message waits for a window that leaves slow start, or reaches the receive window. A plan
+    names only one cause for that wait."""
+    plan, c, direction = annex(S).plan[p], S.packet[p].connection, direction_of(S, p)
+    if plan.last_sent == S.packet[p].sent:
+        return False
+    return limit_of_window(S, c, direction, plan.window) != limit_of_window(S, c, direction, plan.final_window)
+
+
+@kernel(b1, STATE, i8, inline=True)
 def time_message(S, p):
     """Fill in the plan of a message whose route and resources are known, and return whether it can have one."""
     packet, plan = S.packet[p], annex(S).plan[p]
@@ -168,6 +179,6 @@ def time_message(S, p):
         time_one_window(S, p)
     elif not has_room and plan.is_random and S.transport[packet.transport].most_idle > 0:
         return False  # a late acknowledgement could hold up the next message on its connection
-    elif not time_pieces(S, p):
+    elif not time_pieces(S, p) or changes_limit(S, p):
         return False
     return not (plan.pieces > 1 and S.read_timeouts and outlasts_read_timeout(S, p))

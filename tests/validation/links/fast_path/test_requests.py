@@ -141,7 +141,7 @@ def test_the_breakdown_and_the_gauges_of_the_link(transport, size, fault):
     document["run"]["duration"] = "20s"
     both = run_both(document)
     fast, true = (one.select(flow="users").breakdown().table().set_index(["activity", "detail"]).value for one in both)
-    # After a loss, a plan names the phase of the window in which its message began.
+    # After a loss, a few connections count as idle in only one of the models.
     assert dict(fast) == pytest.approx(dict(true), rel=0.05, abs=0.03 * true.sum() if fault else 2e-6)
     fast, true = ([gauge for gauge in one.runs[0].gauges if gauge.kind == "link"] for one in both)
     assert len(fast) == 2
