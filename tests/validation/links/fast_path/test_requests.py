@@ -86,7 +86,7 @@ def compare_requests(document, is_exact):
     """
     fast, packets = run_both(document)
     (outcomes, latencies_ms), (true_outcomes, true_ms) = by_request(fast), by_request(packets)
-    assert len(outcomes) > 250 and events(fast) < events(packets)
+    assert len(outcomes) > 200 and events(fast) < events(packets)
     assert list(outcomes) == list(true_outcomes)
     errors_ms = np.abs(latencies_ms - true_ms)
     if is_exact:

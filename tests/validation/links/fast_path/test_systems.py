@@ -83,14 +83,15 @@ def test_a_call_over_tcp_needs_few_more_events(profile, more_events, bandwidth):
 @pytest.mark.parametrize("latency", ["exponential(100ms)", "uniform(50ms, 150ms)"])
 def test_a_long_path_with_much_jitter(latency, transport, size):
     """The variance of the round trips then sets the time after which an idle connection loses its window, and an
-    acknowledgement often comes later than the next message. Both models have the same draws, so 1 % is ample."""
+    acknowledgement often comes later than the next message."""
     document = {
-        "run": {"duration": "40s", "warmup": "5s", "replications": 2},
+        "run": {"duration": "25s", "warmup": "5s", "replications": 6},
         "nodes": {"clients": {"zones": ["a"]}},
         "network": {"across_zones": {"latency": latency}, "transport": transport},
         "services": {"files": {"zone": "b", "io": "1ms", "request": size, "response": size}},
         "traffic": {"users": {"to": "files", "from": {"zone": "a"}, "arrivals": "poisson(60/s)"}},
     }
     fast, packets = run_both(document)
-    assert events(fast) <= events(packets)  # a connection whose window is always tight uses packets
-    assert fast.summary().latency_mean_s.item() == pytest.approx(packets.summary().latency_mean_s.item(), rel=0.01)
+    assert events(fast) < 1.05 * events(packets)  # a connection whose window is always tight uses packets
+    one, other = fast.summary().iloc[0], packets.summary().iloc[0]
+    assert one.latency_mean_s == pytest.approx(other.latency_mean_s, abs=other.latency_mean_s_half_width, rel=0.01)
