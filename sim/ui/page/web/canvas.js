@@ -81,7 +81,7 @@ LIABILITY, WHETHER IN AN ACTION OF CONTRACT, TORT OR OTHERWISE, ARISING FROM,
 OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN
 THE SOFTWARE.
 */
-/*! @license @dagrejs/dagre 3.1.3
+/*! @license @dagrejs/dagre 3.1.3, @dagrejs/graphlib 4.0.6
 
 Copyright (c) 2012-2014 Chris Pettitt
 
