@@ -36,15 +36,16 @@ def _uneven_calls(traced: Traced, is_served: np.ndarray) -> dict[str, list[tuple
     spans, found = traced._numbered_spans, defaultdict[str, list[tuple[str, str, float]]](list)
     if len(set(traced.request_columns["source"])) < 2:
         return found
-    names, edges, sources = traced.endpoints, spans["edge"], traced._request_sources[spans["request"]]
+    names, classes = [*traced.endpoints, ""], [*traced.sources, ""]  # background work has -1 for both
+    edges, sources = spans["edge"], traced._request_sources[spans["request"]]
     requests = defaultdict[str, Counter[str]](Counter)
     for (edge, source), count in _row_counts(edges[is_served], sources[is_served]):
-        requests[names[edge]][traced.sources[source]] += count
+        requests[names[edge]][classes[source]] += count
     is_nested = (spans["parent"] >= 0) & (spans["instance"] >= 0)
     nested = edges[spans["parent"][is_nested]], edges[is_nested], sources[is_nested]
     attempts_by_call = defaultdict[tuple[str, str], Counter[str]](Counter)
     for (parent_edge, edge, source), count in _row_counts(*nested):
-        attempts_by_call[names[parent_edge], names[edge]][traced.sources[source]] += count
+        attempts_by_call[names[parent_edge], names[edge]][classes[source]] += count
     for (handler, callee), attempts in attempts_by_call.items():
         for name, count in requests[handler].items():
             expected = count * attempts.total() / requests[handler].total()

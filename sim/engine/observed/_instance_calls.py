@@ -38,12 +38,13 @@ def instance_calls(
     chosen = set(instances)
     is_kept = sampled_request_mask(requests["index"], one_in)[spans["request"]] & ~np.isnan(spans["arrived_s"])
     is_kept &= np.array([*(name in chosen for name in traced.instances), False])[spans["instance"]]
-    edge_count = len(traced.endpoints)
-    flow_of_request = traced._request_sources.astype(np.int64) * edge_count + traced._call_edges[traced.root_calls]
+    sources, endpoints = ["", *traced.sources], ["", *traced.endpoints]  # background work has -1 for both
+    source_of_request, edge_of_request = traced._request_sources + 1, traced._call_edges[traced.root_calls] + 1
+    flow_of_request = source_of_request.astype(np.int64) * len(endpoints) + edge_of_request
 
     def flow_name(code: int) -> str:
-        source, edge = divmod(code, edge_count)
-        return str(_FlowName(traced.sources[source], (Endpoint.parse(traced.endpoints[edge]),)))
+        source, edge = divmod(code, len(endpoints))
+        return str(_FlowName(sources[source], (Endpoint.parse(endpoints[edge]),)))
 
     calls, call = _numbered(spans["edge"][is_kept], edge_names.__getitem__)
     flows, flow = _numbered(flow_of_request[spans["request"][is_kept]], flow_name)

@@ -25,7 +25,7 @@ const percents = (loads: string) => (loads ? loads.split(" ").map(Number) : []);
 function controlOf({ part, select }: Props) {
   if (!select || part.kind === "region" || part.kind === "vertex") return {};
   const onKeyDown = ({ key }: KeyboardEvent) => (key === "Enter" || key === " ") && select(part);
-  return { role: "button", tabIndex: 0, "aria-label": part.name, onClick: () => select(part), onKeyDown };
+  return { role: "button", tabIndex: 0, "aria-description": part.name, onClick: () => select(part), onKeyDown };
 }
 
 /** The line of a link. It grows with the load of its busier direction. */
