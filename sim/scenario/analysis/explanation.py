@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import asdict, dataclass
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal
 
 from sim.core.equality import equal_nan
-
-if TYPE_CHECKING:
-    from sim.scenario.analysis._system_summary import SystemSummary
+from sim.scenario.analysis._system_summary import SystemSummary
 
 StationKind = Literal[
     "node",

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, get_type_hints
 
 import pytest
 
 import sim
 from sim.scenario.analysis._overload import overload_sentences
 from sim.scenario.analysis._system_summary import CallLimits, SystemSummary
+from sim.scenario.analysis.explanation import Explanation
 from tests.tiers.meter import shared
 
 SHOP = """
@@ -230,3 +231,8 @@ def test_any_two_zones_are_alike_only_if_all_pairs_have_the_link(key: str, is_un
     network = {"regions": regions, key: {"latency": "40ms"}}
     scenario = sim.load(chain({"instances": {"us": 2, "eu": 1}}, network=network))
     assert ("any two zones" in str(sim.explain(scenario))) == is_uniform
+
+
+def test_the_annotations_of_an_explanation_can_be_resolved() -> None:
+    """Libraries that serialize dataclasses do this."""
+    assert "system" in get_type_hints(Explanation)

@@ -23,10 +23,10 @@ NOT_FOR_RUNS = (
 """Each takes a noticeable part of the time of a small run."""
 NOT_FOR_COMPARISONS = (
     "rich.table", "sim.core.traffic._tables.columns", "sim.engine.sampling.sampler",
-    "sim.model.network._latency_columns", "sim.scenario.analysis._system_summary", "sim.scenario.analysis.outlook",
+    "sim.model.network._latency_columns", "sim.scenario.analysis.outlook",
     "sim.systems.failures._outages.reader",
 )  # fmt: skip
-"""These serve data files, runs of many hours, wide tables and `dsim explain`."""
+"""These serve data files, runs of many hours, wide tables and the outlook."""
 KNEE = """\
 scenario: knee
 run: {duration: 2s, replications: 2}
