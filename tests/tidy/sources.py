@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import re
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
@@ -107,3 +108,13 @@ def _bound(body: list[ast.stmt]) -> set[str]:
         elif isinstance(node, ast.Import | ast.ImportFrom):
             names |= {(alias.asname or alias.name).split(".")[0] for alias in node.names}
     return names
+
+
+def members_on_page(page: str, title: str) -> set[str]:
+    """Return the members that a page of the Python reference lists under the heading of a class."""
+    text = (ROOT / "docs/reference/python" / page).read_text("utf-8")
+    heading = re.search(rf"^(#+) `{re.escape(title)}`$", text, re.M)
+    assert heading, f"{page} has no heading for {title}"
+    section = re.split(rf"^#{{2,{len(heading[1])}}} ", text[heading.end() :], flags=re.M)[0]
+    undescribed = "".join(re.findall(r"^(?:Further a|A)ttributes:(.*)", section, re.M))
+    return {*re.findall(r"^(?:\| `|#+ `\w+\.)(\w+)[`(]", section, re.M), *re.findall(r" `(\w+)", undescribed)}

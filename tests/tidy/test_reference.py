@@ -9,11 +9,14 @@ import pytest
 from typer.main import get_group
 
 import sim
-from sim.core._listing import internal_members
 from sim.core.moved import MOVED_MEMBERS
 from sim.ui.cli import app
+from tests.tidy.sources import members_on_page
 from tools.reference import DOCS, api, builder, generate
 from tools.reference.markdown import from_docstring, table
+from tools.reference.unlisted import unlisted_by_class, unlisted_members
+
+ACCOUNT = "sim.accounting.account.Account"
 
 
 def read(page: str) -> str:
@@ -51,13 +54,22 @@ def test_every_public_name_is_described() -> None:
 
 @pytest.mark.parametrize("cls", api.result_classes(), ids=lambda cls: cls.__name__)
 def test_every_public_member_of_a_result_is_described(cls: type) -> None:
-    section = read("reference/python/results.md").partition(f"\n## `{cls.__name__}`\n")[2].partition("\n## ")[0]
     ours = [base for base in cls.__mro__ if base.__module__.startswith("sim.")]
     members = {name for base in ours for name in vars(base) if not name.startswith("_")}
     members -= {path.rpartition(".")[2] for path in MOVED_MEMBERS if f".{cls.__name__}." in path}  # earlier names
-    members -= internal_members(cls)
-    assert section
-    assert members <= set(re.findall(r"^(?:\| `|### `\w+\.)(\w+)`", section, re.M))
+    assert members - unlisted_members(cls) <= members_on_page("results.md", cls.__name__)
+
+
+def test_every_unlisted_member_exists() -> None:
+    stale = {cls: set(names) - api.public_members(cls).keys() for cls, names in unlisted_by_class().items()}
+    assert not any(stale.values()), {cls.__name__: names for cls, names in stale.items() if names}
+
+
+def test_no_member_that_the_guide_calls_on_the_cluster_or_an_account_is_unlisted() -> None:
+    text = "".join(path.read_text("utf-8") for path in (*DOCS.glob("guide/*.md"), *DOCS.glob("extending/*.py")))
+    for name, page, title in ("cluster", "results.md", "Cluster"), ("account", "plugins.md", ACCOUNT):
+        used = set(re.findall(rf"\b{name}\.(\w+)\(", text)) - {"get_client"}  # of a Dask cluster
+        assert used and used <= members_on_page(page, title)
 
 
 def test_every_name_that_the_example_plugins_import_is_described() -> None:

@@ -10,7 +10,7 @@ import pytest
 
 import sim
 from sim.core._listing import internal_members
-from tools.reference import DOCS
+from tests.tidy.sources import members_on_page
 
 SCENARIO = """
 run: {duration: 2s, warmup: 0s, replications: 2}
@@ -29,9 +29,7 @@ def objects() -> dict[str, object]:
 
 @pytest.mark.parametrize("name", ["Scenario", "Results", "Comparison", "Selection"])
 def test_completion_offers_what_the_reference_lists(objects: dict[str, object], name: str) -> None:
-    page = (DOCS / "reference/python/results.md").read_text("utf-8")
-    section = page.partition(f"\n## `{name}`\n")[2].partition("\n## ")[0]
-    listed = set(re.findall(r"^(?:\| `|### `\w+\.)(\w+)`", section, re.M))
+    listed = members_on_page("results.md", name)
     assert {member for member in dir(objects[name]) if not member.startswith("_")} == listed
     assert all(hasattr(objects[name], member) for member in internal_members(type(objects[name])))
 

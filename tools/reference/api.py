@@ -14,12 +14,15 @@ from collections.abc import Iterator
 from functools import cache
 from importlib import import_module
 from pathlib import Path
+from pkgutil import resolve_name
 from typing import Any
 
 import sim
-from sim.core._listing import internal_members
+from sim.kernel.rpc.hooked import HookPlugin
 from sim.search.challenges.challenge import Challenge
+from sim.workloads import Workload
 from tools.reference.markdown import code, from_docstring, page, table
+from tools.reference.unlisted import unlisted_members
 
 PLUGIN_API = {
     "sim.workloads": (
@@ -94,6 +97,14 @@ ARGUMENTS = {
 }
 """The classes of the objects that a user's own logic receives, or that methods return, by module."""
 
+SHARED_BASES = {
+    "sim.Process": "#simprocess",
+    "sim.workloads.Workload": "#simworkloadsworkload",
+    "sim.kernel.rpc.hooked.HookPlugin": "#hookplugin",
+    "sim.systems.base.System": "#simsystemsbasesystem",
+}
+"""The classes whose members are not repeated under their subclasses, each with its anchor on their page."""
+
 FUNCTIONS = """\
 # Python API: functions
 
@@ -103,14 +114,9 @@ All names on this page are available after `import sim`. The functions return th
 A `ScenarioLike` is a [`System`](builder.md), a `Scenario`, a dict with the keys of a scenario file, a path, or the name
 of a gallery scenario.
 
-These pages list the public interface, and tab completion offers the same members. Anything with a leading underscore
-in its path is internal. Other released names keep working; an outdated one gives a `DeprecationWarning`
-that names its replacement.
-"""
-BUILDER = """\
-# Python API: building a system
-
-The arguments are the keys of scenario files. Your editor, or `help(sim.System.service)`, also shows their types.
+These pages list what programs and plugins use; `help` and your editor also show the types of optional arguments.
+Anything with a leading underscore in its path is internal. Other released names keep working; an outdated one gives a
+`DeprecationWarning` that names its replacement.
 """
 RESULTS = """\
 # Python API: result classes
@@ -123,6 +129,8 @@ PLUGINS = """\
 Plugins import these names. [The guide to plugins](../../guide/extending.md) has a complete example of each kind.
 """
 WIDTH = 88
+HEADING_WIDTH = 60
+"""A method's signature stands in its heading if it has at most this many characters."""
 Definition = tuple[ast.stmt, str]
 """A statement that defines a name, and its docstring."""
 
@@ -149,29 +157,13 @@ def functions_page() -> str:
     return page(blocks)
 
 
-def builder_page() -> str:
-    def described(title: str, function: Any) -> list[str]:
-        parameters = [each for each in inspect.signature(function).parameters.values() if each.name != "self"]
-        names = [each.name for each in parameters if each.kind is not each.KEYWORD_ONLY]
-        signature = ", ".join([*names, "…"] if len(names) < len(parameters) else names)
-        return [f"### `{title}({signature})`", from_docstring(inspect.getdoc(function))]
-
-    blocks = [BUILDER, "## `sim.System`", from_docstring(sim.System.__doc__), *described("System", sim.System.__init__)]
-    for name in dir(sim.System):
-        blocks += [] if name.startswith("_") else described(f"System.{name}", getattr(sim.System, name))
-    blocks += ["## `sim.build`", from_docstring(sim.build.__doc__)]
-    return page(
-        [*blocks, *(block for name in sim.build.__all__ for block in described(name, getattr(sim.build, name)))]
-    )
-
-
 def results_page() -> str:
     classes = (block for cls in result_classes() for block in _class("##", cls.__name__, cls))
     return page([RESULTS, *classes, "## Plots of `Results`", *_plots()])
 
 
 def plugins_page() -> str:
-    blocks = [PLUGINS]
+    blocks = [PLUGINS, *_class("##", HookPlugin.__name__, HookPlugin)]
     for module, names in PLUGIN_API.items():
         blocks.append(f"## `{module}`")
         blocks += [block for name in names for block in _member(module, import_module(module), name)]
@@ -218,22 +210,55 @@ def _member(module_name: str, module: Any, name: str) -> Iterator[str]:
 def _class(level: str, title: str, cls: type) -> Iterator[str]:
     yield f"{level} `{title}`"
     yield from_docstring(_definition(cls)[1])
+    members = listed_members(cls)
+    if base := next((base for base in cls.__mro__[1:] if base in _base_links()), None):
+        yield f"It also has the members of [`{base.__name__}`]({_base_links()[base]})."
+        inherited = listed_members(base)
+        members = {name: own for name, own in members.items() if name not in inherited or own[1] != inherited[name][1]}
+    if issubclass(cls, Workload) and (checks := [name for name in members if name.startswith("check_")]):
+        guarantees = ", ".join(f"`{name.removeprefix('check_')}`" for name in checks)
+        yield f"[Guarantees](../../guide/workloads.md#guarantees): {guarantees}."
+        members = {name: member for name, member in members.items() if name not in checks}
+    methods = {name: member for name, member in members.items() if _is_method(member[0])}
+    yield from _attributes(cls, {name: member for name, member in members.items() if name not in methods})
+    for name, method in methods.items():
+        yield from _function(level + "#", f"{title.rpartition('.')[2]}.{name}", method)
+
+
+def listed_members(cls: type) -> dict[str, Definition]:
+    """Return the members of a class that the reference lists, including the inherited ones."""
+    unlisted = unlisted_members(cls)
+    return {name: member for name, member in public_members(cls).items() if name not in unlisted}
+
+
+def public_members(cls: type) -> dict[str, Definition]:
+    """Return the members without an underscore. One that has no docstring gets that of its base class."""
     members: dict[str, Definition] = {}
     for base in reversed(cls.__mro__):
         if base.__module__.startswith("sim."):
             for name, (node, text) in _definitions(_definition(base)[0].body).items():
                 members[name] = node, text or members.get(name, (node, ""))[1]
-    hidden = internal_members(cls)
-    public = {name: member for name, member in members.items() if not name.startswith("_") and name not in hidden}
-    methods = {name: member for name, member in public.items() if _is_method(member[0])}
-    attributes = [
-        (f"`{name}`", _type(node) or _wrapped_signature(inspect.getattr_static(cls, name, None)), from_docstring(text))
-        for name, (node, text) in public.items()
-        if name not in methods
-    ]
-    yield table(("attribute", "type", "meaning"), attributes)
-    for name, method in methods.items():
-        yield from _function(level + "#", f"{title.rpartition('.')[2]}.{name}", method)
+    return {name: member for name, member in members.items() if not name.startswith("_")}
+
+
+@cache
+def _base_links() -> dict[type, str]:
+    """Return the links to the base classes whose members are listed only once."""
+    return {resolve_name(path): link for path, link in SHARED_BASES.items()}
+
+
+def _attributes(cls: type, attributes: dict[str, Definition]) -> Iterator[str]:
+    """Yield a table of the attributes that have a docstring, and a line with the others."""
+    described, others = [], []
+    for name, (node, text) in attributes.items():
+        annotation = _type(node) or _wrapped_signature(inspect.getattr_static(cls, name, None))
+        if text:
+            described.append((f"`{name}`", f"`{annotation}`" if annotation else "", from_docstring(text)))
+        else:
+            others.append(f"`{name}: {annotation}`" if annotation else f"`{name}`")
+    yield table(("attribute", "type", "meaning"), described)
+    if others:
+        yield f"{'Further attributes' if described else 'Attributes'}: {', '.join(others)}."
 
 
 def _function(level: str, title: str, definition: Definition) -> Iterator[str]:
@@ -242,6 +267,9 @@ def _function(level: str, title: str, definition: Definition) -> Iterator[str]:
     parameters = _parameters(node.args)
     returns = f" -> {ast.unparse(node.returns)}" if node.returns else ""
     signature = f"{name}({', '.join(parameters)}){returns}"
+    if not title.startswith("sim.") and len(signature) <= HEADING_WIDTH:
+        yield from (f"{level} `{title.removesuffix(name)}{signature}`", from_docstring(text))
+        return
     if len(signature) > WIDTH:
         signature = "".join([f"{name}(\n", *(f"    {parameter},\n" for parameter in parameters), f"){returns}"])
     yield from (f"{level} `{title}`", code(signature, "python"), from_docstring(text))
@@ -249,8 +277,10 @@ def _function(level: str, title: str, definition: Definition) -> Iterator[str]:
 
 def _parameters(arguments: ast.arguments) -> list[str]:
     def written(argument: ast.arg, default: ast.expr | None = None) -> str:
-        equals = " = " if argument.annotation else "="
-        return ast.unparse(argument) + (equals + ast.unparse(default) if default else "")
+        if default is None:
+            return ast.unparse(argument)
+        has_choices = "Literal[" in ast.unparse(argument)
+        return (f"{ast.unparse(argument)} = " if has_choices else f"{argument.arg}=") + ast.unparse(default)
 
     positional = [*arguments.posonlyargs, *arguments.args]
     defaults = [None] * (len(positional) - len(arguments.defaults)) + arguments.defaults
@@ -272,7 +302,7 @@ def _is_method(node: ast.stmt) -> bool:
 
 def _type(node: ast.stmt) -> str:
     annotation = getattr(node, "annotation", None) or getattr(node, "returns", None)
-    return f"`{ast.unparse(annotation)}`" if annotation else ""
+    return re.sub(r"^ClassVar\[(.*)\]$", r"\1", ast.unparse(annotation)) if annotation else ""
 
 
 def _wrapped_signature(attribute: object) -> str:
@@ -280,7 +310,7 @@ def _wrapped_signature(attribute: object) -> str:
     if not inspect.isfunction(method := getattr(attribute, "__wrapped__", None)):
         return ""
     node = ast.parse(textwrap.dedent(inspect.getsource(method))).body[0]
-    return f"`({', '.join(_parameters(node.args))}) -> {ast.unparse(node.returns)}`"
+    return f"({', '.join(_parameters(node.args))}) -> {ast.unparse(node.returns)}"
 
 
 def _definition(value: Any) -> Definition:

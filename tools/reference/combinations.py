@@ -18,7 +18,10 @@ def rewritten(page: str) -> str:
             features = dict(feature.split("=") for feature in combination.split(" + "))
             for dimension, name in features.items():
                 names[error.partition(": ")[2], *features][dimension].add(name.partition("@")[0])
-    rows = (f"| {_describe(features)} | {error} |\n" for (error, *_), features in names.items())
+    by_error: dict[str, list[str]] = defaultdict(list)
+    for (error, *_), values in names.items():
+        by_error[error].append(_describe(values))
+    rows = (f"| {'<br>'.join(combinations)} | {error} |\n" for error, combinations in by_error.items())
     return f"{page[: page.index(HEADER)]}{HEADER}| --- | --- |\n{''.join(rows)}"
 
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Collection, Iterator
 from typing import Any
 
 from typer.main import get_group
@@ -18,6 +19,9 @@ INTRODUCTION = """\
 In a terminal, `--help` prints the same text. `python -m sim` is equivalent to `dsim`. See also the
 [exit statuses](../guide/reading-results.md#files-and-exit-status).
 """
+COMMON_FROM = 4
+"""An option is described only once if this many commands have it with the same meaning."""
+Row = tuple[str, str]
 
 
 def commands_page() -> str:
@@ -28,23 +32,37 @@ def commands_page() -> str:
         for name, command in commands.items()
     ]
     blocks = [INTRODUCTION, table(("command", "purpose"), summaries)]
-    blocks += ["## Global options", _options(group), from_docstring(group.epilog)]
-    return page([*blocks, *(block for name, command in commands.items() for block in _command(name, command))])
+    blocks += ["## Global options", table(("option", "meaning"), _options(group)), from_docstring(group.epilog)]
+    uses = Counter(option for command in commands.values() for option in _options(command))
+    common = _common_options(uses)
+    blocks += ["## Common options", table(("option", "meaning"), sorted(common))]
+    return page([*blocks, *(block for name, command in commands.items() for block in _command(name, command, common))])
 
 
-def _command(name: str, command: Any) -> Iterator[str]:
+def _common_options(uses: Counter[Row]) -> list[Row]:
+    """Return the options that many commands share. Of several meanings of one option, only the most frequent counts."""
+    meanings: dict[str, str] = {}
+    for (spelling, meaning), count in uses.most_common():
+        if count >= COMMON_FROM:
+            meanings.setdefault(spelling, meaning)
+    return list(meanings.items())
+
+
+def _command(name: str, command: Any, common: Collection[Row]) -> Iterator[str]:
     arguments = [parameter for parameter in command.params if parameter.param_type_name == "argument"]
     yield f"## `dsim {name}`"
     yield code(" ".join(["dsim", name, "[OPTIONS]", *map(_usage, arguments)]), "text")
     yield from_docstring(command.help)
-    yield table(("argument", "meaning"), [(f"`{_usage(argument)}`", _meaning(argument)) for argument in arguments])
-    yield _options(command)
+    rows = [(f"`{_usage(argument)}`", _meaning(argument)) for argument in arguments]
+    yield table(("argument", "meaning"), [*rows, *(option for option in _options(command) if option not in common)])
+    if shared := [option[0] for option in _options(command) if option in common]:
+        yield f"[Common options](#common-options): {', '.join(shared)}."
     yield from_docstring(command.epilog)
 
 
-def _options(command: Any) -> str:
+def _options(command: Any) -> list[Row]:
     options = [option for option in command.params if option.param_type_name == "option" and not option.hidden]
-    return table(("option", "meaning"), [(_spelling(option), _meaning(option)) for option in options])
+    return [(_spelling(option), _meaning(option)) for option in options]
 
 
 def _usage(argument: Any) -> str:
