@@ -1,7 +1,7 @@
 """`python -m benchmarks.accuracy`: the forecasts of `dsim fit` for recorded real systems, beside what really happened.
 
-It prints the table of docs/reference/accuracy.md. `python -m benchmarks.accuracy FOLDER RATE…` prints the forecasts for
-a new recording as CSV, so that they can be written down before those rates are measured.
+It prints the first table of tests/validation/real/README.md. `python -m benchmarks.accuracy FOLDER RATE…` prints the
+forecasts for a new recording as CSV, so that they can be written down before those rates are measured.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Real systems that were recorded at a low load and then measured at higher ones.
 
-docs/reference/accuracy.md describes them.
+README.md describes them.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Forecasts from the recordings of real systems, against what these systems then did (docs/reference/accuracy.md)."""
+"""Forecasts from the recordings of real systems, against what these systems then did (see README.md)."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.validation.real.recordings import DATA, SYSTEMS, at_rate, fit, latenc
 WORKERS, SAMPLED, THREADS = (SYSTEMS[name].folder for name in list(SYSTEMS)[:3])
 DJANGO = list(SYSTEMS)[:3]
 STEADY = [name for name in SYSTEMS if name != "node-first"]
-"""That system's CPU time for a request halved after the recording; docs/reference/accuracy.md lists it as a miss."""
+"""That system's CPU time for a request halved after the recording; README.md lists it as a miss."""
 
 
 @pytest.mark.parametrize("name", DJANGO)

@@ -32,7 +32,7 @@ class SqlServer(NamedTuple):
     connect_cpu_s: float
 
 
-# A connection to PostgreSQL measured 12 to 19 ms (docs/reference/accuracy.md). MySQL's costs are assumed.
+# A connection to PostgreSQL measured 12 to 19 ms (tests/validation/real/data/gitea). MySQL's costs are assumed.
 PROCESS_PER_CONNECTION = SqlServer(LOCKING_STORE_IMAGES, 100, 0.012, 0.002)
 THREAD_PER_CONNECTION = SqlServer(r".*(mysql|mariadb|percona).*", 151, 0.0005, 0.0002)
 ACCEPT_CPU_RANGE = 1.3, 0.3
