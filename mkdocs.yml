@@ -129,7 +129,6 @@ nav:
           - reference/scorecard.md
           - reference/availability.md
           - reference/long-runs.md
-          - reference/causes.md
           - reference/remedies.md
           - reference/explain.md
           - reference/searches.md
@@ -143,6 +142,5 @@ nav:
       - internals/design-decisions.md
       - internals/life-of-a-request.md
       - internals/life-of-a-lease.md
-      - internals/life-of-a-why.md
       - internals/counterexample-search.md
       - internals/evidence.md

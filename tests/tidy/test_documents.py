@@ -97,7 +97,6 @@ def test_the_tours_of_the_code_use_its_current_names() -> None:
 
 
 def test_the_tour_of_why_names_every_module_of_its_package() -> None:
-    text = (ROOT / "docs/internals/life-of-a-why.md").read_text("utf-8")
-    files = {path.name for folder in ("sim/answer/_why", "tests/search/causes") for path in (ROOT / folder).iterdir()}
-    own = {path.name for path in (ROOT / "sim/answer/_why").glob("[a-z]*.py")}
-    assert own <= set(re.findall(r"`(\w+\.py)`", text)) <= files
+    package = ROOT / "sim/answer/_why"
+    named = re.findall(r"^- `(\w+)`:", (package / "__init__.py").read_text("utf-8"), re.MULTILINE)
+    assert sorted(named) == sorted(path.stem for path in package.glob("[a-z]*.py"))
