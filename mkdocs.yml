@@ -143,4 +143,3 @@ nav:
       - internals/life-of-a-request.md
       - internals/life-of-a-lease.md
       - internals/counterexample-search.md
-      - internals/evidence.md

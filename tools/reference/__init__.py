@@ -19,7 +19,7 @@ PAGES = {
     "reference/python/plugins.md": (api.plugins_page, "the docstrings"),
     "reference/modelled.md": (modelled.features_page, "modelled.toml"),
     "reference/remedies.md": (remedies.remedies_page, "remedies.toml"),
-    "internals/evidence.md": (modelled.evidence_page, "modelled.toml"),
+    "../tests/validation/README.md": (modelled.evidence_page, "modelled.toml"),
 }
 
 

@@ -20,9 +20,9 @@ Check this page before you trust a result. Each row says how closely dsim follow
 - **approximated**: it is simulated with the stated simplification;
 - **absent**: it is not simulated.
 
-[Semantics](semantics.md) has the exact rules, and [Evidence](../internals/evidence.md) lists the tests of each feature.
-`dsim report` lists the rows whose keys its scenario uses; `a: b` means `b` anywhere below `a`, and `a.b` directly
-below it. Simplifications that are likely to change a result are also
+[Semantics](semantics.md) has the exact rules, and [Evidence](../../tests/validation/README.md) lists the tests of
+each feature. `dsim report` lists the rows whose keys its scenario uses; `a: b` means `b` anywhere below `a`, and
+`a.b` directly below it. Simplifications that are likely to change a result are also
 [printed below it](../guide/reading-results.md#simplifications).
 
 A model of a real system follows only the versions that its row names; `KIND@VERSION` selects one. If your version is
@@ -41,9 +41,9 @@ LIMITS = """\
 EVIDENCE = """\
 # Evidence
 
-This page lists what each [modelled feature](../reference/modelled.md) is tested against. A *worked example* is a small
-scenario whose result was derived from the rules, without the simulator. A *mutant* is a deliberate bug that the test
-must detect.
+This page lists what each [modelled feature](../../docs/reference/modelled.md) is tested against. A *worked example* is
+a small scenario whose result was derived from the rules, without the simulator. A *mutant* is a deliberate bug that the
+test must detect.
 """
 
 
