@@ -110,6 +110,7 @@ FUNCTIONS = """\
 
 All names on this page are available after `import sim`. The functions return the [result classes](results.md).
 `sim.__version__` is the version of dsim, as a string. Each command has a function of its name (`break_` for `break`).
+`from sim import *` leaves out `sim.list` and `sim.format`, so that they do not hide Python's built-in functions.
 
 A `ScenarioLike` is a [`System`](builder.md), a `Scenario`, a dict with the keys of a scenario file, a path, or the name
 of a gallery scenario.
