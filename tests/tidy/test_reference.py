@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import inspect
 import re
 
 import pytest
@@ -79,6 +80,14 @@ def test_every_name_that_the_example_plugins_import_is_described() -> None:
     names = {f"{node.module}.{alias.name}" for node in imports for alias in node.names}
     assert names
     assert [name for name in sorted(names) if f"### `{name}`" not in page] == []
+
+
+def test_the_page_of_the_builder_names_every_argument() -> None:
+    sections = dict(re.findall(r"^### `([\w.]+)\((.*?)(?=^##|\Z)", read("reference/python/builder.md"), re.M | re.S))
+    functions = {name: getattr(sim.build, name) for name in sim.build.__all__}
+    functions |= {f"System.{name}": getattr(sim.System, name) for name in dir(sim.System) if not name.startswith("_")}
+    for title, function in functions.items():
+        assert {*inspect.signature(function).parameters} - {"self"} <= {*re.findall(r"\w+", sections[title])}, title
 
 
 def test_docstring_sections_become_lists() -> None:

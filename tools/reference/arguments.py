@@ -20,10 +20,12 @@ INTRODUCTION = """\
 # Python API: building a system
 
 The arguments are the keys of scenario files. This page explains only those that are not in the tables of
-[all keys](../scenario/keys.md) and of [faults](../scenario/failures.md). Your editor, or `help(sim.System.service)`,
-shows the meaning, the type and an example of each.
+[all keys](../scenario/keys.md), [steps](../scenario/steps.md) and [faults](../scenario/failures.md). Your editor, or
+`help(sim.System.service)`, shows the meaning, the type and an example of each.
 """
 ARGUMENT = re.compile(r"^    \w+: (.*?)(?:; in YAML e\.g\. .*)?$\n?", re.MULTILINE)
+STEP_ROW = re.compile(r"\n\n`.*")
+"""A paragraph of a step's docstring that quotes the table of steps."""
 WIDTH = 100
 
 
@@ -44,6 +46,8 @@ def _described(title: str, function: Any, tables: str) -> list[str]:
     names = [each.name for each in parameters if each.kind is not each.KEYWORD_ONLY]
     keywords = [each.name for each in parameters if each.kind is each.KEYWORD_ONLY]
     summary, heading, arguments = (inspect.getdoc(function) or "").partition("Args:\n")
+    if summary.startswith("Return the step"):
+        summary = STEP_ROW.sub("", summary)
     arguments = ARGUMENT.sub(lambda line: "" if _is_in_tables(line[1], tables) else line[0], arguments)
     blocks = [f"### `{title}({', '.join([*names, '…'] if keywords else names)})`"]
     unexplained = [name for name in keywords if f"    {name}: " not in arguments]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from typing import get_args
 
@@ -86,19 +87,27 @@ def _range_text(tuning: Tuning) -> str:
     return f"at least {least}" if tuning.least else "any"
 
 
+def _key_rows() -> list[tuple[str, str, str, str]]:
+    """Return one row for all keys that have the same kind, range and source."""
+    groups: dict[tuple[str, str, str], set[str]] = defaultdict(set)
+    for block, key, tuning in tuned_keys():
+        groups[tuning.kind, _range_text(tuning), tuning.source].add(f"{block} `{key}`")
+    return [(kind, span, "; ".join(sorted(keys)), source) for (kind, span, source), keys in sorted(groups.items())]
+
+
 def remedies_page() -> str:
     rows = [
         (one.name + RESORTS[one.last_resort], one.answers, one.values, one.gives_up, one.source)
         for one in catalogue().values()
     ]
     remedies = {kind: [one.name for one in catalogue().values() if kind in one.kinds] for kind in get_args(SettingKind)}
-    keys = sorted({(one.kind, block, f"`{key}`", _range_text(one), one.source) for block, key, one in tuned_keys()})
+
     return page(
         [
             INTRODUCTION,
             table(("remedy", "applies when", "changes that dsim tries", "what you give up", "source"), rows),
             KINDS,
             table(("kind", "remedies"), [(kind, ", ".join(names)) for kind, names in remedies.items()]),
-            table(("kind", "block of the scenario", "key", "range", "source"), keys),
+            table(("kind", "range", "keys, each after its block of the scenario", "source"), _key_rows()),
         ]
     )
