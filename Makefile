@@ -11,7 +11,7 @@
 #   make bundle     build the page's scripts from frontend/; needs npm
 #   make frontend   type check and lint frontend/, and fail if the built scripts are out of date
 #   make lowest     run the quickstart with the lowest allowed version of each dependency
-#   make verify     all tests, and renew the record of their costs; CONTRIBUTING.md lists its parts
+#   make verify     all tests, and renew the record of their costs; docs/internals/tests.md lists its parts
 #   make costs      record the costs of new tests
 #   make lock       renew requirements-dev.lock; UPGRADE=--upgrade takes the newest versions
 #   make digests    renew the stored digests of seeded results, and the stored outputs of the main path

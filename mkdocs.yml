@@ -146,3 +146,4 @@ nav:
       - internals/life-of-a-why.md
       - internals/counterexample-search.md
       - internals/evidence.md
+      - internals/tests.md

@@ -1,4 +1,4 @@
-"""The rule for when a test case runs. "Tests" in CONTRIBUTING.md states it.
+"""The rule for when a test case runs. docs/internals/tests.md states it.
 
 Costs are CPU seconds from `costs.json`, and the lists of paths are in `paths.toml`.
 """
