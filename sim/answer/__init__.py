@@ -41,7 +41,7 @@ The terminal, the web page, notebooks and JSON all show the same `Answer` (see `
   lists all of them.
 - `_tables`: The tables of flows and resources over time, and of the ranked resources.
 - `traffic`: Summarize traffic in three numbers: offered load, latency and availability.
-- `trends`: Detect what averages hide: systems that never recover, and queues that grow until the end of the run.
+- `trends`: Detect what averages hide: systems that do not recover, and queues that grow until the end of the run.
 - `unknowns`: Summary lines on how uncertain parameters and load extrapolation affect the results of several variants.
 - `verdicts`: The wording of verdicts, which the terminal, the page, notebooks and JSON share: one line each, the
   worst first.

@@ -1,4 +1,4 @@
-"""Detect what averages hide: systems that never recover, and queues that grow until the end of the run."""
+"""Detect what averages hide: systems that do not recover, and queues that grow until the end of the run."""
 
 from __future__ import annotations
 
@@ -62,7 +62,9 @@ class NoRecovery:
 
     @property
     def no_recovery_clause(self) -> str:
-        return "It never recovers" if self.runs == self.of else f"In {self.runs} of {self.of} runs it never recovers"
+        if self.runs == self.of:
+            return "It does not recover within the run"
+        return f"In {self.runs} of {self.of} runs it does not recover"
 
     @property
     def aftermath_text(self) -> str:
@@ -76,7 +78,7 @@ class NoRecovery:
 
     @property
     def sentence(self) -> str:
-        """Return `In 7 of 12 runs it never recovers: from 61 s on only 0.3 % succeed`."""
+        """Return `In 7 of 12 runs it does not recover: from 61 s on only 0.3 % succeed`."""
         return f"{self.no_recovery_clause}: {self.aftermath_text}"
 
 
@@ -104,7 +106,7 @@ class BacklogGrowth:
 
 
 def find_no_recovery(results: Results, variant: str) -> NoRecovery | None:
-    """Return the runs that never recovered, or None if all did."""
+    """Return the runs that did not recover, or None if all did."""
     return summarize_collapses(results.of(variant), results.models[variant])
 
 

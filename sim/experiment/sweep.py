@@ -397,7 +397,7 @@ def _harm(results: Results, variant: str) -> tuple[str, ...]:
     overload = [f"{max(growing, key=lambda name: growing[name][-1])} is overloaded"] if growing else []
     failures = [find_final_failure(run, results.models[variant]) for run in results.of(variant)]
     count = sum(one is not None and not (one.may_recover or one.is_overload) for one in failures)
-    collapse = [f"{count} of {len(failures)} runs never recover"] if count else []
+    collapse = [f"{count} of {len(failures)} runs do not recover"] if count else []
     return (
         *collapse,
         *overload,

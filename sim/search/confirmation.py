@@ -180,7 +180,7 @@ class JudgedTrial:
 
     @property
     def instability(self) -> str:
-        """Return a clause such as `it never recovers`, or "" if the runs are stable."""
+        """Return a clause such as `it does not recover`, or "" if the runs are stable."""
         return self.stability.text if self.stability.excess >= 1.0 else ""
 
     @property

@@ -170,7 +170,7 @@ def test_a_system_that_never_recovers_says_so_first() -> None:
     assert found.stuck is not None
     assert (found.stuck.runs, found.stuck.of) == (4, 4)
     assert 10.0 <= found.stuck.since_s <= 12.0
-    assert found.alerts[0].startswith("It never recovers: from 1")
+    assert found.alerts[0].startswith("It does not recover within the run: from 1")
     assert answered(STORM, "services.shop.calls.db.retry=none").stuck is None
 
 

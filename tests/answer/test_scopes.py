@@ -69,7 +69,10 @@ def output(results: sim.Results) -> str:
 def test_a_collapse_is_that_of_the_harmed_class_and_no_blend_with_a_healthy_one() -> None:
     results = simulate(RETRY_STORM)
     assert results.select(source="reports").table("errors").value.item() == 0.0
-    assert re.search(r"It never recovers: from \d+ s on (no request|only [\d.]+ %) of users succeed", output(results))
+    assert re.search(
+        r"It does not recover within the run: from \d+ s on (no request|only [\d.]+ %) of users succeed",
+        output(results),
+    )
     assert "of the requests fail (users" in output(results)  # none is late
 
 

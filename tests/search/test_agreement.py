@@ -55,7 +55,7 @@ def collapse_verdicts(scenario):
     """Return whether each command finds that the design collapses."""
     results, sizes = sim.run(scenario, workers=1), "services.db.instances=1..5"
     return {
-        "run": any("never recovers" in alert for alert in answer(results, "baseline").alerts),
+        "run": any("does not recover" in alert for alert in answer(results, "baseline").alerts),
         "confirmation": summarize_confirmation_runs(results, "baseline").collapsed > 0,
         "capacity": sim.capacity(scenario, LOOSE, replications=2, workers=1).found[0].load.value < 1.0,
         "capacity --over": sim.least(scenario, LOOSE, sizes, workers=1).enough.value != "1",
@@ -67,7 +67,7 @@ def collapse_verdicts(scenario):
 
 def test_a_late_collapse_of_every_run_rejects_a_size():
     found = sim.least(LATE, "p50 < 100ms", "services.db.instances=1..2", replications=2, workers=1)
-    assert found.enough.value == "2" and "but it never recovers" in found.sentences[1]
+    assert found.enough.value == "2" and "but it does not recover" in found.sentences[1]
 
 
 @pytest.mark.parametrize("fault", ["{at: 90s, pause: db-1, for: 5s}", "{at: 1s, crash: db-1}"])
@@ -82,7 +82,7 @@ def test_failures_during_a_fault_neither_prove_nor_rule_out_a_collapse(fault):
 def test_a_small_class_can_collapse_alone(rate):
     others = {"services.web": "{io: 1ms}", "traffic.many": f"{{to: web, arrivals: poisson({rate}/s)}}"}
     collapse = find_no_recovery(simulate(sim.load(LATE), others, 1), "baseline")
-    assert collapse.sentence == "It never recovers: from 65 s on no request of users succeeds"
+    assert collapse.sentence == "It does not recover within the run: from 65 s on no request of users succeeds"
 
 
 def test_a_run_that_works_off_its_backlog_has_not_collapsed():

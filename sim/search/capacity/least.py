@@ -55,7 +55,7 @@ class TriedValue:
     """The result of rechecking this value on fresh runs, if it passed the search. `holds` and `judged` then refer to
     those runs."""
     instability: str = ""
-    """Why the value fails whatever the claim says, such as `it never recovers`; "" if the runs are stable."""
+    """Why the value fails whatever the claim says, such as `it does not recover`; "" if the runs are stable."""
 
     @property
     def worst_claim(self) -> ClaimJudgement:

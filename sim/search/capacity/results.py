@@ -67,7 +67,7 @@ class LoadPoint:
     busiest: BusiestStations | None
     fates: tuple[BimodalOutcome, ...]
     instability: str = ""
-    """Why the load fails whatever the claim says, such as `it never recovers`; "" if the runs are stable."""
+    """Why the load fails whatever the claim says, such as `it does not recover`; "" if the runs are stable."""
     long_run: tuple[ClaimJudgement, ...] = ()
     """The claims that were judged over months of faults, because the runs see too few of those. A load that fails in
     its runs gets no long run; the value of such a claim is then nan, unless the runs refute it."""

@@ -44,7 +44,7 @@ class JudgedDesign:
     """The judgements on fresh runs, if the design was confirmed."""
     confirmation: Confirmation | None = None
     instability: str = ""
-    """Why a run failed although it met the claim, such as `it never recovers`."""
+    """Why a run failed although it met the claim, such as `it does not recover`."""
     long_run: tuple[ClaimJudgement, ...] = ()
     """The claims that were judged over months of faults, because the runs see too few of those."""
 

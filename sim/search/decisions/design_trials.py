@@ -94,7 +94,7 @@ class DesignTrial:
     unmeasured: str = ""
     """Why the first runs give no value for the metric of a claim, or "" if they give one."""
     instability: str = ""
-    """Why a run failed although it met the claims, such as `it never recovers`."""
+    """Why a run failed although it met the claims, such as `it does not recover`."""
     _readings: VariantReadings | None = field(default=None, kw_only=True, repr=False)
     """The figures of the first run, which all designs make on the same requests."""
     _beyond_runs: Sequence[Claim] = field(default=(), kw_only=True)

@@ -47,7 +47,7 @@ def break_(
 ) -> None:
     """Find the smallest fault, pair of faults or load spike that breaks a claim.
 
-    Faults from which the system never recovers come first. Each finding is
+    Faults from which the system does not recover come first. Each finding is
     confirmed on fresh runs; --replications sets their number. The exit status
     is 1 with findings, and 4 without any if the budget was too small.
 

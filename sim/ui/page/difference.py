@@ -63,7 +63,7 @@ def _obstacle(before: StateResults, now: StateResults) -> str:
 
 
 def _bad_run_counts(before: StateResults, now: StateResults, then: str) -> Iterator[str]:
-    """Yield `3 of 5 runs never recover, 0 before` if only some runs went badly, since a mean describes none of them."""
+    """Yield `3 of 5 runs do not recover, 0 before` if only some runs went badly, since no mean describes them."""
     if problem := now.bad_runs or before.bad_runs:
         old, new = (
             len(state.bad_runs.runs) if state.bad_runs and state.bad_runs.many == problem.many else 0

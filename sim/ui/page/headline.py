@@ -55,11 +55,11 @@ class BadRuns:
     """The runs that stopped, collapsed or otherwise differ so much from the rest that a mean describes neither."""
 
     one: str
-    """The phrase that describes a single bad run: `it never recovers`."""
+    """The phrase that describes a single bad run: `it does not recover`."""
     short: str
-    """The phrase that follows a run's name: `never recovers`."""
+    """The phrase that follows a run's name: `does not recover`."""
     many: str
-    """The phrase that describes several bad runs: `never recover`."""
+    """The phrase that describes several bad runs: `do not recover`."""
     runs: frozenset[int]
     """Replication numbers of these runs."""
 
@@ -67,7 +67,7 @@ class BadRuns:
 BAD_RUN_PHRASES = {
     "stopped": ("it stops at a limit", "stops at a limit", "stop at a limit"),
     RAISED: ("the code raises an exception", "ends with an exception", "end with an exception"),
-    NOT_RECOVERED: ("it never recovers", "never recovers", "never recover"),
+    NOT_RECOVERED: ("it does not recover", "does not recover", "do not recover"),
     "had lower availability": ("many more requests fail", "many more requests fail", "fail many more requests"),
     "were much slower": ("it is much slower", "is much slower", "are much slower"),
 }

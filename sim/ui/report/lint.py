@@ -67,8 +67,8 @@ def evidence_rows(finding: LintFinding) -> list[tuple[str, str]]:
     def describe(result: TrialResult) -> str:
         if finding.assumptions.is_mostly_guessed:
             rough = finding.trial.figure.describe_value(result.value, is_rough=True)
-            return f"{rough}; it may never recover" if result.stuck else rough
-        never = f"; {result.stuck} of {result.runs} runs never recover" if result.stuck else ""
+            return f"{rough}; it may not recover" if result.stuck else rough
+        never = f"; {result.stuck} of {result.runs} runs do not recover" if result.stuck else ""
         worst = min(result.sources, key=result.sources.__getitem__)
         is_apart = finding.trial.figure.is_availability and 1.0 - result.sources[worst] > max(
             2.0 * (1.0 - result.value), 0.02

@@ -67,16 +67,16 @@ def test_a_much_worse_traffic_class_is_named() -> None:
 def test_no_mean_is_shown_for_a_bimodal_outcome() -> None:
     now, before = (seen("retry-storm", variant, STORM, 5) for variant in ("four_tries", "one_try"))
     found = state_json(now, before, None, None, 12)
-    stuck = [square["replication"] for square in found["squares"] if "never recovers" in square["text"]]
+    stuck = [square["replication"] for square in found["squares"] if "does not recover" in square["text"]]
     assert 0 < len(stuck) < 5
-    assert found["answer"]["text"] == f"In {len(stuck)} of 5 runs it never recovers"
+    assert found["answer"]["text"] == f"In {len(stuck)} of 5 runs it does not recover"
     assert found["answer"]["tone"] == "bad"
     assert re.fullmatch(r"From 6\d s on no request succeeds", found["alerts"][0])
     assert found["view"] == stuck[0]
     assert found["course"]["good"][-1] == 0
     assert sorted(good[-1] == 0 for good in found["others"]) == [False] * (5 - len(stuck)) + [True] * (len(stuck) - 1)
     assert found["lines"][0] == ("Shown", f"run {stuck[0] + 1} alone")
-    assert found["changed"]["text"] == f"{len(stuck)} of 5 runs never recover, 0 before"
+    assert found["changed"]["text"] == f"{len(stuck)} of 5 runs do not recover, 0 before"
 
 
 @pytest.mark.parametrize(
@@ -104,7 +104,7 @@ def test_all_runs_may_be_worse_though_one_recovers() -> None:
     busy |= {"traffic.users.timeout": "700ms", "traffic.users.retry": "{attempts: 3}"}
     now, before = made(busy, 6), made(busy | {"services.api.cpu": "exponential(4ms)"}, 6)
     found = state_json(now, before, None, None, 6)["changed"]
-    assert found["text"] == "5 of 6 runs never recover, 0 before"  # the other ends with half of its requests in time
+    assert found["text"] == "5 of 6 runs do not recover, 0 before"  # the other ends with half of its requests in time
     assert found["verdict"] == "worse" and found["interval"].startswith("availability falls from")
 
 

@@ -67,5 +67,5 @@ def test_the_shop_may_collapse_at_triple_load_and_disabling_retries_fixes_that()
         return sim.run(shop().changed(changes), replications=24, workers=1)
 
     twice, once = (answer(at_58(retry), "baseline") for retry in ("{attempts: 2, backoff: none}", "none"))
-    assert 2 <= int(twice.alerts[0].split()[1]) <= 16 and "never recovers" in twice.alerts[0]
+    assert 2 <= int(twice.alerts[0].split()[1]) <= 16 and "does not recover" in twice.alerts[0]
     assert once.stuck is None and once.all_traffic.estimates["availability"].value > 0.98
