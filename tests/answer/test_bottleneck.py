@@ -100,6 +100,8 @@ SINGLE = "services: {api: {cpu: 10ms}}\ntraffic: {users: {to: api, arrivals: poi
         (["services.api.slowdown=[{requests: 5, times: 1}, {requests: 20, times: 3}]"], False),
         (["traffic.users.timeout=100ms", "traffic.users.retry={attempts: 3}"], False),
         (["traffic.users.timeout=5s", "traffic.users.retry={attempts: 3}"], True),
+        (["services.api:={steps: [{cpu: 10ms}, {crash: 1%}]}"], False),
+        (["failures={once: {crash: api-1, at: 30s, for: 1s}}"], True),
     ],
 )
 def test_work_that_grows_with_the_load_is_not_extrapolated(overrides: list[str], is_printed: bool) -> None:

@@ -15,7 +15,9 @@ import numpy as np
 
 from sim.engine.observed.amplifiers import _BlockOutline, downstream_services
 from sim.engine.observed.backlog_growth import growing_backlogs
+from sim.engine.observed.journal import TRUTH
 from sim.engine.observed.outline import Outline, ServiceOutline
+from sim.engine.observed.recovery import OUT_OF_MEMORY
 from sim.engine.observed.run import Run
 from sim.experiment._selection.resources import service_families
 from sim.experiment._selection.use import Use
@@ -102,6 +104,22 @@ def _changing_capacity(runs: Sequence[Run], outline: Outline, ranked: Sequence[M
     for service in _services_of(bottleneck, outline) if bottleneck.reserve > 1.0 else ():
         if service.is_elastic and (bottleneck.kind == "workers" or bottleneck.busy >= FULL):
             yield f"the capacity of {service.name} depends on its autoscaler"
+    for service in _services_of(bottleneck, outline):
+        if any(_crashes_without_fault(run, service) for run in runs):
+            yield f"instances of {service.name} crash without an injected fault"
+
+
+def _crashes_without_fault(run: Run, service: ServiceOutline) -> bool:
+    """Return whether an instance goes down before any injected fault, so that its own work has crashed it."""
+    first_fault_s = min(
+        (start_s for name, start_s, _ in run.faults if not name.endswith(OUT_OF_MEMORY)), default=math.inf
+    )
+    crashed = {
+        line.subject
+        for line in run.journal
+        if line.component == TRUTH and line.event == "down" and line.time_s < min(first_fault_s, run.duration_s)
+    }
+    return not crashed.isdisjoint(service.all_instances)
 
 
 def _changing_leader(runs: Sequence[Run], outline: Outline, ranked: Sequence[MeasuredStation]) -> Iterator[str]:
