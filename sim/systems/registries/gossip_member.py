@@ -131,8 +131,9 @@ class GossipPool:
 class GossipMember(Daemon):
     """A daemon that runs one SWIM member and calls `learned(record)` for each membership change.
 
-    After a restart it rejoins through `seeds`. With `leaves`, it announces a graceful stop so that it is not declared
-    dead (Consul's clients do, its servers do not: `leave_on_terminate`). `on_event` is called once for each user event.
+    After a restart it rejoins through `seeds`, and through the members of its snapshot (Serf 0.10, `handleRejoin`).
+    With `leaves`, it announces a graceful stop so that it is not declared dead (Consul's clients do, its servers do
+    not: `leave_on_terminate`), and clears the snapshot. `on_event` is called once for each user event.
     """
 
     def __init__(
@@ -157,6 +158,11 @@ class GossipMember(Daemon):
         self._quiet_events: tuple[UserEvent, ...] = ()
         self._has_run_before = False
         """Whether this member has been started before; if so, it knows no members until it rejoins."""
+        self._snapshot: set[str] = set()
+        """The other members that were alive when it last ran. Serf keeps them on disk."""
+        self._untried: list[str] = []
+        """The members of the snapshot through which it may still rejoin. It is asking the first one."""
+        self._has_left = False
 
     @property
     def member(self) -> Member:
@@ -170,6 +176,9 @@ class GossipMember(Daemon):
             self.cluster.observe(ObserverRestarted(self.now, pool.name, self.host))
             self._member = Member(self.host, self.clock_s, key, pool.config)
             self._join()
+            random_ranks = {name: self.uniform() for name in sorted(self._snapshot)}
+            self._untried = sorted(random_ranks, key=random_ranks.__getitem__)
+            self._rejoin()
         else:
             self._has_run_before = True
             self._member = Member(self.host, self.clock_s, key, pool.config, pool.shared)
@@ -177,12 +186,18 @@ class GossipMember(Daemon):
         self._flush()
 
     def crashed(self) -> None:
-        self._member = None
+        if self._member is not None:
+            statuses = {record.name: record.status for record in self._member.roster.records()}
+            known = (self._snapshot | statuses.keys()) - {self.host, *self._member.failed}
+            alive = {name for name in known if statuses.get(name, "alive") in ("alive", "suspect")}
+            self._snapshot = set() if self._has_left else alive
+        self._member, self._has_left = None, False
         self._report_to_pool(None)
 
     def stopping(self) -> None:
         if not self._leaves:
             return
+        self._has_left = True
         self.member.leave(self.clock_s)
         self._flush()
 
@@ -216,6 +231,11 @@ class GossipMember(Daemon):
             self._flush()
             self.after(RETRY_JOIN_S, self._join)
 
+    def _rejoin(self) -> None:
+        """Join through the next member of the snapshot. They are tried in turn until one answers."""
+        self.member.join(self._untried[:1], self.clock_s)
+        self._flush()
+
     def _report_membership_change(self, record: Record) -> None:
         """Report a membership change to the invariant checkers."""
         if self.cluster.checks:
@@ -228,6 +248,9 @@ class GossipMember(Daemon):
         def then(answer: RpcResult) -> None:
             if answer.outcome == "ok":
                 self.received(to, answer.message)
+            if self._untried[:1] == [to]:
+                self._untried = [] if answer.outcome == "ok" else self._untried[1:]
+                self._rejoin()
 
         self.ask(self._pool.address(to), packet, then, TCP_TIMEOUT_S, size_bytes, size_bytes)
 

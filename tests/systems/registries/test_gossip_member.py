@@ -12,7 +12,7 @@ from sim.engine.cluster import Cluster
 from sim.model.checks.events import MembershipState, ObserverRestarted
 from sim.model.checks.swim import SwimCheck
 from sim.systems.protocols.swim import SERF, Record
-from sim.systems.registries.gossip_member import GossipMember, GossipPool
+from sim.systems.registries.gossip_member import TCP_TIMEOUT_S, GossipMember, GossipPool
 from tests.engine.small import run_with
 
 FILE = """
@@ -110,6 +110,20 @@ def test_a_restarted_member_rejoins_with_a_higher_incarnation():
     log = played({50.0: lambda cluster: cluster.crash_node("n-3"), 70.0: lambda cluster: cluster.restore_node("n-3")})
     assert log.views() == {ALL} and log.members["web-3"].member.incarnation >= 2
     assert max(log.times("web-3", "alive")) < 72.0
+
+
+def test_a_restarted_member_rejoins_through_its_snapshot_if_all_seeds_are_down():
+    """The others have declared it dead, and would try it again only by chance, every 30 s."""
+
+    def crash(cluster: Cluster) -> None:
+        for node in ("n-1", "n-2", "n-3"):
+            cluster.crash_node(node)
+
+    log = played({20.0: crash, 100.0: lambda cluster: cluster.restore_node("n-3")})
+    learned_s = [at_s for at_s, member, record in log.learned if member == "web-3" != record.name and at_s >= 100.0]
+    dead_seeds_s = 2 * TCP_TIMEOUT_S
+    assert min(learned_s) - 100.0 in [pytest.approx(s, abs=0.1) for s in (0.0, TCP_TIMEOUT_S, dead_seeds_s)]
+    assert log.views() == {ALL[2:]}
 
 
 def test_the_halves_of_a_partition_declare_each_other_dead_and_merge_again():

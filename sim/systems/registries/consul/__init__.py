@@ -8,7 +8,7 @@ reads still return the last known state; default and consistent reads fail, and 
 Models Consul 1.17 with Serf 0.10, memberlist 0.5 and hashicorp/raft 1.5 (no PreVote); each module here names its
 sources. Consul has no default check; here checks run every 10 s with a timeout of 10 s, as in its documentation's
 examples and its default for HTTP checks. Departures: a server that shares its node with a client agent gossips
-separately; there is one datacenter, without ACLs, agent caches, autopilot or agent snapshots; script
+separately; there is one datacenter, without ACLs, agent caches or autopilot; script
 checks are left out; clients outside all nodes query the servers directly.
 """
 
