@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from sim.answer._awaited_calls import awaited_callees
@@ -25,6 +25,7 @@ from sim.engine.observed.collapse import (
     source_names,
 )
 from sim.engine.observed.outline import Outline
+from sim.engine.observed.recovery import OUT_OF_MEMORY
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import scope_outcome_windows
 from sim.experiment import Results
@@ -59,6 +60,8 @@ class NoRecovery:
     """The start and end of the interval in which all of these runs were degraded."""
     _worst_class: _ClassAftermath | None = field(default=None, kw_only=True)
     """The class that the sentence is about, if a share of all traffic would blend it with others."""
+    _after_fault_s: float = field(default=0.0, kw_only=True)
+    """The shortest time from the end of the last fault to the end of a run; 0 if no fault has ended."""
 
     @property
     def no_recovery_clause(self) -> str:
@@ -79,7 +82,10 @@ class NoRecovery:
     @property
     def sentence(self) -> str:
         """Return `In 7 of 12 runs it does not recover: from 61 s on only 0.3 % succeed`."""
-        return f"{self.no_recovery_clause}: {self.aftermath_text}"
+        clause = self.no_recovery_clause
+        if self._after_fault_s and self.runs == self.of:
+            clause += f", which ends {format_quantity(self._after_fault_s, 'time', 2)} after the last fault"
+        return f"{clause}: {self.aftermath_text}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,9 +134,14 @@ def summarize_collapses(runs: Sequence[Run], outline: Outline) -> NoRecovery | N
     if alike:
         share, is_late, window_s = _aftermath([run for run in runs if run.replication in stuck], first.source, latest_s)
     worst = None if first.source else _worst_class([run for run in runs if run.replication in stuck], latest_s)
-    return NoRecovery(
-        len(stuck), len(runs), first.since_s, share, tuple(stuck), first.source, is_late, window_s, _worst_class=worst
-    )
+    summary = NoRecovery(len(stuck), len(runs), first.since_s, share, tuple(stuck), first.source, is_late, window_s)
+    return replace(summary, _worst_class=worst, _after_fault_s=min(map(_time_after_faults_s, runs)))
+
+
+def _time_after_faults_s(run: Run) -> float:
+    """Return the time from the end of a run's last injected fault to its own end, or 0 if there is no such time."""
+    ends_s = [end_s for name, _, end_s in run.faults if not name.endswith(OUT_OF_MEMORY)]
+    return max(run.end_s - max(ends_s, default=run.end_s), 0.0)
 
 
 def _worst_class(runs: Sequence[Run], since_s: float) -> _ClassAftermath | None:

@@ -82,7 +82,10 @@ def test_failures_during_a_fault_neither_prove_nor_rule_out_a_collapse(fault):
 def test_a_small_class_can_collapse_alone(rate):
     others = {"services.web": "{io: 1ms}", "traffic.many": f"{{to: web, arrivals: poisson({rate}/s)}}"}
     collapse = find_no_recovery(simulate(sim.load(LATE), others, 1), "baseline")
-    assert collapse.sentence == "It does not recover within the run: from 65 s on no request of users succeeds"
+    assert collapse.sentence == (
+        "It does not recover within the run, which ends 30 s after the last fault: "
+        "from 65 s on no request of users succeeds"
+    )
 
 
 def test_a_run_that_works_off_its_backlog_has_not_collapsed():

@@ -457,7 +457,10 @@ class _CapacitySearch:
         if goal.is_latency and math.isinf(value.value):
             reason = "too many requests fail whatever the load; ask for errors, or for a lower percentile"
         if self.model.faults:
-            reason = "the scenario's faults occur at every load; --set failures=null leaves them out"
+            reason = (
+                "the scenario's faults occur at every load; --set failures=null leaves them out, "
+                "and dsim run shows where requests fail"
+            )
         if excess[number] < 1.0:
             reason = f"that meets the claim, but {self.points[trial.load].instability}"
         return (
