@@ -143,3 +143,4 @@ nav:
       - internals/life-of-a-request.md
       - internals/life-of-a-lease.md
       - internals/counterexample-search.md
+      - internals/tests.md
