@@ -9,10 +9,12 @@ from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel._clients.routes import ARENA_WORDS
 from sim.kernel.metrics._meters import measure_connections
 from sim.kernel.rpc.channels import reset_channel
+from sim.kernel.state._path_codes import CONNECTION_FAILS
 from sim.kernel.state.codes import OK, TOO_MANY
 from sim.kernel.state.requests import choose_client_group
 from sim.kernel.state.rows import _opens_connection
 from sim.kernel.state.tables import STATE, annex
+from sim.kernel.state.traces import trace_event
 
 _ZERO = np.uint64(0)
 
@@ -30,7 +32,9 @@ def refuse_if_full(S, row):
         return False
     host = S.task[row].instance
     free = annex(S).slots[host].limit - used_slots(S, host) - annex(S).slots[host].opening
-    S.edge[S.task[row].edge].cause[TOO_MANY] += free <= 0
+    if free <= 0:
+        S.edge[S.task[row].edge].cause[TOO_MANY] += 1
+        trace_event(S, CONNECTION_FAILS, row, TOO_MANY)
     return free <= 0
 
 

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+import sim
 from sim.engine.observed._clients import CONNECTED, client_counts
-from tests.validation.effects.designs import runs_of
+from tests.validation.effects.designs import load, runs_of
 from tests.validation.effects.test_long_lived import CLIENTS, system
 
 
@@ -45,3 +46,13 @@ def test_a_restarted_server_gets_all_its_clients_back(policy: str, has_proxy: bo
     (run,) = runs_of(tree | {"traffic": {"sockets": sockets}})
     restarted, other = (run.scope("instance", name).cohort.outcomes["ok"] for name in ("api-1", "api-2"))
     assert restarted - other == CLIENTS // 2
+
+
+@pytest.mark.parametrize("transport", ["ideal", "tcp", "grpc-go"])
+def test_the_breakdown_tells_a_full_server_from_a_crashed_one(transport: str) -> None:
+    tree = system({"crash": "api-1"}, {"backoff": {"max": "1s"}}, instances=2, max_connections=1500)
+    results = sim.run(load(tree | {"network": {"transport": transport}}), replications=1)
+    sockets = results.runs[0].scope("source", "sockets")
+    failures = results.select(source="sockets").breakdown().failures()
+    refused = failures[failures.reason.str.contains("too many connections")]
+    assert refused.value.sum() == pytest.approx(sockets.causes["too_many"] / sockets.cohort.offered, rel=0.1)
