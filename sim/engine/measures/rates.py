@@ -9,6 +9,9 @@ from sim.engine.observed.run import Run
 
 
 class _Rate(Measure):
+    def looks_at(self, seen: MeasureInput) -> MeasureInput:
+        return super().looks_at(seen._without_reconnects)
+
     def _weight(self, run: Run, seen: MeasureInput) -> float:
         return seen._length_s(run)
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from sim.scenario import load_text
 from sim.search.capacity.goals import CapacityGoal
 from sim.search.capacity.highest_load import find_capacity
@@ -37,3 +39,12 @@ def test_a_load_with_unbounded_queue_growth_exceeds_the_capacity() -> None:
 def test_the_part_that_fails_first_is_named() -> None:
     binding = capacity_of("mean < 1s and p99 < 100ms").binding
     assert isinstance(binding, CapacityGoal) and binding.claim.text == "p99 < 100ms"
+
+
+def test_refused_attempts_to_connect_are_no_load_that_is_carried() -> None:
+    overrides = {
+        "services.gateway": "{max_connections: 50, cpu: 1ms}",
+        "traffic.sockets": "{to: gateway, arrivals: {closed: {users: 500, think: 2h}}, long_lived: {}}",
+    }
+    (found,) = find_capacity(load_text(SERVICE, "service.yaml", overrides), "users.p99 < 100ms").found
+    assert found.total_per_s.value == pytest.approx(found.rate_per_s.value, rel=0.03)
