@@ -12,7 +12,6 @@ from sim.model.balancing import POLICIES
 from sim.model.filters import FILTERS
 from sim.model.limits import LIMITS
 from sim.model.steps.call import Call
-from tests.compatibility.interface import released_entries
 from tests.tidy.sources import ROOT
 
 
@@ -24,11 +23,6 @@ def built_in(*registries: dict[str, type]) -> set[str]:
 
 def missing_from(names: set[str], document: str) -> list[str]:
     return sorted(names - set(re.findall(r"\w+", (ROOT / document).read_text("utf-8"))))
-
-
-def entry_of(kind: type) -> str:
-    """Return the line that stands for a class in the record of released interfaces."""
-    return f"{kind.__module__} {kind.__name__}"
 
 
 def calls_of(model: Model) -> Iterator[Call]:
@@ -53,12 +47,9 @@ def test_the_manual_describes_every_balancer_and_limit() -> None:
 
 
 def test_the_changelog_names_every_new_policy() -> None:
-    released = set(released_entries())
-    new = {
-        name
-        for registry in (POLICIES, LIMITS, *FILTERS.values())
-        for name in built_in({name: kind for name, kind in registry.items() if entry_of(kind) not in released})
-    }
+    surface = (ROOT / "tests/compatibility/surface.txt").read_text("utf-8")
+    released = set(re.findall(r"^scenario: \w+: \{?(\w+)", surface, re.MULTILINE))
+    new = built_in(POLICIES, LIMITS, *FILTERS.values()) - released
     missing = missing_from(new, "CHANGELOG.md")
     assert not missing, f"announce {missing} in CHANGELOG.md"
 

@@ -59,7 +59,7 @@ def compared_jobs_grid(jobs_by_variant: Mapping[str, Sequence[FlowSummary]]) -> 
         for flow, found in by_flow.items()
         if flow in slowest
     ]
-    caption = "mean time of successful items from their request; in brackets, the longest wait in any run"
+    caption = "mean time of successful items from their request; in brackets, the longest wait of a run, on average"
     caption += f"; {len(by_flow) - len(rows)} flows with shorter waits are left out" if len(by_flow) > len(rows) else ""
     dashes = _dash_caption(rows, "no such item succeeded, or the variant has none")
     return [TextTable(caption, ["background work", *jobs_by_variant], rows, caption=dashes)]
