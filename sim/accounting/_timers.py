@@ -54,7 +54,7 @@ def with_timers(
 
 
 def _journals(account: Account) -> list[Journal]:
-    return [read_journal(run, account.outline.instances) for run in account.runs]
+    return [read_journal(run, account.outline.instances, account.outline.sources) for run in account.runs]
 
 
 def stale_instances(account: Account, services: Collection[str]) -> tuple[list[str], float]:

@@ -36,9 +36,9 @@ def clients_site(region: str) -> str:
     return f"region {region}"
 
 
-def client_group_names(source: str, region: str = "") -> list[str]:
-    """Return the names of a source's client groups, or of those in one of its regions."""
-    return [f"source:{source}@{region}-{n}" for n in range(1, RESOLVERS + 1)] if region else [f"source:{source}"]
+def client_group_names(source: str, region: str = "", groups: int = RESOLVERS) -> list[str]:
+    """Return the names of a source's client groups, or of the `groups` in one of its regions."""
+    return [f"source:{source}@{region}-{n}" for n in range(1, groups + 1)] if region else [f"source:{source}"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,6 +102,8 @@ class Source:
     """The zone or vertex that such clients are near to, if any. `zone` is then their own site."""
     slo_period_s: float | None = None
     """The period over which `slo_availability` is judged; None for the measured time."""
+    _groups_per_region: int = RESOLVERS
+    """The number of client groups in each of `regions`."""
 
     @property
     def _regions_by_site(self) -> dict[str, str]:
@@ -136,9 +138,9 @@ class Source:
         if not self.regions:
             return (ClientGroup(client_group_names(self.name)[0], self.zone, _from_site=self._from_site),)
         return tuple(
-            ClientGroup(name, clients_site(region) + self._site_suffix, region, share / RESOLVERS)
+            ClientGroup(name, clients_site(region) + self._site_suffix, region, share / self._groups_per_region)
             for region, share in self.regions
-            for name in client_group_names(self.name, region)
+            for name in client_group_names(self.name, region, self._groups_per_region)
         )
 
     @property

@@ -10,8 +10,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from sim.engine.observed.journal import TRUTH, VIEW, JournalEntry
+from sim.engine.observed.outline import SourceOutline
 from sim.engine.observed.run import CALLS, Run
-from sim.model import client_group_names
+from sim.model import RESOLVERS, client_group_names
 
 REGISTERED, HEALTHY, UNHEALTHY = "registered", "healthy", "unhealthy"
 OUT = (UNHEALTHY, "expired", "evicted", "deregistered")
@@ -70,15 +71,15 @@ class Journal:
         return (line for line in self.lines if line.component != TRUTH and line.event != VIEW)
 
 
-def read_journal(run: Run, instances: Mapping[str, Sequence[str]]) -> Journal:
+def read_journal(run: Run, instances: Mapping[str, Sequence[str]], sources: Sequence[SourceOutline] = ()) -> Journal:
     """Convert a run's control-plane events into timelines. `instances` has the instance names of each service.
 
     The clients of a service are the instances that call it, and sources as `source:NAME`. A client's view is complete
-    until an entry says otherwise.
+    until an entry says otherwise. A source that is not among `sources` has the usual number of groups in each region.
     """
     end_s = run.end_s
     lines = [line for line in run.journal if line.time_s <= end_s]
-    views = _view_histories(lines, _client_service_pairs(run, instances), instances, end_s)
+    views = _view_histories(lines, _client_service_pairs(run, instances, sources), instances, end_s)
     seen = {view.service for view in views}
     return Journal(
         lines,
@@ -124,16 +125,18 @@ def total_span_length_s(spans: Iterable[Span]) -> float:
     return sum(end_s - start_s for start_s, end_s in spans)
 
 
-def _client_service_pairs(run: Run, instances: Mapping[str, Sequence[str]]) -> list[tuple[str, str]]:
+def _client_service_pairs(
+    run: Run, instances: Mapping[str, Sequence[str]], sources: Sequence[SourceOutline]
+) -> list[tuple[str, str]]:
     """Return the (client, called service) pairs of a run, derived from the names of its measured calls and
     instances."""
     found: dict[tuple[str, str], None] = {}
+    groups = {source.name: source._groups_per_region for source in sources}
     for scope in run.scopes:
         if scope.kind in CALLS and not (caller := scope.call.caller).probe:
-            is_source = scope.kind == "request"
-            clients = (
-                client_group_names(caller.client, caller.region) if is_source else instances.get(caller.client, ())
-            )
+            clients = instances.get(caller.client, ())
+            if scope.kind == "request":
+                clients = client_group_names(caller.client, caller.region, groups.get(caller.client, RESOLVERS))
             found |= dict.fromkeys((client, scope.call.to.service) for client in clients)
     return list(found)
 

@@ -36,7 +36,7 @@ from sim.engine.observed.pools import (
     reachable_instances,
     reconnecting_services,
 )
-from sim.model import RunPlan
+from sim.model import RESOLVERS, RunPlan
 from sim.model.balancing import POLICIES
 from sim.model.billing import BilledNodes, Billing
 from sim.model.limits import LIMITS
@@ -178,6 +178,7 @@ class SourceOutline:
     """Whether each request is a job that starts alone, and is judged by its duration (`Source._is_scheduled`)."""
     slo_period_s: float | None = field(default=None, kw_only=True)
     """The period over which `slo_availability` is judged; None for the measured time."""
+    _groups_per_region: int = field(default=RESOLVERS, kw_only=True)
 
     def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
         """Restore a pickle. Up to 0.5.0 this class had slots, so its pickles list the values of the fields."""
@@ -410,6 +411,7 @@ def _source_outline(fields: Mapping[str, Any]) -> SourceOutline:
         arrivals["users"] if kind == "closed" else 0,
         _is_scheduled=kind == "once" or (kind == "cron" and arrivals["requests"] == 1),
         slo_period_s=fields.get("slo_period_s"),
+        _groups_per_region=fields.get("_groups_per_region", RESOLVERS),
     )
 
 

@@ -108,7 +108,7 @@ def all_client_calls(model: Mapping[str, Any], steps: Steps) -> list[tuple[Any, 
     counts_by_callee = _regional_client_counts(model, steps)
     calls = [("call", name, counts_by_callee.get((name, call["service"]), counts[name]), call) for name, call in steps]
     for source in model["sources"]:
-        groups = RESOLVERS * len(source["regions"]) or 1
+        groups = source.get("_groups_per_region", RESOLVERS) * len(source["regions"]) or 1
         calls += [("request", source["name"], groups, to | {"policy": source["policy"]}) for to in source["targets"]]
     return calls
 

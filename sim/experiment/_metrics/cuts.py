@@ -18,7 +18,7 @@ from sim.engine.observed.control_plane import Span, merge_spans
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 from sim.experiment._metrics.replications import Replications
-from sim.model import client_group_names, clients_site
+from sim.model import RESOLVERS, client_group_names, clients_site
 from sim.systems.failures._roles import TARGETED, ends_with_roles
 
 PlainData = Mapping[str, Any]
@@ -122,7 +122,8 @@ def _client_sites(model: PlainData) -> Iterator[tuple[str, str]]:
             yield client_group_names(source["name"])[0], source["zone"]
         for region, _ in source.get("regions", ()):
             site = clients_site(region) + source.get("_site_suffix", "")
-            yield from ((name, site) for name in client_group_names(source["name"], region))
+            groups = source.get("_groups_per_region", RESOLVERS)
+            yield from ((name, site) for name in client_group_names(source["name"], region, groups))
 
 
 def _reachable_sites(start: str, links: Iterable[Link]) -> set[str]:

@@ -79,14 +79,16 @@ def discovery_metrics(results: Replications) -> list[DiscoveryMetrics]:
 
 def journals_of(results: Replications, variant: str) -> list[Journal]:
     """Return the timelines of control-plane events (the journal) of each replication of a variant."""
-    instances = results.models[variant].instances
-    return [read_journal(run, instances) for run in results.of(variant)]
+    outline = results.models[variant]
+    instances = outline.instances
+    return [read_journal(run, instances, outline.sources) for run in results.of(variant)]
 
 
 def journal_of(results: Replications, variant: str, replication: int) -> Journal:
     """Return the timelines of control-plane events (the journal) of one replication. Raises: DsimError if it was not
     run."""
-    return read_journal(results.run_of(variant, replication), results.models[variant].instances)
+    run = results.run_of(variant, replication)
+    return read_journal(run, results.models[variant].instances, results.models[variant].sources)
 
 
 def termination_cause(run: Run, model: Outline, end: discovery.Termination) -> str:

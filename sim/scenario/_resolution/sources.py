@@ -7,8 +7,9 @@ from dataclasses import replace
 
 from sim.core.traffic import Trace
 from sim.core.words import listed
-from sim.model import Source, Target
+from sim.model import RESOLVERS, CallPolicy, Source, Target
 from sim.model._regional_copies import in_region
+from sim.model.balancing import POLICIES
 from sim.model.forms import MistakeError, MistakesError, shares
 from sim.scenario._calls.calls import CallPolicyResolver, shared_caches
 from sim.scenario._calls.endpoints import EndpointDirectory
@@ -17,6 +18,9 @@ from sim.scenario._resolution.workloads import workload_targets
 from sim.scenario._sections.traffic import TrafficForm
 from sim.scenario.findings import Findings
 from sim.systems._sharding.maps import request_shares
+
+STATELESS_STAGES = ("retry", "locality", "subset", "stick")
+"""The client-side filters that count no requests."""
 
 
 def resolve_source(
@@ -74,7 +78,19 @@ def resolve_source(
         slo_latency_s=form.slo.latency if form.slo else None,
         slo_availability=form.slo.availability if form.slo else None,
         slo_period_s=form.slo.per if form.slo else None,
+        _groups_per_region=1 if regions and _counts_own_requests(policy) else RESOLVERS,
     )
+
+
+def _counts_own_requests(policy: CallPolicy) -> bool:
+    """Return whether a policy acts on the requests that its client has sent.
+
+    Each of several groups would see only a part of them: a limit would be multiplied, and a balancer would miss
+    most of a server's load.
+    """
+    balancer = POLICIES[policy.balance.policy]
+    sees_load = balancer._follows_load or (balancer.compares != 1 and not balancer.goes_by_key())
+    return sees_load or any(uses for stage, uses in policy.filters.items() if stage not in STATELESS_STAGES)
 
 
 def _check_trace(form: TrafficForm, targets: Iterable[Target], findings: Findings) -> None:

@@ -207,7 +207,8 @@ def _stale_entries(model: Plain, activity: Activity) -> Iterator[tuple[str, list
     run, servers = activity.run, balanced_services(model)
     if not run.faults:
         return
-    journal, cuts = read_journal(run, activity.outline.instances), NetworkCuts(activity.outline, model, run)
+    journal = read_journal(run, activity.outline.instances, activity.outline.sources)
+    cuts = NetworkCuts(activity.outline, model, run)
     for views in grouped((view for view in journal.views if view.service in servers), lambda view: view.service):
         entries = [
             StaleEntry(_caller(view.client), name, span)
