@@ -68,7 +68,8 @@ def test_orders_still_wait_for_their_locks_after_a_zone_has_failed() -> None:
     results = run("dishdash-zone")
     rows = over_time(results)
     assert rows["order", "failed"][-1] > 0.5 > 0.05 > rows["browse", "failed"][-1]
-    assert rows["CPU of menu-6", "utilization"][-1] > 0.9 and "until TCP gives up" not in str(results)
+    (menu,) = (subject for subject, measure in rows if subject.startswith("CPU of menu-") and measure == "utilization")
+    assert rows[menu, "utilization"][-1] > 0.9 and "until TCP gives up" not in str(results)
     assert main_failure(results, "order")[0] == "locks"
 
 
