@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -15,7 +15,11 @@ from sim.systems.registries.dns import Dns
 STATIC = "static"
 CHECKED = HealthCheck.made("route53@2024", {}, system="route53@2024")
 DEFAULT_ENTRY_DNS = Dns.made("go-1.22", {"health": CHECKED}, version="go-1.22")
-"""The DNS through which clients in regions find their service if no registry is declared."""
+"""The DNS through which clients in regions find their service if no registry is declared for it."""
+INTERNAL_KINDS = ("consul", "etcd", "eureka", "go_micro", "redis")
+"""The registries that need a client inside the system. DNS and Kubernetes also serve users outside it."""
+CALL_KEYS = ("call", "calls", "scatter", "broadcast", "to")
+"""The keys of a service whose values, or whose own keys, name its callees."""
 
 
 @dataclass(slots=True)
@@ -30,29 +34,60 @@ class DeclaredRegistry:
 
     @property
     def at(self) -> tuple[str, ...]:
-        """The key path for messages about this registry."""
-        return next(iter(self.written), ("registry",))
+        """The key path for messages about this registry. No other registry has the same."""
+        return next(iter(self.written), None) or ("services", self.services[0])
 
 
 def declared_registries(form: ScenarioForm) -> list[DeclaredRegistry]:
     """Return the scenario's registry, then those of single services. Services with equal settings share one."""
     found: list[DeclaredRegistry] = []
     entries = regional_entry_services(form)
+    in_default_dns = _entries_in_default_dns(form, entries)
     if form.registry is not None:
         found.append(DeclaredRegistry(form.registry.kind, form.registry, {("registry",): form.given.get("registry")}))
     for name, service in form.services.items():
         written = service.given.get("registry")
-        if service.registry == STATIC:
+        if service.registry == STATIC or name in in_default_dns:
             continue
         if form.registry is not None and (service.registry is None or written == form.registry.kind):
             found[0].services.append(name)
         elif isinstance(service.registry, System):
             settings = _with_failover(service.registry, written) if name in entries else service.registry
             _join(found, form, name, settings).written["services", name, "registry"] = written
-    for name, service in form.services.items():
-        if name in entries and service.registry is None and form.registry is None:
+    for name in form.services:
+        if name in in_default_dns:
             _join(found, form, name, DEFAULT_ENTRY_DNS)
     return found
+
+
+def _entries_in_default_dns(form: ScenarioForm, entries: set[str]) -> set[str]:
+    """Return the services that regional users find through DNS, although the scenario does not say so.
+
+    These users are outside the system, and so are no clients of a registry such as etcd. Such a registry lists an
+    entry only if services call that too, or if they call nothing in it, so that it can only be meant for the users.
+    """
+    undeclared = {name for name in entries if form.services[name].registry is None}
+    if form.registry is None or not undeclared:
+        return undeclared
+    if form.registry.kind not in INTERNAL_KINDS:
+        return set()
+    callees = {name for service in form.services.values() for name in _callee_names(service.given)}
+    called = {name for name in form.services if not callees.isdisjoint([name, group_of(form.given, name)])}
+    is_used_inside = any(form.services[name].registry is None for name in called)
+    return undeclared - called if is_used_inside else set()
+
+
+def _callee_names(written: object, key: str = "") -> Iterator[str]:
+    """Yield the names of the services and stores that are called in a written value, which stands under `key`."""
+    if isinstance(written, Mapping):
+        for own_key, value in written.items():
+            yield from _callee_names(own_key, key)
+            yield from _callee_names(value, str(own_key))
+    elif isinstance(written, list | tuple):
+        for value in written:
+            yield from _callee_names(value, key)
+    elif isinstance(written, str) and key in CALL_KEYS:
+        yield written.partition(".")[0]
 
 
 def registry_kinds(form: ScenarioForm) -> dict[str, str]:

@@ -1,4 +1,4 @@
-"""Users that come from a region of one zone get the same from a policy that counts requests as users from that zone."""
+"""Neither the way of writing where users are, nor a failing registry that they do not use, changes what they get."""
 
 from __future__ import annotations
 
@@ -9,6 +9,8 @@ from sim.experiment._metrics.registry import journals_of
 from sim.model import RESOLVERS
 from sim.model.balancing import POLICIES
 from sim.model.filters import FILTERS
+from sim.scenario._resolution.discovery import INTERNAL_KINDS, registry_kinds
+from sim.systems.base import REGISTRIES
 
 REGION, ZONE = {"region": "north"}, {"zone": "north-a"}
 STATELESS_BALANCERS = {
@@ -72,3 +74,50 @@ def test_a_region_of_one_zone_is_that_zone(policy):
     assert regional.summary()[columns].iloc[0].tolist() == pytest.approx(zonal.summary()[columns].iloc[0].tolist())
     (journal,) = journals_of(regional, "baseline")
     assert [view.client for view in journal.views] == ["source:users@north-1"]
+
+
+def front_and_back(registry, **changes):
+    """Return regional users, a front and a back end. The registry's servers are down from 20 s to 80 s."""
+    tree = {
+        "scenario": "front",
+        "run": {"duration": "130s", "replications": 1},
+        "network": {"regions": {"north": ["north-a"]}},
+        "nodes": {"control": {"count": 3, "zones": ["north-a"]}},
+        "registry": {registry: {"nodes": "control"}},
+        "services": {
+            "edge": {"region": "north", "instances": 2, "endpoints": {"page": [], "order": [{"call": "api"}]}},
+            "api": {"region": "north", "cpu": "1ms"},
+        },
+        "traffic": {"users": {"to": "edge.page", "from": REGION, "arrivals": "poisson(20/s)", "timeout": "1s"}},
+        "failures": {"down": {"at": "20s", "for": "60s", "crash": "control"}},
+    }
+    return sim.load(tree, changes)
+
+
+def registries_of(scenario):
+    return registry_kinds(scenario.forms["baseline"])
+
+
+@pytest.mark.parametrize("kind", [name for name, one in REGISTRIES.items() if one.__module__.startswith("sim.")])
+def test_users_outside_the_system_are_no_clients_of_its_registry(kind):
+    if kind in ("dns", "kubernetes", "static"):
+        assert kind not in INTERNAL_KINDS
+        return
+    scenario = front_and_back(kind)
+    assert registries_of(scenario) == {"edge": "dns", "api": kind}
+    assert sim.run(scenario).select(source="users").table("errors").value.item() == 0.0
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {"services.edge.registry": "etcd"},
+        {"services.api.registry": "none"},
+        {"services.pusher": "{steps: [{parallel: [{call: edge.page}]}]}"},
+        {"services.pusher": "{steps: [{broadcast: edge.page}]}"},
+        {"traffic.users.from": "{zone: north-a}"},
+    ],
+    ids=str,
+)
+def test_the_registry_lists_a_front_if_it_is_meant_for_it(changes):
+    assert registries_of(front_and_back("etcd", **changes))["edge"] == "etcd"
