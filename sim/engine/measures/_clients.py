@@ -10,6 +10,7 @@ from sim.core.words import listed
 from sim.engine.measures.measure import MARGIN, FlowKind, Measure, MeasureInput, register
 from sim.engine.observed._clients import CONNECTED, DOWN_BELOW, GATHERED, TENANTS, client_counts
 from sim.engine.observed._optional_calls import OPTIONAL_REPLIES, estimated_incomplete_shares, incomplete_shares
+from sim.engine.observed.amplifiers import downstream_services
 from sim.engine.observed.run import Run
 
 LEAST_SHARE = 0.002
@@ -81,7 +82,8 @@ class Disconnected(ClientShare):
         classes = client_counts(seen.runs[0], self.event, seen.names)
         if classes and not self.mean(seen, "broken"):
             text += f". They end at {listed(sorted({counts['backend'] for counts in classes}))}"
-            if not all(counts.get("is_backend_named") for counts in classes):
+            unnamed = {counts["backend"] for counts in classes if not counts.get("is_backend_named")}
+            if any(downstream_services(seen.runs[0], name) != {name} for name in unnamed):  # it may be a proxy
                 text += self._advice
         return text
 

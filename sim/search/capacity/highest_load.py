@@ -220,6 +220,8 @@ class _CapacitySearch:
         self.points: dict[float, LoadPoint] = {}
         self.unstable: dict[float, str] = {}
         """For each load, the traffic class or queue whose backlog grew most."""
+        self.only_unstable: set[float] = set()
+        """The loads that fail although the claim is met."""
         self.fresh_runs: dict[float, int] = {}
         """For each load, the number of confirmation runs that the budget allows."""
         self.probes: dict[float, tuple[LoadTrial, JudgedTrial]] = {}
@@ -284,6 +286,8 @@ class _CapacitySearch:
             return " plus ".join(rate + users)
 
         above = "is undecided" if fails in self.points and self.points[fails]._is_undecided else "fails"
+        if fails in self.only_unstable:
+            above = "the system is unstable"
         known = [f"{verb} at {amount(load)}" for verb, load in (("holds", holds), (above, fails)) if load]
         if known and not self.is_corner:
             name, claim = self.model.variant, " and ".join(goal.claim.text for goal in self.goals)
@@ -409,6 +413,9 @@ class _CapacitySearch:
 
     def _load_trial(self, load: float, judged: JudgedTrial, throughput_per_s: float) -> LoadTrial:
         measured = goal_budgets(self.goals, judged)
+        self.only_unstable.discard(load)
+        if judged.instability and not any(one.status == "fails" for one in judged.judged):
+            self.only_unstable.add(load)
         return LoadTrial(load, np.array([*measured, judged.stability.budgets]).transpose(0, 2, 1), throughput_per_s)
 
     def _evaluate_load(self, load: float, judged: JudgedTrial) -> tuple[LoadTrial, LoadPoint]:

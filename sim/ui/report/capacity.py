@@ -23,6 +23,8 @@ from sim.search.capacity.unknowns import CapacityRange
 from sim.search.stability import NoBacklogGrowthGoal
 from sim.ui.report import style
 
+SAME_LOAD = 0.002
+"""Loads that differ by less than this share can print alike."""
 CLOSE = 0.05
 """Tested loads within this relative distance of the capacity are omitted from the table of the load curve."""
 NEAR = 1.1
@@ -187,8 +189,17 @@ def curve_grid(found: Capacities) -> TextTable:
         columns[_goal_label(found, number)] = lambda row, n=number: _value_text(row[0], row[1], n)
     columns["busiest"] = lambda row: _utilization_text(row[1])
     columns["runs"] = lambda row: str(row[1].replications)
-    columns["holds"] = lambda row: "yes" if row[1].holds else "undecided" if row[1]._is_undecided else "no"
+    columns["holds"] = lambda row: _outcome_text(*row)
     return TextTable.of("Loads that were tried", rows, columns, names=1 + several)
+
+
+def _outcome_text(capacity: Capacity, point: LoadPoint) -> str:
+    """Return whether a load holds. The capacity is interpolated, and so can round to a load that has just failed."""
+    if point.holds:
+        return "yes"
+    if point._is_undecided:
+        return "undecided"
+    return "at the limit" if point.load < (1.0 + SAME_LOAD) * capacity.load.value else "no"
 
 
 def _goal_label(found: Capacities, number: int) -> str:

@@ -50,6 +50,11 @@ def test_the_end_of_connections_is_named_and_only_a_missing_key_is_advised(backe
     assert ("set `long_lived.backend`" in summary) == (backend is None)
 
 
+def test_a_service_that_calls_nothing_is_not_taken_for_a_proxy() -> None:
+    scenario = sim.load_text(ARENA, "arena.yaml", {"traffic.players.to": "game.connect"})
+    assert "long_lived.backend" not in text_of(sim.run(scenario, workers=1))
+
+
 @pytest.mark.parametrize(
     "changes, probes",
     [

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from sim.scenario import load_text
+from sim.search.capacity import highest_load
 from sim.search.capacity.goals import CapacityGoal
 from sim.search.capacity.highest_load import find_capacity
 from sim.search.capacity.results import Capacity
 from sim.search.stability import NoBacklogGrowthGoal
+from sim.ui.report.capacity import curve_grid
 
 SERVICE = """\
 scenario: service
@@ -48,3 +52,16 @@ def test_refused_attempts_to_connect_are_no_load_that_is_carried() -> None:
     }
     (found,) = find_capacity(load_text(SERVICE, "service.yaml", overrides), "users.p99 < 100ms").found
     assert found.total_per_s.value == pytest.approx(found.rate_per_s.value, rel=0.03)
+
+
+def test_the_table_and_the_progress_do_not_contradict_the_answer(monkeypatch: pytest.MonkeyPatch) -> None:
+    interim: list[str] = []
+    monkeypatch.setattr(highest_load, "report_interim", lambda text, variant: interim.append(text))
+    found = find_capacity(load_text(SERVICE, "service.yaml"), "p99 < 100s")
+    assert any("the system is unstable at" in text for text in interim)
+    assert not any("fails at" in text for text in interim)
+    (capacity,) = found.found
+    failed = next(point for point in capacity.curve if not point.holds)
+    rounding_to_it = replace(capacity, load=replace(capacity.load, value=0.9999 * failed.load))
+    outcomes = [row[-1] for row in curve_grid(replace(found, found=(rounding_to_it,))).rows]
+    assert outcomes.count("at the limit") >= 1 and outcomes[0] == "yes"
