@@ -16,11 +16,12 @@ from tempfile import TemporaryDirectory
 import llvmlite.binding as llvm
 
 import sim
-from sim.engine import Simulation
+from sim.engine import Run, Simulation
+from sim.engine.observed.blame import default_tracing
 from sim.model import Model
 from sim.model.balancing import POLICIES
 from sim.scenario import Scenario, load
-from tests.kernel.fingerprint import fingerprint, model_of
+from tests.kernel.fingerprint import digest, fingerprint, model_of
 from tests.tiers.meter import shared
 
 FOLDER = Path(__file__).parent / "digested"
@@ -57,12 +58,24 @@ def model(name: str) -> Model:
 
 
 def digests(name: str) -> dict[str, str]:
-    """`bits` covers everything measured. `rounded` covers the counts and mean latencies, without their last bits."""
+    """Return the digests of a run that samples its paths, as those of an experiment do.
+
+    `bits` covers everything measured, and `paths` the totals from which breakdowns are made. `rounded` covers the
+    counts and mean latencies, without their last bits.
+    """
+    system = model(name)
     with TemporaryDirectory() as folder:
-        run = Simulation(model(name), requests_path=Path(folder) / "requests.parquet").run()
+        run = Simulation(system, requests_path=Path(folder) / "requests.parquet", tracing=default_tracing(system)).run()
         bits = fingerprint(run)
     rounded = [(s.name, s.cohort.offered, s.cohort.outcomes, s.attempts, f"{s.latency.mean_s:.6g}") for s in run.scopes]
-    return {"bits": _hash(bits), "rounded": _hash(rounded)}
+    return {"bits": _hash(bits), "rounded": _hash(rounded), "paths": _hash(_path_totals(run))}
+
+
+def _path_totals(run: Run) -> list[str]:
+    totals = run._path_totals
+    groups = (totals.key, totals.ending, totals.latency_class, totals.items, totals.samples)
+    entries = (totals.entry_group, totals.entry_label, totals.is_failure, totals.amount, totals.calls)
+    return [repr(totals.keys), repr(totals.labels), *map(digest, (*groups, *entries))]
 
 
 def environment() -> dict[str, str]:
