@@ -1,4 +1,4 @@
-"""Transcripts of the README's and the tutorials' commands and Python calls.
+"""Transcripts of the commands and Python calls of the README, the tutorials and the main guides.
 
 `python -m tests.ui.cli.main_path` (`make digests`) renews the stored ones in `outputs/`.
 """
@@ -7,9 +7,11 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 from collections.abc import Callable
 from contextlib import chdir, redirect_stdout
+from functools import partial
 from importlib.metadata import version
 from io import StringIO
 from pathlib import Path
@@ -20,10 +22,12 @@ from sim.ui.report.style import Picture
 from tests.kernel import digests
 from tests.ui.cli.command import Command
 from tests.ui.cli.descriptions import describe
-from tests.ui.cli.test_examples import ROOT, blocks
+from tests.ui.cli.test_examples import BLOCK, ROOT, blocks, commands
 
 FOLDER = Path(__file__).with_name("outputs")
 STORED_ENVIRONMENT = FOLDER / "environment.json"
+GUIDES = ("nodes", "networks", "failures", "registries", "balancing", "regions", "profiles")
+PROMPTS = {"console": "$ ", "sh": ""}
 OVERLOADED = """\
 scenario: overloaded
 run: {duration: 30s, warmup: 5s, replications: 3}
@@ -42,6 +46,21 @@ expect:
   - {variant: one_server, that: availability > 99%}
 """
 """Its load, throughput and goodput all differ, its baseline is not the first variant, and one claim fails."""
+ERROR_BUDGET = """\
+include: servers.yaml
+run: {replications: 2}
+services:
+  api: {cpu: null, steps: [{cpu: exponential(5ms)}, {call: payments}]}
+  payments: {io: 20ms}
+traffic:
+  users: {arrivals: poisson(10/s), slo: {availability: 99.9%, per: 30d}}
+failures:
+  payments are down: {errors: payments, mtbf: 30d, mttr: exponential(15min)}
+variants:
+  one_server: {services.api.instances: 1}
+  two_servers: {services.api.instances: 2}
+"""
+"""By hand, a month has 15 min of downtime from the payments, and with one server about 4 h more."""
 
 
 def dsim(command: str) -> None:
@@ -82,28 +101,53 @@ def readme() -> None:
     dsim("compare shop.yaml --no-reruns --json")
 
 
-def tutorial_queueing() -> None:
-    dsim("new shop")
-    dsim("run shop.yaml")
-    dsim("run shop.yaml --set services.api.instances=2")
+def page(document: str) -> str:
+    return (ROOT / document).read_text("utf-8")
 
 
-def tutorial_failure() -> None:
-    Path("shop.yaml").write_text(code_blocks("docs/guide/failures.md", "yaml")[0], "utf-8")
-    dsim("compare shop.yaml")
-    dsim("compare shop.yaml --until-known --budget 100runs --no-reruns")
-    dsim("run shop.yaml --variant two_tries --set traffic.users.retry.attempts=4")
-    dsim("run shop.yaml --variant two_tries --no-reruns --json")
+def save_scenarios(text: str) -> None:
+    for language, block in BLOCK.findall(text):
+        if language == "yaml" and (name := re.match(r"scenario: (\S+)", block)):
+            Path(f"{name[1]}.yaml").write_text(block, "utf-8")
 
 
-def tutorial_zones() -> None:
-    Path("shop.yaml").write_text(code_blocks("docs/guide/tutorial.md", "yaml")[-1], "utf-8")
-    dsim("compare shop.yaml --replications 2 --set run.duration=40s")
-    dsim("explain shop.yaml --variant consul")
+def follow(text: str, options: str = "") -> None:
+    """Save the scenarios in a part of a page, and run its commands. `run` and `compare` also get the `options`."""
+    save_scenarios(text)
+    for language, block in BLOCK.findall(text):
+        for line, _ in commands(block, PROMPTS[language]) if language in PROMPTS else ():
+            command = line.removeprefix("dsim ")
+            dsim(f"{command} {options}".strip() if command.startswith(("run ", "compare ")) else command)
 
 
-def retry_storm() -> None:
-    dsim("compare retry-storm --replications 3")
+def tutorial_steps() -> dict[str, Callable[[], None]]:
+    """Return a walkthrough for each numbered step of the tutorial. The last one goes on to the end of the page."""
+    steps: list[str] = []
+    for section in page("docs/guide/tutorial.md").split("\n## ")[1:]:
+        if section[0].isdigit():
+            steps.append(section)
+        elif steps:
+            steps[-1] += section
+    return {f"tutorial_{number}": partial(follow, step) for number, step in enumerate(steps, 1)}
+
+
+def guide(name: str) -> None:
+    follow(page(f"docs/guide/{name}.md"), "--replications 2 --no-reruns")
+
+
+def until_known() -> None:
+    save_scenarios(page("docs/guide/failures.md"))
+    dsim("compare outage.yaml --until-known --budget 20runs --no-reruns")
+    dsim("run outage.yaml --replications 2 --no-reruns --json")
+
+
+def error_budget() -> None:
+    """Compare variants of the guide's small scenario, since its own comparison takes several times as long."""
+    save_scenarios(page("docs/guide/downtime.md"))
+    dsim("check servers.yaml --set services.api.instances=1")
+    Path("budget.yaml").write_text(ERROR_BUDGET, "utf-8")
+    dsim("compare budget.yaml --out budget")
+    dsim("compare budget --full --no-reruns")
 
 
 def overload() -> None:
@@ -142,17 +186,14 @@ def python_tutorial() -> None:
 
 
 WALKTHROUGHS: dict[str, Callable[[], None]] = {
-    walkthrough.__name__: walkthrough
-    for walkthrough in (
-        demo,
-        readme,
-        tutorial_queueing,
-        tutorial_failure,
-        tutorial_zones,
-        retry_storm,
-        overload,
-        python_tutorial,
-    )
+    "demo": demo,
+    "readme": readme,
+    **tutorial_steps(),
+    **{f"guide_{name}": partial(guide, name) for name in GUIDES},
+    "until_known": until_known,
+    "error_budget": error_budget,
+    "overload": overload,
+    "python_tutorial": python_tutorial,
 }
 
 
@@ -171,6 +212,9 @@ def environment() -> dict[str, str]:
 
 
 def main() -> None:
+    for stale in FOLDER.glob("*.txt"):
+        if stale.stem not in WALKTHROUGHS:
+            stale.unlink()
     for name in WALKTHROUGHS:
         (FOLDER / f"{name}.txt").write_text(transcript(name), "utf-8")
     STORED_ENVIRONMENT.write_text(json.dumps(environment(), indent=2) + "\n", "utf-8")

@@ -1,4 +1,4 @@
-"""The commands and Python calls of the README and the tutorials print and plot the same as when they were stored."""
+"""The examples of the README, the tutorials and the main guides print and plot the same as when they were stored."""
 
 from __future__ import annotations
 
@@ -45,6 +45,11 @@ def test_the_output_is_unchanged(name: str) -> None:
     stored = json.loads(STORED_ENVIRONMENT.read_text("utf-8"))
     changes = [f"{key} is {value}, was {stored[key]}" for key, value in environment().items() if value != stored[key]]
     compare((FOLDER / f"{name}.txt").read_text("utf-8"), transcript(name), ", ".join(changes))
+
+
+def test_each_stored_output_has_a_walkthrough() -> None:
+    """The steps are found by their headings, so a renamed heading could otherwise drop one unnoticed."""
+    assert {path.stem for path in FOLDER.glob("*.txt")} == set(WALKTHROUGHS)
 
 
 def test_only_another_environment_excuses_last_digits_and_path_separators() -> None:
