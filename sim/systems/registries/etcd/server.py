@@ -400,6 +400,7 @@ class EtcdServer(Daemon, StateMachine):
     def _renew(self, lease: str, reply: Reply, elsewhere: Callable[[], None]) -> None:
         match self.lessor.renew(lease, self.clock_s):
             case "renewed":
+                self._reschedule_expiry(self.lessor.ends_s[lease])  # the first one ends a new leader's extension
                 reply(LeaseKeepAliveReply(lease, self.lessor.ttls_s[lease]))
             case "not found":
                 reply(LeaseKeepAliveReply(lease, 0.0))
