@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
 from sim.core.names import _FlowName
@@ -14,6 +15,8 @@ from sim.kernel.state.codes import CAUSES
 from sim.model import _waits
 from sim.model._reasons import OUTCOME_PHRASES, Reason, Reasons
 from sim.model._waits import Wait
+from sim.model.messaging import MOST_PREFETCH, Consume
+from sim.model.steps.step import calls_in
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -82,6 +85,22 @@ class Labels:
         self._services, self._named = ["", *self._tables.services], list(cluster._named_waits.numbers)
         self._endings = *ENDINGS, *CAUSES
 
+    @cached_property
+    def _unlimited_consumers(self) -> set[str]:
+        """The services that only consume, with the default prefetch. A backlog then waits at the first instances that
+        take it, even if others are idle."""
+        model = self._tables.model
+        brokers = {one.broker for service in model.services for one in service.consumes}
+        callers = (service for service in model.services if service.name not in brokers)
+        called = {call.service for service in callers for call in calls_in(service.steps)}
+        called |= {target.service for source in model.sources for target in source.targets}
+        return {
+            service.name
+            for service in model.services
+            if service.name not in called
+            and any(isinstance(one.how, Consume) and one.how.prefetch == MOST_PREFETCH for one in service.consumes)
+        }
+
     def read(self, packed: int) -> Wait:
         """Return the meaning of a label. That of a failure has its reason in place of the activity."""
         ending = self._endings[packed >> ENDING_SHIFT & KIND_MASK]
@@ -105,6 +124,8 @@ class Labels:
             wait = Wait(WAITS[label.kind].activity, flow.origin, consumers)
         elif label.kind == kinds.WORKER and label.service in self._notes.queue_reasons:
             wait = Wait(_waits.CONNECTION)  # the workers of a database stand for its connections
+        elif label.kind == kinds.WORKER and label.service in self._unlimited_consumers:
+            wait = Wait(_waits.WORKER, f"prefetch of {MOST_PREFETCH:,}")
         else:
             wait = WAITS[label.kind]
         return wait if wait.place else Wait(wait.activity, wait.detail, label.service)

@@ -123,3 +123,19 @@ def test_a_rare_slow_path_is_weighted_by_its_probability() -> None:
     breakdown = results.select().breakdown(replay=False).table(by="place").set_index("place")
     assert breakdown.traced.max() < 0.1 * 5 * 58_000
     assert_covers(breakdown.loc["archive"], 0.005)
+
+
+@pytest.mark.parametrize("prefetch, detail", [("", "prefetch of 2,000"), ("prefetch: 50", "")])
+def test_a_wait_among_prefetched_jobs_names_the_default_prefetch(prefetch, detail):
+    text = f"""
+    scenario: backlog
+    run: {{duration: 30s, warmup: 0s, replications: 1}}
+    stores: {{jobs: {{rabbitmq: {{queues: {{scan: {{}}}}}}}}}}
+    services:
+      api: {{steps: [{{publish: jobs.scan}}]}}
+      scanner: {{instances: 2, concurrency: {{threads: 2}}, consume: {{jobs.scan: {{{prefetch}}}}}, io: 50ms}}
+    traffic: {{users: {{to: api, arrivals: poisson(40/s)}}}}
+    failures: {{down: {{at: 2s, crash: scanner, for: 10s}}}}
+    """
+    table = sim.run(sim.load_text(text, "backlog.yaml")).select(flow="scanner.main").breakdown().table()
+    assert table[table.activity == "waiting for a worker"].detail.tolist() == [detail]
