@@ -264,14 +264,20 @@ class Tcp(Settings):
         """How often a SYN is repeated. Linux adds the linear timeouts to `dial_retries`, but also ends a dial at the
         time that it would end without them (`tcp_write_timeout`)."""
         retries, linear = min(self.dial_retries, _MAX_DOUBLINGS), self.syn_linear_timeouts
-
-        def timeout_s(doublings: int) -> float:
-            return min(self.rto_initial_s * 2.0 ** max(doublings, 0), self.rto_max_s)
-
+        timeout_s = self._syn_timeout_s
         limit_s = math.fsum(timeout_s(count) for count in range(retries + 1))
         timeouts_s = [timeout_s(count - linear) for count in range(retries + linear + 1)]
         repeated = sum(math.fsum(timeouts_s[: count + 1]) < limit_s for count in range(retries + linear))
         return repeated + self.dial_retries - retries
+
+    def _syn_timeout_s(self, doublings: int) -> float:
+        return min(self.rto_initial_s * 2.0 ** max(doublings, 0), self.rto_max_s)
+
+    @property
+    def _unanswered_dial_s(self) -> float:
+        """The time after which the kernel gives up a dial that gets no answer."""
+        counts = range(self.syn_retransmissions + 1)
+        return math.fsum(self._syn_timeout_s(count - self.syn_linear_timeouts) for count in counts)
 
     @property
     def unacknowledged_s(self) -> float | None:

@@ -64,7 +64,8 @@ def _bad_share(seen: MeasureInput) -> float:
 
 
 def _unfinished_share(seen: MeasureInput) -> float:
-    scopes = [run.scope("done", name) for run in seen.runs if run.all_work == "done" for name in seen.names]
+    names = [name for name in seen.names if name not in seen._long_lived]  # an attempt to connect is no queued work
+    scopes = [run.scope("done", name) for run in seen.runs if run.all_work == "done" for name in names]
     return sum(one.cohort.unfinished for one in scopes) / max(sum(one.cohort.offered for one in scopes), 1)
 
 

@@ -10,6 +10,7 @@ from sim.core.words import listed
 from sim.model import RESOLVERS, CallPolicy, Source, Target
 from sim.model._regional_copies import in_region
 from sim.model.balancing import POLICIES
+from sim.model.clients import Ideal, Tcp
 from sim.model.forms import MistakeError, MistakesError, shares
 from sim.scenario._calls.calls import CallPolicyResolver, shared_caches
 from sim.scenario._calls.endpoints import EndpointDirectory
@@ -54,6 +55,9 @@ def resolve_source(
         )
         findings.record_setting_effect(form, ("locality",), False, text)
         policy = replace(policy, filters={stage: uses for stage, uses in policy.filters.items() if stage != "locality"})
+    if form.long_lived and isinstance(policy.transport, Ideal) and not policy._time_limits:
+        # This transport has no dials that could fail, so a client that chose a dead host would be lost for ever.
+        policy = replace(policy, timeout_s=Tcp()._unanswered_dial_s)
     if shared_caches(policy):
         text = "got shared, which only services can use; write it under calls: of a service"
         findings.add(form, ("cache",), text)

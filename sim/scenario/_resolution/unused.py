@@ -351,8 +351,9 @@ def _check_network(
             any(called.values())
             or len(placement.instances) > len(form.services)
             or any(source.from_ for source in form.traffic.values())
+            or "transport" in form.network.model_fields_set  # traffic has connections without a location too
         )
-        text = "no service calls another, and no traffic sets from:; write from: {zone: …} in traffic, or remove it"
+        text = "no service calls another, and no traffic has a location; write from: {zone: …} in traffic, or remove it"
         findings._record_visible_effect(form, ("network",), crossed, text)
 
 

@@ -6,8 +6,10 @@ import math
 
 import pytest
 
+import sim
 from sim.core.errors import DsimError
 from sim.engine.observed._clients import CONNECTED, client_counts
+from sim.model.forms.clients import TRANSPORTS
 from tests.validation.effects.designs import load, runs_of
 
 CLIENTS, DURATION_S = 2000, 40
@@ -181,3 +183,34 @@ def test_a_client_whose_replacement_fails_is_disconnected() -> None:
     tree["services"]["api"]["endpoints"]["open"] = [{"fail": "100%"}]
     run, _, most = measure(tree)
     assert most == 200 and run.scope("source", "chat").cohort.outcomes["unavailable"] > 0.9 * 500 * DURATION_S
+
+
+@pytest.mark.parametrize("transport", [name for name in TRANSPORTS if name != "udp"])
+def test_clients_that_reconnect_to_a_dead_host_are_all_back_after_its_return(transport: str) -> None:
+    """They have no timeout, and no registry tells them that the host is dead."""
+    sockets = {"to": "api", "arrivals": {"closed": {"users": 40, "think": "1000h"}}, "long_lived": {}}
+    tree = {
+        "network": {"transport": transport},
+        "nodes": {"app": {"count": 2}},
+        "services": {"api": {"nodes": "app", "instances": 2, "cpu": "1ms"}},
+        "traffic": {"sockets": sockets},
+        "failures": {"lost": {"at": "10s", "crash": "app-1", "for": "60s"}},
+    }
+    scenario = load(tree, duration="300s")
+    results = sim.run(scenario, replications=1)
+    during, late = (
+        results.select(source="sockets", after=after, before=before).table("disconnected").value.item()
+        for after, before in (("20s", "60s"), ("270s", "300s"))
+    )
+    assert during > 0.0 and late == 0.0
+    assert not scenario.notes
+
+
+def test_a_hanging_attempt_to_connect_is_no_queued_work() -> None:
+    tree = system({"crash": "app-1"}, {"heartbeat": "1s"}, nodes="app", instances=2)
+    tree["services"]["api"]["endpoints"]["send"] = [{"publish": "bus.jobs"}]
+    tree["services"]["worker"] = {"consume": {"bus.jobs": {}}, "cpu": "0.1ms", "nodes": "other"}
+    tree["stores"] = {"bus": {"rabbitmq": {"nodes": "other", "queues": {"jobs": {}}}}}
+    tree["nodes"] = {"app": {"count": 2}, "other": {"count": 3}}
+    output = " ".join(str(sim.run(load(tree, duration="20s"), replications=1)).split())
+    assert "disconnected on average" in output and "work queued" not in output
