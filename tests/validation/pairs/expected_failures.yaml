@@ -27,7 +27,7 @@ never heals:
   - reason: >-
       The instances contend for a Consul lock even without faults (see below). With a queue and KEDA, the success rate
       stays lower still after the faults.
-    smallest: autoscale=keda@2.17 + entry=broadcast + queue=rabbitmq + rollout=recreate@1.35 + step=guard + store=consul
+    smallest: autoscale=keda@2.17 + code=process + entry=broadcast + queue=rabbitmq + rollout=recreate@1.35 + step=guard + store=consul + workload=mutex
     remedy: {stores: {s: {consul: null, etcd: {nodes: app}}}}
     rows:
       - arrivals=mmpp + autoscale=keda@2.17 + balance=ring_hash + block=parallel + breaker=hystrix@1.5 + cache=sieve + call=health + client limit=haproxy + code=process + eject=grpc + entry=broadcast + fault=reorder + key=tenants + limit=leaky_bucket + locality=zone_aware + queue=rabbitmq + registry=static + retry=grpc + rollout=recreate@1.35 + service=start + shards=directory + step=guard + store=consul + subset=cells + transport=go-net-http@1.22 + workload=mutex
@@ -37,6 +37,13 @@ never heals:
     remedy: {registry: {eureka: {self_preservation: false}}}
     rows:
       - arrivals=poisson + balance=join_idle_queue + block=parallel + cache=shared + client limit=hystrix@1.5 + code=process + fault=crash + limit=limit_req + registry=eureka + rollout=recreate@1.35 + service=stop + step=cpu + store=redis shards + transport=nginx@1.24 + workload=list_append
+  - reason: >-
+      Only the subset that contains an elected leader works (see below). After the faults, another instance leads, whose
+      subset gets fewer requests.
+    smallest: autoscale=kubernetes@1.35 + fault=loss + registry=consul + retry=grpc + rollout=recreate@1.35 + service=leader_elected + subset=cells
+    remedy: {services: {front: {calls: {api: {subset: null}}}}}
+    rows:
+      - arrivals=spike + autoscale=kubernetes@1.35 + balance=envoy_round_robin + block=repeat + breaker=hystrix@1.5 + cache=single_flight + call=cancel + client limit=haproxy + code=process + eject=finagle + entry=by + fault=loss + hedge=tied + key=tenants + limit=envoy_admission + locality=envoy_weighted + queue=kafka + regions=two + registry=consul + retry=grpc + rollout=recreate@1.35 + service=leader_elected + shards=modulo + step=crash + stick=haproxy + store=cassandra + subset=cells + transport=udp + workload=list_append
 
 # These fail over a fifth of their requests without any fault. They must still return to that level after the faults.
 # A row that only needs a longer run, such as one with Eureka and a rollout, does not belong here.
@@ -103,6 +110,7 @@ fails without faults:
     smallest: autoscale=lambda + entry=broadcast
     remedy: {services: {api: {autoscale: {lambda: {min: 3}}}}}
     rows:
+      - arrivals=once + autoscale=lambda + balance=elasticsearch_adaptive@9.5 + bandwidth=unbuffered + block=saga + breaker=polly@8.7 + cache=sieve + call=health + client limit=haproxy + eject=linkerd + entry=broadcast + fault=loss + jobs=retry + key=sequential + limit=priorities + locality=prefer_close + queue=rabbitmq + registry=consul + retry=envoy + rollout=reshard + service=concurrency + shards=modulo + step=call + store=postgres pgbouncer + subset=deterministic + transport=redis-py@8.2
       - arrivals=every + autoscale=lambda + balance=grpc_weighted_round_robin + block=parallel + breaker=hystrix@1.5 + cache=single_flight + call=health + client limit=resilience4j_rate@2.4 + eject=grpc + entry=broadcast + fault=restart + hedge=hedge + key=tenants + limit=token_bucket + locality=zone_aware + queue=kafka + registry=go_micro + retry=grpc + rollout=reshard + service=liveness_probe + shards=ring + step=read_model + store=cassandra + subset=shards + transport=nginx@1.24
       - arrivals=closed + autoscale=lambda + balance=join_idle_queue + block=choose + breaker=resilience4j@2.4 + cache=fifo + call=cancel + client limit=fixed + eject=envoy + entry=broadcast + fault=link_down + hedge=hedge + key=hot + limit=adaptive_lifo + locality=envoy_weighted + registry=consul + retry=envoy + rollout=reshard + service=leader_elected + shards=directory + step=purge + store=redis shards + subset=shards + transport=everywhere
       - arrivals=closed + autoscale=lambda + balance=prequal + block=saga + cache=shared + client limit=resilience4j_rate@2.4 + code=process + entry=broadcast + fault=rolling_restart + limit=envoy_admission + registry=eureka + service=speed_variation + step=undo + store=postgres shards + transport=udp + workload=membership
@@ -146,3 +154,9 @@ fails without faults:
     remedy: {services: {front: {calls: {api: {limit: {resilience4j@2.4: {concurrent: 100}}}}}}}
     rows:
       - arrivals=ramp + autoscale=kubernetes@1.35 + balance=ring_hash + bandwidth=regions + block=transaction + client limit=resilience4j@2.4 + copies=stores + entry=broadcast + fault=loss + limit=codel + proxy=sizes + regions=two + registry=per service + rollout=reshard + scaling=per region + service=concurrency + shards=directory + step=read_model + store=postgres + transport=grpc-go@1.60 + users=latency
+  - reason: >-
+      gRPC's outlier detection counts the cancelled copy of a tied request as a failure, and ejects a subset's only server.
+    smallest: eject=grpc + hedge=tied + subset=deterministic
+    remedy: {services: {front: {calls: {api: {hedge: null}}}}}
+    rows:
+      - arrivals=renewal + autoscale=kubernetes@1.35 + balance=weighted_round_robin + bandwidth=regions + block=choose + breaker=gobreaker@2.4 + cache=lru + call=cancel + client limit=resilience4j@2.4 + code=process + copies=stores + eject=grpc + entry=behaviour + fault=memory_pressure + fields=drawn + hedge=tied + jobs=concurrent + key=hot + limit=token_bucket + locality=prefer_close + proxy=sizes + queue=kafka + regions=users + registry=per service + retry=grpc + rollout=flagger@1.44 + service=cpu_share + step=purge + stick=cookie + store=postgres shards + subset=deterministic + transport=sqlalchemy@2.1 + users=latency + workload=unique_ids
