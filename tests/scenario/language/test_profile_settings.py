@@ -281,3 +281,12 @@ def test_the_written_keys_follow_the_same_order() -> None:
     service = {"backlog": 32, "keep_alive": "20s", "max_requests_per_connection": 1000}
     check(written_service_keys("team", document), service, {})
     check(written_client_keys("team", document), {"read_timeout": "3s", "balance": "random", "transport": "nginx"}, {})
+
+
+@pytest.mark.parametrize("profile", SERVICES)
+@pytest.mark.parametrize("timeout, limits_s", [("none", {}), ("2h", {"timeout": 2 * HOUR_S})])
+def test_no_limit_of_a_profile_undercuts_a_written_timeout(profile: str, timeout: str, limits_s: dict) -> None:
+    changes = {"services.subject.profile": profile, "services.subject.calls.web.timeout": timeout}
+    model = sim.load_text(SCENARIO, "profile.yaml", changes).models["baseline"]
+    (call,) = calls_in(next(one for one in model.services if one.name == "subject").steps)
+    assert call.policy._time_limits == limits_s
