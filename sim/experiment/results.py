@@ -390,7 +390,8 @@ def add_replications(results: Results, replications: int) -> Results:
     """Implement `Results.more`. An automatic warm-up keeps its detected length."""
     scenario, before = results._fresh_scenario, len(results.of(results.variants[0]))
     if scenario is None or any(run.requests for run in results.runs):
-        what = "from a folder, not from a run" if scenario is None else "with recorded requests"
+        source = "from a folder, not from a run" if results._saved else "of a run that your code has changed"
+        what = source if scenario is None else "with recorded requests"
         raise DsimError(
             f"more: got results {what}; run the scenario again, and set `replications` to as many as you need"
         )

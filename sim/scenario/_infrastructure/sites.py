@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
+from itertools import chain, cycle, islice
 from typing import NamedTuple
 
 from sim.model import Network, Node, Service, Source
@@ -70,5 +71,15 @@ class Sites(ABC):
 
 
 def node_zones(pool: PoolForm) -> list[str]:
-    """Return the zone of each node of a group, assigned round robin."""
-    return list(pool._node_zones) or [pool.zones[i % len(pool.zones)] for i in range(pool.max_nodes)]
+    """Return the zone of each node of a group, assigned round robin.
+
+    If the last round of the initial nodes would end before it reaches `first_zone`, it begins with that zone.
+    """
+    if pool._node_zones:
+        return list(pool._node_zones)
+    full_rounds, extra_nodes = divmod(pool.count, len(pool.zones))
+    last_round = list(pool.zones)
+    if extra_nodes and pool.first_zone not in (None, *last_round[:extra_nodes]):
+        last_round.sort(key=lambda zone: zone != pool.first_zone)
+    zones = chain(list(pool.zones) * full_rounds, last_round, cycle(pool.zones))
+    return list(islice(zones, pool.max_nodes))

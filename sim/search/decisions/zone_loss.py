@@ -31,7 +31,7 @@ def with_worst_case_placement(scenario: Scenario, variant: str) -> tuple[Scenari
     note = (
         f"Every service has its largest share of instances in zone {zone} "
         f"({', '.join(f'{key}={zone}' for key in changes)}), so that no design passes by avoiding that zone. "
-        "Stores and registries stay where they are; dsim break tries the other zones"
+        "Stores and registries are not placed in this way; dsim break tries the other zones"
     )
     return replace(scenario.changed(changes, [variant]), variants=scenario.variants), (note,)
 

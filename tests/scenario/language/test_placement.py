@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter
+from itertools import product
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+import sim
 from sim.model import Model
 from sim.scenario import load_text
 
@@ -77,3 +80,18 @@ def test_placement_prefers_a_zone_without_the_service() -> None:
     )
     [service] = load_text(text, "f.yaml").resolve("baseline").services
     assert [instance.node for instance in service.instances] == ["big-1", "small-1", "big-2"]
+
+
+@pytest.mark.parametrize("zones", [["a", "b"], ["a", "b", "c"]], ids=str)
+@pytest.mark.parametrize("nodes", range(1, 8))
+def test_no_zone_has_more_instances_than_the_first_zone(zones: list[str], nodes: int) -> None:
+    for first_zone, instances in product(zones, (1, 2, 3, 5, 8)):
+        tree = {
+            "nodes": {"app": {"count": nodes, "zones": zones, "first_zone": first_zone}},
+            "services": {"web": {"nodes": "app", "instances": instances, "cpu": "1ms"}},
+            "traffic": {"users": {"to": "web", "arrivals": "poisson(1/s)"}},
+        }
+        model = sim.load(tree).models["baseline"]
+        zone_of = {node.name: node.zone for node in model.nodes}
+        counts = Counter(zone_of[instance.node] for instance in model.services[0].instances)
+        assert counts[first_zone] == max(counts.values()), (first_zone, instances, counts)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+import sim
 from tests.systems.failures.recorder import model_with
 
 
@@ -22,3 +23,16 @@ from tests.systems.failures.recorder import model_with
 )
 def test_scheduled_faults_may_overlap(one: str, other: str) -> None:
     assert model_with(one, other).faults
+
+
+def test_a_slowdown_multiplies_the_speed_of_its_node_and_then_restores_it() -> None:
+    text = """
+    run: {duration: 30s, warmup: 0s, replications: 1}
+    nodes: {app: {count: 1, speed: 0.5}}
+    services: {api: {nodes: app, cpu: 10ms}}
+    traffic: {users: {to: api, arrivals: constant(2/s)}}
+    failures: {slow: {at: 10s, slow: app-1, factor: 0.5, for: 10s}}
+    """
+    results = sim.run(sim.load_text(text, "slow.yaml"))
+    periods = [results.select(after=f"{start_s + 1}s", before=f"{start_s + 9}s") for start_s in (0, 10, 20)]
+    assert [period.table("mean").value.item() for period in periods] == pytest.approx([0.02, 0.04, 0.02])
