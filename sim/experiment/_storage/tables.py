@@ -109,7 +109,8 @@ def read_table(path: Path, columns: Iterable[str]) -> pd.DataFrame:
 
     again = "copy the whole folder of results again, or run the scenario again"
     try:
-        table = pd.read_parquet(path)
+        with path.open("rb") as file:  # Arrow would close it a moment later, and Windows cannot delete an open file
+            table = pd.read_parquet(file)
     except FileNotFoundError as error:
         raise DsimError(f"{path}: is missing; {again}") from error
     except (OSError, ValueError, LookupError, TypeError, pa.ArrowException) as error:
