@@ -200,12 +200,32 @@ def failures(name: str, seed: int) -> tuple[list[str], list[object]]:
         found += lost_entries(simulation)
         found += unbalanced(accounts_of(simulation, run))
         alive = set(numbered("api", INSTANCES)) - ({DEAD} if kind.notices else set())
+        alive -= unlisted_by_late_writes(simulation, kind)
         for client in CLIENTS:
             known = simulation.cluster.view(client, "api")
             if set(known) != alive or len(known) != len(alive):
                 found.append(f"{client} knows {', '.join(known)} at the end; alive are {', '.join(sorted(alive))}")
     log = list(run.control.itertuples(index=False, name=None))
     return found, [*log, [(scope.kind, scope.name, scope.total) for scope in run.scopes]]
+
+
+def unlisted_by_late_writes(simulation: Simulation, kind: Kind) -> set[str]:
+    """Return the instances whose key in etcd has gone with a lease that they had given up.
+
+    A registration that has timed out can arrive after the next one. The instance then renews a lease without a key,
+    as the measured Go client would.
+    """
+    if not kind.registry.startswith("{etcd"):
+        return set()
+    stores = [simulation.cluster.daemon(f"{server}/etcd").store for server in kind.servers]
+    history = max(stores, key=lambda store: store.revision).history
+    last_puts = {event.key: event for event in history if event.after is not None}
+
+    def age(lease: str) -> list[int]:
+        return [int(number) for number in lease.partition("#")[2].split(".")]
+
+    late = (put for put in last_puts.values() if put.before and age(put.after.lease) < age(put.before.lease))
+    return {put.after.value for put in late}
 
 
 def lost_entries(simulation: Simulation) -> list[str]:

@@ -137,15 +137,11 @@ class Registration:
 
     def _put_instance_key(self, session: Session) -> None:
         def then(result: Any) -> None:
-            if not isinstance(result, CommandResult):
-                # The write may still arrive. With another lease, it would then tie the key to one that expires.
-                self._client.after(self._client.settings.retry_s, self._put_instance_key, session)
-            elif result.error:
+            if not isinstance(result, CommandResult) or result.error:
                 self._client.renewals.stop_renewing(session.lease)
                 self._retry(session)
 
-        if session is self._session and not self._is_over:
-            self._client.write(PutKey(self._key, self._client.host, session.lease), then)
+        self._client.write(PutKey(self._key, self._client.host, session.lease), then)
 
     def _retry(self, session: Session) -> None:
         if session is self._session and not self._is_over:
