@@ -132,7 +132,8 @@ def tutorial_steps() -> dict[str, Callable[[], None]]:
 
 
 def guide(name: str) -> None:
-    follow(page(f"docs/guide/{name}.md"), "--replications 2 --no-reruns")
+    """Follow a guide briefly. It saves no plots, because the tutorial's transcripts have the same kinds."""
+    follow(re.sub(r" --out \S+", "", page(f"docs/guide/{name}.md")), "--replications 2 --no-reruns")
 
 
 def until_known() -> None:
