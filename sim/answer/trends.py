@@ -25,7 +25,6 @@ from sim.engine.observed.collapse import (
     source_names,
 )
 from sim.engine.observed.outline import Outline
-from sim.engine.observed.recovery import OUT_OF_MEMORY
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import scope_outcome_windows
 from sim.experiment import Results
@@ -135,12 +134,14 @@ def summarize_collapses(runs: Sequence[Run], outline: Outline) -> NoRecovery | N
         share, is_late, window_s = _aftermath([run for run in runs if run.replication in stuck], first.source, latest_s)
     worst = None if first.source else _worst_class([run for run in runs if run.replication in stuck], latest_s)
     summary = NoRecovery(len(stuck), len(runs), first.since_s, share, tuple(stuck), first.source, is_late, window_s)
-    return replace(summary, _worst_class=worst, _after_fault_s=min(map(_time_after_faults_s, runs)))
+    after_fault_s = min(_time_after_faults_s(run, outline) for run in runs)
+    return replace(summary, _worst_class=worst, _after_fault_s=after_fault_s)
 
 
-def _time_after_faults_s(run: Run) -> float:
+def _time_after_faults_s(run: Run, outline: Outline) -> float:
     """Return the time from the end of a run's last injected fault to its own end, or 0 if there is no such time."""
-    ends_s = [end_s for name, _, end_s in run.faults if not name.endswith(OUT_OF_MEMORY)]
+    injected = {fault.name for fault in outline.faults}  # rollouts and kills for memory have episodes too
+    ends_s = [end_s for name, _, end_s in run.faults if name in injected]
     return max(run.end_s - max(ends_s, default=run.end_s), 0.0)
 
 
