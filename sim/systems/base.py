@@ -148,6 +148,8 @@ class System(Settings, Component):
     kind: ClassVar[str]
     is_registry: ClassVar[bool] = False
     """Whether the kind is allowed under `registry`."""
+    _has_only_inside_clients: ClassVar[bool] = False
+    """Whether users outside the system cannot find a service through this registry, as they can through DNS."""
     _holds_data: ClassVar[bool] = False
     """Whether processes have a client for it (`sim.systems._data`)."""
     _packages: ClassVar[tuple[str, ...]] = ()

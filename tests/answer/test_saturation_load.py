@@ -52,7 +52,7 @@ CASES = {
         "pool of web → users",
         4 / (0.01 + 0.5 * 0.02),
     ),
-    "users of regions, of which each of ten groups has a pool": (
+    "users of regions, each of which has a pool": (
         """
         nodes: {app: {count: 2, zones: [a, b]}}
         network: {regions: {eu: [a], us: [b]}}
@@ -62,7 +62,7 @@ CASES = {
             to: api
             from: {region: {eu: 50%, us: 50%}}
             arrivals: poisson(16/s)
-            limit: {fixed: {concurrent: 1, queue: 50}}
+            limit: {fixed: {concurrent: 10, queue: 500}}
         """,
         "pool of users → api",
         2 * 10 / 0.5,

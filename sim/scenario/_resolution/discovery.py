@@ -16,8 +16,6 @@ STATIC = "static"
 CHECKED = HealthCheck.made("route53@2024", {}, system="route53@2024")
 DEFAULT_ENTRY_DNS = Dns.made("go-1.22", {"health": CHECKED}, version="go-1.22")
 """The DNS through which clients in regions find their service if no registry is declared for it."""
-INTERNAL_KINDS = ("consul", "etcd", "eureka", "go_micro", "redis")
-"""The registries that need a client inside the system. DNS and Kubernetes also serve users outside it."""
 CALL_KEYS = ("call", "calls", "scatter", "broadcast", "to")
 """The keys of a service whose values, or whose own keys, name its callees."""
 
@@ -69,7 +67,7 @@ def _entries_in_default_dns(form: ScenarioForm, entries: set[str]) -> set[str]:
     undeclared = {name for name in entries if form.services[name].registry is None}
     if form.registry is None or not undeclared:
         return undeclared
-    if form.registry.kind not in INTERNAL_KINDS:
+    if not form.registry._has_only_inside_clients:
         return set()
     callees = {name for service in form.services.values() for name in _callee_names(service.given)}
     called = {name for name in form.services if not callees.isdisjoint([name, group_of(form.given, name)])}

@@ -9,7 +9,7 @@ from sim.experiment._metrics.registry import journals_of
 from sim.model import RESOLVERS
 from sim.model.balancing import POLICIES
 from sim.model.filters import FILTERS
-from sim.scenario._resolution.discovery import INTERNAL_KINDS, registry_kinds
+from sim.scenario._resolution.discovery import registry_kinds
 from sim.systems.base import REGISTRIES
 
 REGION, ZONE = {"region": "north"}, {"zone": "north-a"}
@@ -101,7 +101,7 @@ def registries_of(scenario):
 @pytest.mark.parametrize("kind", [name for name, one in REGISTRIES.items() if one.__module__.startswith("sim.")])
 def test_users_outside_the_system_are_no_clients_of_its_registry(kind):
     if kind in ("dns", "kubernetes", "static"):
-        assert kind not in INTERNAL_KINDS
+        assert not REGISTRIES[kind]._has_only_inside_clients
         return
     scenario = front_and_back(kind)
     assert registries_of(scenario) == {"edge": "dns", "api": kind}

@@ -60,6 +60,7 @@ class Consul(ConsensusRegistry):
     results."""
 
     kind = "consul"
+    _has_only_inside_clients = True
     versions: ClassVar = {"1.17": {}}
     is_store = True
     _value_endpoints = ValueEndpoints(write="put", reads=("get", "get_consistent", "get_stale"))

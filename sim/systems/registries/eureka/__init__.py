@@ -36,6 +36,7 @@ class Eureka(Registry):
     of such a service."""
 
     kind = "eureka"
+    _has_only_inside_clients = True
     versions: ClassVar = {"1.10": {}, "spring-4.1": SPRING}
     reads_wall_clocks = True
 

@@ -31,6 +31,7 @@ class GoMicro(Registry):
     """Settings of the go-micro registry and its clients."""
 
     kind = "go_micro"
+    _has_only_inside_clients = True
     versions: ClassVar = {"5": {}, "2": {"retry_s": 1.0, "node_times": False}}
 
     nodes: tuple[str, ...] | None = setting("names", "the registry's placement: groups of nodes that it runs on", None)
