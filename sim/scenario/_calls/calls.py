@@ -99,9 +99,8 @@ class CallPolicyResolver:
         return policy
 
     def _callee(self, service: str) -> Callee:
-        name = self.callees.written_name(service)
-        store = self.callees.stores.get(name)
-        return Callee(name, service in self.services, store.kind if store else None)
+        store = self.callees.stores.get(service)
+        return Callee(self.callees.written_name(service), service in self.services, store.kind if store else None)
 
     def health_checks_for(self, caller: str, service: str) -> list[HealthCheck | None]:
         """Return the health checks of a caller for a service. Call this after all calls are resolved.

@@ -45,6 +45,27 @@ def test_a_client_applies_to_its_store_alone_wherever_it_is_written(name, store,
     assert scenario_notes(load(changes)) == ()
 
 
+REGIONS = {"network": {"regions": {"east": ["a"], "west": ["b"]}}, "services.api.instances": {"east": 1, "west": 1}}
+KEYED = {"traffic.users.key": {"uniform": 100}}
+SPLITS = {
+    "shards": (KEYED, {"shards": 3}),
+    "copies": (REGIONS, {"per": "region"}),
+    "sharded copies": (REGIONS | KEYED, {"shards": 3, "per": "region"}),
+}
+
+
+@pytest.mark.parametrize("place", ["services.api.calls.STORE", "defaults.calls", "services.api"])
+@pytest.mark.parametrize("split", SPLITS)
+@pytest.mark.parametrize("name, store", STORE_CLIENTS.items())
+def test_a_client_applies_to_every_part_of_its_store(name, store, split, place):
+    system, settings = SPLITS[split]
+    system = system | {f"stores.{store}.{store}": settings}
+    changes = system | {f"{place.replace('STORE', store)}.profile": name}
+    assert policies(changes) == policies(system | {f"services.api.calls.{store}": written_client_keys(name, {})})
+    assert policies(changes) != policies(system)
+    assert not any("no such store" in str(note) for note in scenario_notes(load(changes)))
+
+
 def test_a_step_can_name_its_client():
     found = policies({"services.api.steps": [{"call": "redis.get", "profile": "redis-py"}, {"call": "stock"}]})
     assert (found["redis"].read_timeout_s, found["stock"].read_timeout_s) == (5.0, None)
