@@ -1,4 +1,4 @@
-"""The Python interface of each release from 6d931c04 to 0.7.0, down to keywords.
+"""The Python interface of each release from 6d931c04 to 0.8.0, down to keywords.
 
 `interface.txt.xz` has one entry per line, `module [name[.member] [keyword…]]`; `xzgrep` searches it. To add a release:
 
@@ -17,10 +17,12 @@ from collections.abc import Iterable, Iterator
 from functools import cache
 from importlib import import_module
 from pathlib import Path
-from types import FunctionType
+from types import FunctionType, SimpleNamespace
 from typing import Any
 
 RECORD = Path(__file__).with_name("interface.txt.xz")
+RECEIVED = "(received)"
+"""Stands for the internal module of a class whose objects users receive. Its members must stay, but it may move."""
 
 
 @cache
@@ -32,12 +34,27 @@ def is_internal(module: str) -> bool:
     return "._" in module
 
 
+def _received_classes() -> dict[str, type]:
+    from tools.reference.api import ARGUMENTS
+
+    return {
+        name: getattr(import_module(module), name)
+        for module, names in ARGUMENTS.items()
+        for name in names
+        if is_internal(module)
+    }
+
+
+@cache
+def _namespace(module: str) -> object:
+    return SimpleNamespace(**_received_classes()) if module == RECEIVED else import_module(module)
+
+
 def missing_entries(entries: Iterable[str]) -> Iterator[str]:
     """Yield the entries that today's code lacks, in whole or in part. Raises: ImportError for a missing module."""
-    imported = cache(import_module)
     for entry in entries:
         module, *rest = entry.split()
-        value = imported(module)
+        value = _namespace(module)
         if rest and not _offers(value, *rest):
             yield entry
 
@@ -112,10 +129,21 @@ def _entries_of_name(entry: str, value: Any, in_detail: bool) -> Iterator[str]:
         return
     is_enum = hasattr(value, "__members__")  # its signature depends on the version of Python
     yield " ".join([entry, *(() if is_enum else _keywords(value))])
-    for member, method in _members(value).items() if isinstance(value, type) else ():
+    if isinstance(value, type):
+        yield from _entries_of_members(entry, value)
+
+
+def _entries_of_members(entry: str, kind: type) -> Iterator[str]:
+    for member, method in _members(kind).items():
         yield " ".join([f"{entry}.{member}", *_keywords(method)])
 
 
+def _entries_of_received_classes() -> Iterator[str]:
+    for name, kind in _received_classes().items():
+        yield from _entries_of_members(f"{RECEIVED} {name}", kind)
+
+
 if __name__ == "__main__":
-    lines = sorted({*released_entries(), *_entries_of_checkout("--exported" in sys.argv)})
+    today = {*_entries_of_checkout("--exported" in sys.argv), *_entries_of_received_classes()}
+    lines = sorted({*released_entries(), *today})
     RECORD.write_bytes(lzma.compress("\n".join(lines).encode()))

@@ -1,4 +1,4 @@
-"""What the functions of the releases from 3e33b6a4 to 0.7.0 return: members, and the columns and dtypes of tables.
+"""What the functions of the releases from 3e33b6a4 to 0.8.0 return: members, and the columns and dtypes of tables.
 
 `returned.txt.xz` has one entry per line: `call:member`, or `call:method() column dtype`. To add a release:
 
@@ -81,6 +81,7 @@ CALLS: dict[str, Callable[[], Any]] = {
     "run": lambda: sim.run(scenario(VARIANTS).changed({"run.record": "all"}), workers=1),
     "select": lambda: returned("run").select(fault="crash"),
     "select.breakdown": lambda: returned("run").select().breakdown(),
+    "select.long_run": lambda: sim.run(scenario(CRASHES), workers=1).select(),
     "start": lambda: sim.start(scenario()),
     "states": lambda: sim.states(scenario(CRASHES), years=0.01, replications=2),
     "structure": lambda: sim.structure(scenario()),

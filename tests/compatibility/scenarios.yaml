@@ -2575,3 +2575,85 @@ expect:
   - {variant: and_replica, that: feed.eu.p99 < 80% of only_us and errors < 0.1%}
   - {variant: and_replica, that: cost < 101% of only_us}
   - {variant: cold_cache, that: feed.eu.mean > 120% of and_replica}
+---
+# three-nines-0.8.0
+scenario: three-nines
+run: {duration: 1min, replications: 3}
+network:
+  regions: {east: [a, b, c]}
+  across_zones: {latency: 1ms}
+nodes:
+  app: {count: 3, zones: [a, b, c], cores: 2}
+  data: {count: 2, zones: [a, b], cores: 2}
+stores: {orders: {postgres@17: {nodes: data}}}
+services:
+  shop:
+    nodes: app
+    instances: 3
+    steps: [{cpu: exponential(20ms)}, {call: payments}, {call: orders.write}]
+  payments: {provider: true, io: 100ms}
+traffic:
+  users:
+    to: shop
+    from: {region: east}
+    arrivals: poisson(10/s)
+    timeout: 2s
+    retry: {attempts: 3, server: another}
+    slo: {availability: 99.9%, per: 30d}
+failures:
+  a host fails: {crash: [app-*, data-*], mtbf: exponential(180d), mttr: exponential(30min)}
+  a zone fails: {outage: [{zone: a}, {zone: b}, {zone: c}], mtbf: exponential(180d), mttr: exponential(4h)}
+  a region fails: {outage: {region: east}, mtbf: exponential(720d), mttr: exponential(4h)}
+  payments are down: {errors: payments, mtbf: exponential(30d), mttr: exponential(15min)}
+prices: {currency: USD, nodes: {app: 60/month, data: 200/month}}
+variants:
+  one_zone:
+    network.regions.east: [a]
+    nodes: {app: {zones: [a]}, data: {zones: [a]}}
+    failures.a zone fails.outage: {zone: a}
+  three_zones: {}
+  two_regions:
+    network: {regions: {west: [d, e, f]}, across_regions: {latency: 35ms}}
+    nodes: {app: {count: 6, zones: [a, b, c, d, e, f]}, data: {count: 3, zones: [a, b, d]}}
+    services.shop.instances: 6
+    stores.orders.postgres@17.replicas: 2
+    failures:
+      a zone fails: {outage: [{zone: a}, {zone: b}, {zone: c}, {zone: d}, {zone: e}, {zone: f}]}
+      a region fails: {outage: [{region: east}, {region: west}]}
+expect:
+  - {variant: one_zone, that: availability < 99.9%}
+  - {variant: three_zones, that: availability >= 99.9%}
+  - {variant: two_regions, that: availability >= 99.95%}
+---
+# new-keys-0.8.0
+run: {duration: 10s, long_run: none}
+network:
+  regions: {east: [a, b], west: [c, d]}
+  across_regions: {latency: 35ms, bandwidth: 1Gbps}
+  subnet: zone
+  transport: {tcp: {syn_linear_timeouts: 0, tail_loss_probe: false}}
+registry: {etcd: {leader: etcd-1}}
+stores:
+  db: {postgres: {per: region, replicas: 1}}
+  jobs: {rabbitmq: {per: region, queues: {urgent: {}, other: {}}}}
+services:
+  cdn: {profile: cdn, origin: edge, hits: 90%, free_egress_within: none}
+  edge:
+    instances: {east: 2, west: 2}
+    registry: etcd
+    forwards_sizes: true
+    steps: [{call: api, locality: region, health: envoy, read_timeout: 1s, total_timeout: 5s, max_response_size: 1MB}]
+  api:
+    instances: {east: 2, west: 2}
+    max_request_size: 1MB
+    limit: {rate: 100/s}
+    steps: [{call: db.write, profile: sqlalchemy}, {publish: jobs.urgent}, {publish: jobs.other}]
+  worker:
+    instances: {east: 1, west: 1}
+    io: 5ms
+    consume: {jobs.urgent: {queue_order: strict}, jobs.other: {queue_order: strict}}
+traffic:
+  users: {to: cdn, from: {region: {east: 60%, west: 40%}}, latency: 20ms, arrivals: poisson(50/s), timeout: 2s}
+failures:
+  all of api: {at: 2s, crash: api, for: 1s}
+  the leader: {at: 5s, crash: {leader: etcd}, for: 1s}

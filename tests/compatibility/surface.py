@@ -1,6 +1,6 @@
 """All public names of dsim, a line each: what programs, scripts and scenario files may rely on.
 
-`surface.txt` has those of the release 0.7.0, which include those of earlier releases. Run this file with a
+`surface.txt` has those of the release 0.8.0, which include those of earlier releases. Run this file with a
 release on the PYTHONPATH to write them anew:
 
     cd RELEASED && PYTHONPATH=. python …/tests/compatibility/surface.py > …/tests/compatibility/surface.txt

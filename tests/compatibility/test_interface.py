@@ -8,7 +8,7 @@ from sim.core import names
 from sim.core.distributions import Constant
 from sim.model.steps import step
 from sim.model.steps.cpu import Cpu
-from tests.compatibility.interface import missing_entries, released_entries
+from tests.compatibility.interface import RECEIVED, missing_entries, released_entries
 
 
 def test_every_released_module_name_member_and_keyword_exists() -> None:
@@ -19,6 +19,12 @@ def test_every_released_module_name_member_and_keyword_exists() -> None:
 def test_the_check_finds_what_is_missing() -> None:
     absent = ["sim gone", "sim run scenario gone", "sim Results.gone", "sim Results.compare gone"]
     assert list(missing_entries([*absent, "sim run scenario", "sim Results.compare margin"])) == absent
+
+
+def test_the_check_covers_received_classes_in_internal_modules() -> None:
+    present, absent = f"{RECEIVED} RequestInfo.uniform k", f"{RECEIVED} RequestInfo.gone"
+    assert present in released_entries()
+    assert list(missing_entries([present, absent])) == [absent]
 
 
 def test_old_names_members_and_keywords_work_and_warn_at_the_caller() -> None:

@@ -1,4 +1,4 @@
-"""What was written for the releases (40521cba to 0.7.0): scenario files, programs, scripts and plugins."""
+"""What was written for the releases (40521cba to 0.8.0): scenario files, programs, scripts and plugins."""
 
 from __future__ import annotations
 

@@ -34,7 +34,9 @@ from tests.ui.cli.command import CachingRunner
 FOLDER = Path(__file__).parent / "results"
 FORMATS = sorted(int(folder.name.removeprefix("format")) for folder in FOLDER.glob("format*"))
 RELEASES_WITHOUT_PERIODS = "6d931c04", "54cff5c2", "30509f43", "0.6.0"
-RELEASES = *RELEASES_WITHOUT_PERIODS, "0.7.0"
+RELEASES_WITH_PERIODS = "0.7.0", "0.8.0"
+RELEASES = *RELEASES_WITHOUT_PERIODS, *RELEASES_WITH_PERIODS
+RELEASES_WITH_EQUAL_RUNS = *RELEASES_WITHOUT_PERIODS, "0.7.0"
 by_folder = pytest.mark.parametrize("folder", sorted(FOLDER.iterdir()), ids=lambda folder: folder.name)
 
 
@@ -80,27 +82,30 @@ def assert_recorded_numbers(table: pd.DataFrame, name: str) -> None:
 
 
 @pytest.fixture
-def equal_runs(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let all runs count the same. So did the releases up to 0.7.0, whose shares and means were therefore biased."""
-    monkeypatch.setattr(_pooling, "_are_equal", lambda weights: True)
+def weights_of_release(release: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Up to 0.7.0, all runs counted the same, so shares and means were biased. Later releases pool the runs."""
+    if release in RELEASES_WITH_EQUAL_RUNS:
+        monkeypatch.setattr(_pooling, "_are_equal", lambda weights: True)
 
 
-@pytest.mark.usefixtures("equal_runs")
+@pytest.mark.usefixtures("weights_of_release")
 @pytest.mark.parametrize("release", RELEASES)
 def test_old_results_give_the_numbers_of_their_release(release: str) -> None:
     assert_recorded_numbers(loaded(FOLDER / release).summary(), release)
 
 
-@pytest.mark.usefixtures("equal_runs")
-def test_old_results_give_the_periods_and_the_breakdown_of_their_release() -> None:
-    results = loaded(FOLDER / "0.7.0")
-    assert_recorded_numbers(results.select(flow="*").table(["mean", "errors"], every="2s"), "0.7.0-periods")
-    assert_recorded_numbers(results.select().breakdown(replay=False).table(), "0.7.0-breakdown")
+@pytest.mark.usefixtures("weights_of_release")
+@pytest.mark.parametrize("release", RELEASES_WITH_PERIODS)
+def test_old_results_give_the_periods_and_the_breakdown_of_their_release(release: str) -> None:
+    results = loaded(FOLDER / release)
+    assert_recorded_numbers(results.select(flow="*").table(["mean", "errors"], every="2s"), f"{release}-periods")
+    assert_recorded_numbers(results.select().breakdown(replay=False).table(), f"{release}-breakdown")
 
 
-@pytest.mark.usefixtures("equal_runs")
-def test_an_old_sweep_gives_the_numbers_of_its_release() -> None:
-    assert_recorded_numbers(load_sweep(FOLDER.with_name("sweeps") / "0.7.0").to_frame(), "0.7.0-sweep")
+@pytest.mark.usefixtures("weights_of_release")
+@pytest.mark.parametrize("release", RELEASES_WITH_PERIODS)
+def test_an_old_sweep_gives_the_numbers_of_its_release(release: str) -> None:
+    assert_recorded_numbers(load_sweep(FOLDER.with_name("sweeps") / release).to_frame(), f"{release}-sweep")
 
 
 @pytest.mark.parametrize("release", RELEASES)
