@@ -58,6 +58,10 @@ class History:
         recent = (one for one in self._inboxes[change.place] if -1e-9 <= change.time_s - one.end_s <= within_s)
         return [one for one in recent if re.search(pattern, one.text)]
 
+    def appends(self, leader: str, follower: str) -> list[Event]:
+        sent = (one for one in self.messages if (one.place, one.to) == (leader, follower))
+        return [one for one in sent if one.text.startswith(("append", "commit up to"))]
+
     def follows_fault(self, change: Change) -> bool:
         """Return whether the instance has just crashed, started or resumed."""
         statuses = self._fields.get((change.place, "status"), ())
@@ -143,7 +147,19 @@ def heartbeats_carry_the_term_and_the_commit_index(log: History) -> Checks:
             yield message, term > 0 and commit <= log.value(message.place, COMMIT, message.time_s)
             is_handled = message.end_s is not None and not log.value(message.to, "status", message.end_s)
             if is_handled and log.value(message.to, "term", message.end_s) == term:
-                yield message, log.value(message.to, COMMIT, message.end_s + HANDLING_S) >= commit
+                yield message, log.value(message.to, COMMIT, _commit_known_s(log, message) + HANDLING_S) >= commit
+
+
+def _commit_known_s(log: History, heartbeat: Event) -> float:
+    """Return when a follower must know a heartbeat's commit index: on its arrival, unless the latest append was lost.
+
+    Entries that something waits for are applied only with an append, so such a follower has until the next one arrives.
+    """
+    appends = log.appends(heartbeat.place, heartbeat.to)
+    earlier = [one for one in appends if one.time_s <= heartbeat.time_s]
+    if not earlier or earlier[-1].end_s is not None:
+        return heartbeat.end_s
+    return next((one.end_s for one in appends[len(earlier) :] if one.end_s is not None), heartbeat.end_s)
 
 
 def prepared_transactions_wait_for_the_decision(log: History) -> Checks:
