@@ -9,8 +9,8 @@ predict: >-
   served in that time? What do the others do, and what does the token service do with their old requests?
 look_at: >-
   Look at the disconnected clients and at the chat messages. The reconnects overload the token service, time out and
-  come again, so it never recovers. A longer back-off avoids that, but keeps clients away meanwhile. Closing the
-  connections over 40 s is hardly noticed.
+  come again, so most clients are still away when the run ends. A longer back-off avoids that, but keeps clients away
+  meanwhile. Closing the connections over 40 s is hardly noticed.
 judge_by: disconnected
 
 run: {duration: 150s, warmup: 10s, replications: 4}
