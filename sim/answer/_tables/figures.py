@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
-from functools import cached_property
 from typing import NamedTuple
 
 from sim.answer._tables.series import Phase, utilization_text
@@ -21,6 +20,9 @@ NO_VALUE = Estimate(math.nan, reason="nothing was measured")
 SHORTEST_S = 1e-5
 """A shorter time is only the latency within a host, and is shown as 0."""
 ROUGH_DIGITS, MOST_DIGITS = 2, 6
+
+_SELECTS_ALL: dict[str, dict[str, str]] = {"source": {}, "flow": {"flow": "*"}, "service": {"service": "*"}}
+"""The arguments with which `select` finds all subjects of a keyword, for the keywords that tables list in full."""
 
 
 class Subject(NamedTuple):
@@ -75,6 +77,7 @@ class Figures:
         if period:
             self.whole = Phase("", lambda run, edges_s: period.mask(edges_s, run.replication, run.variant))
         self._readers: dict[Subject, dict[str, SubjectReader]] = {}
+        self._readers_by_keyword: dict[str, dict[str, list[SubjectReader]]] = {}
         self._known: dict[tuple[str, Subject, str, Phase], Figure] = {}
 
     def read(self, variant: str, subject: Subject, measure: str, phase: Phase | None = None) -> Figure:
@@ -107,18 +110,18 @@ class Figures:
 
     def _reader(self, variant: str, subject: Subject) -> SubjectReader | None:
         if subject not in self._readers:
-            is_whole_flow = subject.keywords.keys() == {"flow"}
-            readers = (is_whole_flow and self._flow_readers.get(subject.name)) or self._select(subject.keywords)
-            self._readers[subject] = {reader.variant: reader for reader in readers}
+            is_listed = subject.keyword in _SELECTS_ALL and not subject.region
+            listed = self._all_readers(subject.keyword).get(subject.name) if is_listed else None
+            self._readers[subject] = {reader.variant: reader for reader in listed or self._select(subject.keywords)}
         return self._readers[subject].get(variant)
 
-    @cached_property
-    def _flow_readers(self) -> dict[str, list[SubjectReader]]:
-        """The readers of all flows by name, from one selection. One for each flow would take quadratic time."""
-        found: dict[str, list[SubjectReader]] = {}
-        for reader in self._select({"flow": "*"}):
-            found.setdefault(str(reader.subject), []).append(reader)
-        return found
+    def _all_readers(self, keyword: str) -> dict[str, list[SubjectReader]]:
+        """Return the readers of all subjects of a kind, by name. One selection for each would take quadratic time."""
+        if keyword not in self._readers_by_keyword:
+            found = self._readers_by_keyword[keyword] = {}
+            for reader in self._select(_SELECTS_ALL[keyword]):
+                found.setdefault(str(reader.subject), []).append(reader)
+        return self._readers_by_keyword[keyword]
 
     def _select(self, keywords: Mapping[str, str]) -> Sequence[SubjectReader]:
         try:

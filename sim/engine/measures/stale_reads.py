@@ -5,12 +5,16 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Sequence
 
+from sim.core._recent import RecentValues
 from sim.core.statistics import Estimate, Shares
 from sim.engine.measures.measure import MARGIN, FlowKind, Measure, MeasureInput, register
 from sim.engine.measures.wording import change_clause
 from sim.engine.observed.run import Run
 from sim.engine.observed.stale_reads import STALE_READS, ReadCounts
 
+_MOST_KEPT_RUNS = 1024
+_RECENT_ETCD_READS = RecentValues[int](_MOST_KEPT_RUNS)
+"""Each traffic class asks for this count, which takes a pass over all endpoints."""
 LEAST_SHARE = 0.002
 """Lower bound on the baseline's share when computing the largest difference that counts as equal."""
 UNCHECKED_ENDPOINT = ".get_stale"
@@ -133,8 +137,12 @@ def _unchecked_reads_text(chosen: Sequence[ReadCounts]) -> str:
 
 def _count_etcd_reads(run: Run) -> int:
     """Return the number of measured requests to `get_stale`."""
-    endpoints = (scope for scope in run.scopes if scope.kind == "endpoint")
-    return sum(scope.cohort.offered for scope in endpoints if scope.name.endswith(UNCHECKED_ENDPOINT))
+
+    def count() -> int:
+        endpoints = (scope for scope in run.scopes if scope.kind == "endpoint")
+        return sum(scope.cohort.offered for scope in endpoints if scope.name.endswith(UNCHECKED_ENDPOINT))
+
+    return _RECENT_ETCD_READS.get(run, None, count)
 
 
 def _has_caches(seen: MeasureInput) -> bool:

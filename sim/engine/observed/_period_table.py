@@ -65,14 +65,14 @@ class FlowPeriods:
         return np.diff(self.edges_s)
 
     @cached_property
-    def series_of_flow(self) -> dict[_FlowName | None, list[int]]:
-        """The positions in `keys`, by flow."""
-        return _positions_by_flow(self.keys)
+    def series_of(self) -> dict[_FlowName | str | None, list[int]]:
+        """The positions in `keys`, by the name of their flow and by that of their traffic class."""
+        return _positions_by_subject(self.keys)
 
     @cached_property
-    def work_of_flow(self) -> dict[_FlowName | None, list[int]]:
-        """The positions in `work_keys`, by flow."""
-        return _positions_by_flow(self.work_keys)
+    def work_of(self) -> dict[_FlowName | str | None, list[int]]:
+        """The positions in `work_keys`, by the name of their flow and by that of their traffic class."""
+        return _positions_by_subject(self.work_keys)
 
     def cells_of(self, series: Sequence[int], periods: np.ndarray) -> np.ndarray:
         """Return the cells of some series in the periods of a boolean mask."""
@@ -101,10 +101,11 @@ class FlowPeriods:
         )
 
 
-def _positions_by_flow(keys: Sequence[SeriesKey]) -> dict[_FlowName | None, list[int]]:
-    found: dict[_FlowName | None, list[int]] = {}
+def _positions_by_subject(keys: Sequence[SeriesKey]) -> dict[_FlowName | str | None, list[int]]:
+    found: dict[_FlowName | str | None, list[int]] = {}
     for position, key in enumerate(keys):
         found.setdefault(key.flow, []).append(position)
+        found.setdefault(key.source, []).append(position)
     return found
 
 

@@ -153,13 +153,15 @@ class Activity:
         return found
 
     def _with_series(self, scopes: Iterable[Scope]) -> list[CallSeries]:
-        found: list[CallSeries] = []
-        for scope in (scope for scope in scopes if scope.kind in CALLS and scope.total.offered):
-            if (scope.kind, scope.name) not in self._series:
-                for _, columns in self.run.windows.columns_of_scopes(scope.kind, [scope.name]):
-                    self._series[scope.kind, scope.name] = CallSeries(scope, columns, self.lengths_s)
-            found += filter(None, [self._series.get((scope.kind, scope.name))])
-        return found
+        used = (scope for scope in scopes if scope.kind in CALLS and scope.total.offered)
+        return list(filter(None, map(self._series_of, used)))
+
+    def _series_of(self, scope: Scope) -> CallSeries | None:
+        key = scope.kind, scope.name
+        if key not in self._series:
+            for _, columns in self.run.windows.columns_of_scopes(scope.kind, [scope.name]):
+                self._series[key] = CallSeries(scope, columns, self.lengths_s)
+        return self._series.get(key)
 
     def awaited(self, handler: str) -> dict[str, np.ndarray]:
         """Return the mean number of calls that an endpoint has in flight, by the service that they wait for."""

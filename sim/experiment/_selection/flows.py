@@ -88,16 +88,16 @@ class FlowInRun:
         self.is_split = bool(users.regions or (is_job and users.sources))
         """Whether it may leave out some of the subject's items."""
         keys, work_keys = (self._table.keys, self._table.work_keys) if self._table else ([], [])
-        own = self._positions(keys, self._table.series_of_flow, users) if self._table else []
+        own = self._positions(keys, self._table.series_of, users) if self._table else []
         self.series = [number for number in own if keys[number].kind != "done"]
         self._done_series = [number for number in own if keys[number].kind == "done"]
-        self._work = self._positions(work_keys, self._table.work_of_flow, users) if self._table else []
+        self._work = self._positions(work_keys, self._table.work_of, users) if self._table else []
         self.regions = list(dict.fromkeys(keys[number].region for number in self.series if keys[number].region))
 
     def _positions(
-        self, keys: Sequence[SeriesKey], by_flow: Mapping[_FlowName | None, list[int]], users: Users
+        self, keys: Sequence[SeriesKey], by_subject: Mapping[_FlowName | str | None, list[int]], users: Users
     ) -> list[int]:
-        candidates = by_flow.get(self._subject.name, []) if isinstance(self._subject, Flow) else range(len(keys))
+        candidates = by_subject.get(self._subject.name, [])
         return [number for number in candidates if self.has(keys[number]) and users.have(keys[number])]
 
     def has(self, key: SeriesKey) -> bool:

@@ -12,11 +12,14 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
 from types import FrameType
+from unittest.mock import patch
 
 import pytest
 
 import sim
 from benchmarks.stages import SHAPES, Tree, run_stages
+from sim.core._recent import RecentValues
+from sim.core.statistics import samples
 
 PACKAGE = str(Path(sim.__file__).parent)
 FEW, MANY = 12, 48
@@ -39,9 +42,12 @@ def executed_lines(scenario: Tree) -> Counter[str]:
             return on_line
 
         previous = sys.gettrace()
+        # Only the percentiles of the smaller system would all be left in the cache by the stage before.
+        empty_cache = RecentValues(samples._QUANTILE_CACHE_BYTES, samples._PooledQuantile.size_bytes)
         sys.settrace(lambda frame, *_: on_line if frame.f_code.co_filename.startswith(PACKAGE) else None)
         try:
-            yield
+            with patch.object(samples, "_RECENT_QUANTILES", empty_cache):
+                yield
         finally:
             sys.settrace(previous)
         lines.update({f"{stage}: {code}": count for code, count in by_code.items()})
