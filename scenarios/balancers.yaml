@@ -8,7 +8,7 @@ predict: >-
   All five policies see the same requests with the same work, and utilization is 78 %. Order the policies by their mean
   latency. Which of them notice that the new servers are faster, and how?
 look_at: >-
-  Mean latency falls from 89 to 24 ms: random, round_robin, weighted_round_robin (knows the speeds), power_of_two
+  Mean latency falls from 90 to 24 ms: random, round_robin, weighted_round_robin (knows the speeds), power_of_two
   (compares two servers), least_outstanding (compares all ten). round_robin sends as much to an old server as to a new
   one, so utilization is 87 % (old) and 70 % (new). power_of_two and least_outstanding are close. compare can still tell
   them apart, because both see the same bursts; it prints the correlation.
