@@ -99,7 +99,8 @@ def check_traffic(summary: Answer, table: pd.DataFrame) -> Iterator[str]:
         *((one, measured[measured.source == one.name]) for one in summary.classes),
     ]
     for traffic, own in (part for part in parts if len(part[1])):
-        assert_prints(traffic.offered_load_text, len(own) / summary.failures.runs / np.ptp(summary.window_s or ()))
+        load = own if own.long_lived.all() else own[~own.long_lived]  # totals leave out the attempts to connect
+        assert_prints(traffic.offered_load_text, len(load) / summary.failures.runs / np.ptp(summary.window_s or ()))
         yield "load"
         if own.long_lived.all():  # the availability is the share of connected clients
             assert_prints(traffic.availability_text, 1.0 - summary.extras["disconnected_share"].estimate.value)
