@@ -26,7 +26,10 @@ FEW, MANY = 12, 48
 MOST_GROWTH = 6
 """Four times the services give 4 times the lines in a linear function, 16 in a quadratic one, and 5 or 6 in a sort."""
 SLACK_LINES = 1000
-"""For work that only starts at some size. One line for each pair of services exceeds it: 48² - 6 · 12² = 1,440."""
+"""For small amounts of work. One line for each pair of services exceeds it: 48² - 6 · 12² = 1,440."""
+MOST_GROWTH_ON_DOUBLING = 2.5
+"""Linear work that only starts at some size can exceed `MOST_GROWTH`, but not this limit on a system of twice `MANY`.
+A function whose quadratic part exceeds `MOST_GROWTH` grows by at least 2.8 there."""
 
 
 def executed_lines(scenario: Tree) -> Counter[str]:
@@ -63,4 +66,7 @@ def test_no_function_is_quadratic_in_the_number_of_services(shape: str) -> None:
     few, many = (executed_lines(SHAPES[shape](count)) for count in (FEW, MANY))
     assert many.total() > few.total() > 0
     superlinear = [name for name, count in many.items() if count > MOST_GROWTH * few[name] + SLACK_LINES]
+    if superlinear:
+        doubled = executed_lines(SHAPES[shape](2 * MANY))
+        superlinear = [name for name in superlinear if doubled[name] > MOST_GROWTH_ON_DOUBLING * many[name]]
     assert not superlinear, "\n".join(f"{name}: {few[name]:,} lines, then {many[name]:,}" for name in superlinear)
