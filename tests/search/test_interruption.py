@@ -114,3 +114,27 @@ print("report")
         process.send_signal(signal.SIGINT)
         stdout, stderr = process.communicate(timeout=60)
     assert (stdout, stderr.splitlines()[:1]) == (("", ["So far: it holds"]) if is_stuck else ("report\n", []))
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="needs POSIX signals")
+def test_a_second_interrupt_during_the_report_leaves_the_interim_answer():
+    program = """
+import signal
+from sim.search._interim import report_interim
+from sim.ui.cli import interrupt, progress
+interrupt.install_watchdog()
+try:
+    with progress.status_line(False, lambda: None):
+        try:
+            report_interim("it holds")
+            signal.raise_signal(signal.SIGINT)
+        except KeyboardInterrupt:
+            pass
+    signal.raise_signal(signal.SIGINT)
+    print("report")
+except KeyboardInterrupt:
+    raise SystemExit(interrupt.report_interrupt())
+"""
+    process = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=60)
+    assert (process.returncode, process.stdout) == (130, "")
+    assert process.stderr.splitlines() == ["So far: it holds", "Interrupted; no results were written."]

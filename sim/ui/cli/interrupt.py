@@ -77,8 +77,7 @@ def report_interrupt() -> int:
     """Print the interrupt message once, and return the exit status."""
     if _reported.acquire(blocking=False):
         with suppress(OSError):
-            lines = [] if _is_reporting.is_set() else list(_interim_lines.values())
-            os.write(2, "\n".join([*lines, SENTENCE, ""]).encode(errors="backslashreplace"))
+            os.write(2, "\n".join([*_interim_lines.values(), SENTENCE, ""]).encode(errors="backslashreplace"))
     return INTERRUPTED
 
 
@@ -116,7 +115,6 @@ def _watchdog(signals: socket) -> None:
     Event().wait(GRACE_S)
     if _interim_lines or _is_reporting.is_set():
         _await_second_signal(signals)
-        _is_reporting.clear()
     try:
         report_interrupt()
         if os.isatty(2):
