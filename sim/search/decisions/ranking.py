@@ -131,8 +131,10 @@ class Ranking(NotebookDisplay):
 
     def _method_sentence(self) -> str:
         screened = f"Screened {len(self.screening)} numbers and measured" if self.screening else "Measured"
+        count = len(self.effects)
+        measured = str(count) if self.screening else f"{count} {'number' if count == 1 else 'numbers'}"
         return (
-            f"{screened} {len(self.effects)} one at a time, in {self.runs:,} runs. Intervals are 95 % each; effects "
+            f"{screened} {measured} one at a time, in {self.runs:,} runs. Intervals are 95 % each; effects "
             "hold near the file's values, and keys that the file leaves at their defaults are not varied"
         )
 

@@ -22,7 +22,9 @@ def trace(
         Path,
         typer.Option(help="The file to write: .json, or .jsonl for one message per line; also .gz.", metavar="FILE"),
     ] = Path("traces.json"),
-    sampled: Annotated[str, typer.Option(help="Keep only this share of the traces.", metavar="SHARE")] = "100%",
+    sampled: Annotated[
+        str, typer.Option(help="Keep one trace in N: 50%, 25%, 10% and so on.", metavar="SHARE")
+    ] = "100%",
     variant: Annotated[
         str | None, typer.Option(help="The variant to trace; by default the baseline.", metavar="NAME")
     ] = None,
