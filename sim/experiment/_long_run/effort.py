@@ -23,6 +23,9 @@ NEGLIGIBLE = 0.5e-6
 """If faults make a smaller share of the items bad, a half-width of twice as much is enough."""
 CALM_SHARE = 0.75
 """The most of a study's work that the time without faults may need."""
+BOUND_PATIENCE = 2.0
+"""After this multiple of `EASY_WORK`, a class without any bad item keeps its bound, unless that includes an objective.
+Short runs with a rollout, or frequent faults, can make that bound fall many times more slowly than planned."""
 RUN_WORK, INSTANCE_WORK = 200e3, 2e3
 
 
@@ -59,6 +62,8 @@ class Effort:
             targets = np.maximum(targets, targets[is_class].max() / 4.0)
         is_reachable = (PRECISION * bad >= self._least_bound) & (bad - without_faults >= NEGLIGIBLE)
         targets = np.where(is_reachable, targets, np.maximum(targets, self._easy_bound))
+        if work > BOUND_PATIENCE * EASY_WORK:  # only the time that was not simulated can still exceed this target
+            targets = np.where(bad > 0.0, targets, targets + harm.above[:, 0])
         deciding = np.maximum(np.abs(bad - self._error_budgets), DECIDING_PRECISION * bad)
         targets = np.where(deciding >= self._least_bound, np.minimum(targets, deciding), targets)
         # Precision is wasted beside a large term that no simulation narrows, as long as the harm that is known shows.
