@@ -31,6 +31,9 @@ export WINEPREFIX="$folder/prefix" WINEDEBUG=-all WINEDLLOVERRIDES="mscoree,msht
 wineboot --init
 true | wine reg add 'HKCU\Software\Wine' /v Version /d win10 /f | cat
 
+# Wine's device manager is running now. It must end, or the first tests would share it.
+wineserver --wait
+
 # pydantic-core imports one function that Wine 8 lacks. This library forwards it to its older equivalent.
 printf 'LIBRARY bcryptprimitives\nEXPORTS\nProcessPrng = advapi32.SystemFunction036\n' > "$folder/forward.def"
 x86_64-w64-mingw32-as -o "$folder/empty.o" /dev/null

@@ -42,10 +42,11 @@ class ProcessLimit(NamedTuple):
 
 def process_limits() -> list[ProcessLimit]:
     """Return the limits on this process's address space that are set."""
-    try:
-        import resource
-    except ImportError:  # Windows and Pyodide have no such limits
+    # These have no such limits. A run calls this often, and an import that fails would search the disk each time.
+    if sys.platform in ("win32", "emscripten"):
         return []
+    import resource
+
     limits = (
         ProcessLimit("address space", "v", "VmSize", resource.getrlimit(resource.RLIMIT_AS)[0]),
         ProcessLimit("data size", "d", "VmData", resource.getrlimit(resource.RLIMIT_DATA)[0]),
