@@ -126,8 +126,12 @@ class Worker:
         return self._present == self._newest
 
     def _reply(self, kind: Any, payload: Any = None) -> None:
-        self._answers.write(pickle.dumps(WorkerReply(self._present, kind, payload), pickle.HIGHEST_PROTOCOL))
-        self._answers.flush()
+        reply = pickle.dumps(WorkerReply(self._present, kind, payload), pickle.HIGHEST_PROTOCOL)
+        try:
+            self._answers.write(reply)
+            self._answers.flush()
+        except OSError:  # the parent process has gone
+            os._exit(0)
 
 
 def main() -> None:

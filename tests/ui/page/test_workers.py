@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import pickle
 import signal
 import subprocess
 import sys
@@ -19,6 +20,8 @@ from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.engine.observed.traces import Tracing
 from sim.model import Model
+from sim.ui.page.spawn import START
+from sim.ui.page.worker import WorkerJob
 from sim.ui.page.workers import WorkerPool
 from tests.kernel.fingerprint import fingerprint
 
@@ -165,3 +168,12 @@ def test_nothing_is_left_of_a_server_that_was_killed() -> None:
     assert server.stdout.readline() == b"ready\n"
     server.kill()
     server.communicate(timeout=30)  # returns when the last process that could write has ended
+
+
+def test_a_worker_whose_answer_finds_no_server_ends_quietly() -> None:
+    command = [sys.executable, "-c", START.format(path=sys.path)]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as worker:
+        worker.stdout.close()
+        worker.stdin.write(pickle.dumps(WorkerJob(1)))
+        worker.stdin.flush()
+        assert (worker.stderr.read(), worker.wait(timeout=30)) == (b"", 0)
