@@ -25,7 +25,7 @@ CACHE_BYTES = 8 << 20
 """The size up to which summaries are kept. Those of all built-in units take about a twentieth of it."""
 GENERATED_SOURCE = "_generated_source"
 """The attribute in which a function that was made by `exec` holds its source."""
-_IGNORED_FIELDS = frozenset({"annotation", "returns", "type_comment", "type_ignores", "ctx", "kind"})
+_IGNORED_FIELDS = frozenset({"annotation", "returns", "type_comment", "type_ignores", "ctx", "kind", "is_lazy"})
 """Fields of syntax nodes that do not affect compiled code, or that follow from the node's position."""
 
 
@@ -69,7 +69,7 @@ def _summaries_in_file(filename: str) -> dict[str, CodeSummary]:
     try:
         source = Path(filename).read_bytes()
         text = _cached_text("functions", source, lambda: json.dumps(_summaries_in_text(source)))
-    except (OSError, SyntaxError):
+    except OSError, SyntaxError:
         return {}
     return {bytecode: CodeSummary(*summary) for bytecode, summary in json.loads(text).items()}
 

@@ -31,6 +31,8 @@ GENERATOR_FILES = ("compiler.py", "internals.py", "_hints.py", "target.py")
 """The files that turn functions into machine code. They also define the intrinsics."""
 LIBRARIES = frozenset({"builtins", "math", "cmath", "operator", "_operator", "numpy", "numba"})
 """Packages whose functions and classes Numba implements itself, so that their names identify them."""
+_PUBLIC_MODULES = {"math.integer": "math"}
+"""Python 3.15 defines `math.gcd` in a submodule. Hashes use the module that all versions of Python share."""
 _UNDEFINED = "<undefined>"
 
 
@@ -175,7 +177,7 @@ def _library_name(value: object) -> str:
         return f"numba type {value}"
     module, name = getattr(value, "__module__", None) or "", getattr(value, "__name__", "")
     is_exported = _package(module) in LIBRARIES and getattr(sys.modules.get(module), name, None) is value
-    return f"{module} {name}" if is_exported else ""
+    return f"{_PUBLIC_MODULES.get(module, module)} {name}" if is_exported else ""
 
 
 def _package(module: str) -> str:
