@@ -1,4 +1,4 @@
-# A fresh machine needs only make and Python 3.11 or newer with venv. CONTRIBUTING.md says when to run each goal.
+# A fresh machine needs only make and Python 3.15 or newer with venv. CONTRIBUTING.md says when to run each goal.
 #
 #   make demo       compare the variants of the quickstart; results and plots go to runs/demo
 #   make test       Ruff and the quick tests, which follow the main path; installs only the `test` extra
@@ -204,7 +204,7 @@ lint: ruff $(VENV)/.installed-dev
 # The lock file has only names and versions, for all platforms, so it works with any package index.
 lock: | $(BIN)/pip
 	$(PIP_INSTALL) --constraint $(LOCK) uv
-	$(BIN)/uv pip compile --quiet pyproject.toml --extra dev --extra docs --universal --python-version 3.11 \
+	$(BIN)/uv pip compile --quiet pyproject.toml --extra dev --extra docs --universal --python-version 3.15 \
 	  --no-annotate --custom-compile-command 'make lock' --output-file $(LOCK) $(UPGRADE)
 
 # The stamps say what is installed; they are renewed when the dependencies change. Python compiles the modules that it
@@ -229,8 +229,8 @@ $(VENV)/.installed-dev: $(VENV)/.installed-test
 	touch $@
 
 $(BIN)/pip:
-	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11) and "dsim needs Python 3.11 or newer, \
-	this is " + sys.version.split()[0] + "; choose another: make PYTHON=python3.12 $(MAKECMDGOALS)")'
+	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 15) and "dsim needs Python 3.15 or newer, \
+	this is " + sys.version.split()[0] + "; choose another: make PYTHON=python3.15 $(MAKECMDGOALS)")'
 	$(PYTHON) -m venv $(VENV)
 
 clean:

@@ -31,7 +31,7 @@ runs:
     - id: python
       uses: actions/setup-python@v7
       with:
-        python-version: "3.11"
+        python-version: "3.15"
         update-environment: false
 
     - id: install

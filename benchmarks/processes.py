@@ -1,7 +1,7 @@
 """`python -m benchmarks.processes`: the cost of a call between two `sim.Process` objects, and the memory of many.
 
 The baseline is the same exchange between two bare SimPy processes: a delay and a `Store` in each direction. If simloop
-is installed (it needs Python 3.12), the exchange is also timed on one of its connections.
+is installed, the exchange is also timed on one of its connections.
 """
 
 from __future__ import annotations
@@ -55,13 +55,13 @@ def in_simpy() -> None:
     env = simpy.Environment()
     requests, responses = simpy.Store(env), simpy.Store(env)
 
-    def client() -> Generator[simpy.Event, Any, None]:
+    def client() -> Generator[simpy.Event, Any]:
         for number in range(CALLS):
             yield env.timeout(LATENCY_S)
             requests.put(number)
             assert (yield responses.get()) == number
 
-    def server() -> Generator[simpy.Event, Any, None]:
+    def server() -> Generator[simpy.Event, Any]:
         while True:
             value = yield requests.get()
             yield env.timeout(LATENCY_S)

@@ -20,7 +20,7 @@ from sim.core._user_code import scenario_value
 from sim.engine import simulate
 
 REQUESTS, LOAD, ROUNDS = 100_000, 0.8, 7
-Events = Generator[simpy.Event, Any, None]
+Events = Generator[simpy.Event, Any]
 
 
 def computes(request: Any) -> Events:

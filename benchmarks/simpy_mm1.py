@@ -16,12 +16,12 @@ def run(requests: int, load: float, seed: int) -> float:
     draws = random.Random(seed)
     total = 0.0
 
-    def source() -> Generator[simpy.Event, None, None]:
+    def source() -> Generator[simpy.Event]:
         for _ in range(requests):
             yield env.timeout(draws.expovariate(load))
             queue.put(env.now)
 
-    def server() -> Generator[simpy.Event, float, None]:
+    def server() -> Generator[simpy.Event, float]:
         nonlocal total
         for _ in range(requests):
             arrived = yield queue.get()

@@ -143,8 +143,6 @@ def checkout_of(old: str, scratch: Path) -> Path:
     if archive.returncode:
         sys.exit(f"{old} is neither a folder nor a commit of this repository")
     with tarfile.open(fileobj=BytesIO(archive.stdout)) as files:
-        # Python has extraction filters only since 3.11.4. The archive is this repository's own, so it needs none.
-        files.extraction_filter = getattr(tarfile, "data_filter", None)
         files.extractall(scratch / "old")
     return scratch / "old"
 

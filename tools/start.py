@@ -14,7 +14,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 ENVIRONMENT = ROOT / ".venv"
 PYTHON = ENVIRONMENT / ("Scripts/python.exe" if sys.platform == "win32" else "bin/python")
-OLDEST_PYTHON = (3, 11)
+OLDEST_PYTHON = (3, 15)
 DEMO_FOLDER = "runs/demo"
 
 
@@ -52,7 +52,7 @@ def main() -> None:
     parser.add_argument("goals", nargs="+", choices=list(goals))
     chosen = parser.parse_args().goals
     if sys.version_info < OLDEST_PYTHON:
-        sys.exit(f"dsim needs Python 3.11 or newer; this is {sys.version.split()[0]}")
+        sys.exit(f"dsim needs Python 3.15 or newer; this is {sys.version.split()[0]}")
     for goal in chosen:
         goals[goal]()
 

@@ -19,8 +19,11 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.11"
+          python-version: "3.15"
           cache: pip
+      - uses: actions/setup-node@v7
+        with:
+          node-version: "26"
       # The linker is used if the kernel has changed since `make prebuilt`.
       - run: sudo apt-get update -qq && sudo apt-get install -qq lld-19
       - run: make reports docs PYTHON=python

@@ -18,7 +18,7 @@ jobs:
   # The README's commands, the linters, the manual, the lowest versions, the fast tests and the affected slow tests.
   checks:
     runs-on: ubuntu-latest
-    container: python:3.11-bookworm
+    container: python:3.15-bookworm
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
@@ -30,6 +30,9 @@ jobs:
         with:
           go-version: "1.26"
           cache: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: "26"
       - run: .ci/run
 
   tests:
@@ -37,14 +40,13 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        python: ["3.11", "3.12", "3.13", "3.14"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
         with:
-          python-version: ${{ matrix.python }}
+          python-version: "3.15"
           cache: pip
       - run: python -m pip install --constraint requirements-dev.lock --editable ".[dev]"
       - run: python -m tests.compile_all
@@ -61,7 +63,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.14"
+          python-version: "3.15"
       - run: python -m pip install --editable ".[dev]" && python -m pip install --upgrade numba llvmlite
       - run: python -m tests.compile_all
       - run: python -m pytest -n auto --dist worksteal --select=fast --ignore tests/ui/notebooks --ignore tests/ui/browser
@@ -80,11 +82,14 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.11"
+          python-version: "3.15"
           cache: pip
       - uses: actions/setup-go@v6
         if: matrix.part == 'engine'
         with:
           go-version: "1.26"
           cache: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: "26"
       - run: make verify-${{ matrix.part }}

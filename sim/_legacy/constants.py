@@ -3,7 +3,6 @@
 import math
 import re
 from collections.abc import Callable, Mapping, Sequence
-from typing import TypeVar
 
 from sim.core.statistics import Estimate
 from sim.engine.observed.run import Gauge
@@ -20,7 +19,6 @@ LEAST_REQUESTS = 3000
 DURATIONS_S = (10, 30, 60, 120, 300, 600, 1800, 3600, 4 * 3600, 86400)
 BUDGET_S = 20.0
 MAX_WALL_S = 60.0
-Value = TypeVar("Value")
 IS_NOT_CALLED = re.compile("(.*[-_])?(consumer|worker)s?")
 APART = 0.05
 NOTHING = "–"

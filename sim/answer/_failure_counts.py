@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from sim.core.names import CallerName
 from sim.engine.observed._failure_origins import BARRED, FailureOrigin
@@ -19,7 +19,6 @@ from sim.model._reasons import Reasons, is_only, merged
 from sim.model.calls import FAILURES
 
 UNFINISHED = "unfinished"
-Key = TypeVar("Key")
 
 
 class Origin(NamedTuple):
@@ -175,7 +174,7 @@ def _measured_share(call: Scope) -> float:
     return call.cohort.outcomes.get("error", 0) / total if total else 1.0
 
 
-def _divided(count: int, weights: Mapping[Key, float]) -> Iterator[tuple[Key, int]]:
+def _divided[Key](count: int, weights: Mapping[Key, float]) -> Iterator[tuple[Key, int]]:
     """Yield whole parts that add up to `count`, in proportion to the weights. Empty parts are left out."""
     remaining = float(sum(weights.values()))
     for key, weight in weights.items():

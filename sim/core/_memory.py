@@ -19,9 +19,8 @@ if TYPE_CHECKING:
     import numpy as np
 
 _HAS_GENERIC_FLAGS = sys.platform == "linux" and platform.machine() in ("x86_64", "aarch64")
-MAP_NORESERVE: int = getattr(mmap, "MAP_NORESERVE", 0x4000 if _HAS_GENERIC_FLAGS else 0)
-"""Without this flag, Linux refuses a mapping that exceeds RAM plus swap. Python 3.11 lacks the constant; the value is
-that of Linux's `asm-generic/mman.h`."""
+MAP_NORESERVE: int = getattr(mmap, "MAP_NORESERVE", 0)
+"""Without this flag, Linux refuses a mapping that exceeds RAM plus swap. Not every platform has it."""
 _RARE_COLLECTION_OBJECTS = 20_000
 _SMALL_ARRAY_BYTES = 4 << 20
 """The size from which NumPy asks for huge pages."""

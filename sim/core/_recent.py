@@ -5,19 +5,17 @@ from __future__ import annotations
 from collections import OrderedDict
 from collections.abc import Callable, Hashable
 from threading import Lock
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 from weakref import ReferenceType, ref
 
-Value = TypeVar("Value")
 
-
-class _Entry(NamedTuple, Generic[Value]):
+class _Entry[Value](NamedTuple):
     owner: ReferenceType[object]
     value: Value
     size: int
 
 
-class RecentValues(Generic[Value]):
+class RecentValues[Value]:
     """Keeps the most recently used values, as long as their sizes add up to at most `capacity`.
 
     Unlike `functools.lru_cache`, it identifies the object that a value is derived from by identity, because hashing

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import math
 from dataclasses import fields
-from typing import Any, TypeVar
+from typing import Any
 
-_Class = TypeVar("_Class", bound=type[Any])
 _MISSING = object()
 
 
-def equal_nan(cls: _Class) -> _Class:
+def equal_nan[Class: type[Any]](cls: Class) -> Class:
     """Make a frozen dataclass treat nan fields as equal in `==` and `hash`. Write it above `@dataclass`.
 
     Without it, the outcome depends on the Python version, and on whether both fields hold the same nan object, which

@@ -73,7 +73,7 @@ def parse_budget(given: str | int | timedelta, *, is_unit_optional: bool = False
         raise DsimError(f"--budget: got {text}, which has no unit; write {text}runs or {text}s")
     try:
         amount = float(text[:-1]) if text.endswith("x") else parse_duration(text)
-    except (UnitError, ValueError):
+    except UnitError, ValueError:
         amount = math.nan
     if not amount > 0.0:
         raise DsimError(

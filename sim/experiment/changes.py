@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
-from typing import TypeAlias
 
 from sim.core.errors import DsimError
 from sim.core.words import listed
@@ -16,7 +15,7 @@ from sim.scenario import Scenario, scenario_of
 from sim.scenario._editing.pairing import BEFORE, NOW, pair_scenarios
 from sim.scenario.loader import ScenarioLike
 
-Compared: TypeAlias = "Results | ScenarioLike"
+type Compared = Results | ScenarioLike
 
 
 def compare_results(before: Compared, now: Compared | None = None, variant: str | None = None) -> Comparison:

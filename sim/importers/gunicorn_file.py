@@ -21,7 +21,7 @@ def parse_gunicorn_file(text: str, environment: Mapping[str, str | None]) -> dic
     try:
         with warnings.catch_warnings(action="ignore"):
             module = ast.parse(text)
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
+    except SyntaxError, ValueError, RecursionError, MemoryError:
         return dict.fromkeys(SETTINGS, (None, 1))
     names: dict[str, tuple[str | None, int]] = {}
     for statement in module.body:

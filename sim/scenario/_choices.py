@@ -89,7 +89,9 @@ def is_fact(path: KeyPath, providers: Collection[str] = ()) -> bool:
     if _is_in_handler(path):
         return bool(_work_key(path))
     patterns = (pattern.split(".") for pattern in FACTS.get(section, "").split())
-    return section not in FACTS or any(len(one) <= len(inner) and all(map(fnmatchcase, inner, one)) for one in patterns)
+    return section not in FACTS or any(
+        len(one) <= len(inner) and all(map(fnmatchcase, inner, one, strict=False)) for one in patterns
+    )
 
 
 def _is_in_handler(path: KeyPath) -> bool:

@@ -281,7 +281,7 @@ class _System(Protocol):
     def to_scenario(self) -> Scenario: ...
 
 
-ScenarioLike: TypeAlias = _System | Scenario | Mapping[str, Any] | str | Path
+ScenarioLike: TypeAlias = _System | Scenario | Mapping[str, Any] | str | Path  # noqa: UP040  (released as a union)
 """A `System`, a `Scenario`, a dict with the keys of a scenario file, a path, or the name of a gallery scenario."""
 
 

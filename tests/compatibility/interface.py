@@ -89,7 +89,7 @@ def _members(kind: type) -> dict[str, FunctionType | None]:
 def _keywords(function: Any) -> list[str]:
     try:
         parameters = inspect.signature(getattr(function, "py_func", function)).parameters.values()
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return []
     named = (one.name for one in parameters if one.kind in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY))
     return [name for name in named if name not in ("self", "cls")]
@@ -99,6 +99,8 @@ def _defined_names(file: Path) -> Iterator[str]:
     for node in ast.parse(file.read_text("utf-8")).body:
         if isinstance(node, ast.FunctionDef | ast.ClassDef):
             yield node.name
+        elif isinstance(node, ast.TypeAlias):
+            yield node.name.id
         elif isinstance(node, ast.Assign | ast.AnnAssign):
             targets = node.targets if isinstance(node, ast.Assign) else [node.target]
             yield from (

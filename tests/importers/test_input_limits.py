@@ -5,7 +5,6 @@ from __future__ import annotations
 import gzip
 import json
 import os
-import sys
 from pathlib import Path
 
 import pytest
@@ -23,8 +22,8 @@ from sim.importers.telemetry.reading import read_spans
 from sim.ui.cli.commands import app
 from tests.ui.cli.command import CachingRunner
 
-TOO_DEEP = 5000 if sys.version_info < (3, 12) else 200_000
-"""A nesting that Python's JSON parser rejects. Newer versions parse deeper."""
+TOO_DEEP = 200_000
+"""A nesting that Python's JSON parser rejects."""
 LOG_LINE = '10.0.0.1 - - [10/Oct/2025:00:00:{:02} +0000] "GET /a HTTP/1.1" 200 512 "-" "curl" 0.020 0.004\n'
 DEPLOYMENT = (
     "---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {name: NAME}\n"

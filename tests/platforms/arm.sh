@@ -10,9 +10,9 @@ mkdir -p "$1" && folder=$(realpath "$1")
 
 rm -rf "$folder/py"
 micromamba create --quiet --yes --prefix "$folder/py" --platform linux-aarch64 --override-channels \
-  --channel conda-forge python=3.12
-uv pip install --quiet --python-platform aarch64-manylinux_2_34 --python-version 3.12 --only-binary :all: \
-  --target "$folder/py/lib/python3.12/site-packages" --constraint requirements-dev.lock \
+  --channel conda-forge python=3.15
+uv pip install --quiet --python-platform aarch64-manylinux_2_34 --python-version 3.15 --only-binary :all: \
+  --target "$folder/py/lib/python3.15/site-packages" --constraint requirements-dev.lock \
   --requirement pyproject.toml pytest pytest-xdist hypothesis
 
 # OpenBLAS's settings for the host's CPU mean nothing on ARM.
@@ -20,6 +20,6 @@ cat > "$folder/python" <<END
 #!/usr/bin/env bash
 export DSIM_CACHE_DIR="$folder/cache"
 unset OPENBLAS_CORETYPE OPENBLAS_L2_SIZE
-exec qemu-aarch64-static -cpu cortex-a72 -L /usr/aarch64-linux-gnu "$folder/py/bin/python3.12" "\$@"
+exec qemu-aarch64-static -cpu cortex-a72 -L /usr/aarch64-linux-gnu "$folder/py/bin/python3.15" "\$@"
 END
 chmod +x "$folder/python"

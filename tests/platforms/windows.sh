@@ -11,8 +11,8 @@ mkdir -p "$1" && folder=$(realpath "$1")
 # `dsim site` needs Node.js.
 rm -rf "$folder/py"
 micromamba create --quiet --yes --prefix "$folder/py" --platform win-64 --override-channels --channel conda-forge \
-  python=3.12 nodejs=22
-uv pip install --quiet --python-platform windows --python-version 3.12 --only-binary :all: \
+  python=3.14 nodejs=22
+uv pip install --quiet --python-platform windows --python-version 3.14 --only-binary :all: \
   --target "$folder/py/Lib/site-packages" --constraint requirements-dev.lock \
   --requirement pyproject.toml --extra dev --extra docs pip
 
@@ -41,6 +41,7 @@ x86_64-w64-mingw32-ld -shared -e 0 -o "$WINEPREFIX/drive_c/windows/system32/bcry
   "$folder/empty.o" "$folder/forward.def"
 
 # NumPy needs Microsoft's own C runtime, which the environment has. Python needs pipes as its standard streams.
+# pip must accept dsim on Python 3.14, which the code supports for Pyodide's sake.
 # Wine's device manager is switched off, because it slows down every access to a file.
 cat > "$folder/python" <<END
 #!/usr/bin/env bash
@@ -49,6 +50,7 @@ export WINEPREFIX="$folder/prefix" WINEDEBUG=-all
 export WINEDLLOVERRIDES="mscoree,mshtml=;winedbg.exe,winedevice.exe=d;ucrtbase=n,b"
 export WINEPATH="Z:$folder/py;Z:$folder/py/Library/bin" DSIM_CACHE_DIR="Z:$folder/cache" LC_ALL=C.UTF-8
 export npm_config_cache="Z:$folder/npm-cache" npm_config_offline=true npm_config_update_notifier=false
+export PIP_IGNORE_REQUIRES_PYTHON=1
 export npm_config_registry="$(npm config get registry)"
 unset DSIM_SERVERS DSIM_NEEDS_SERVERS DSIM_NEEDS_GO
 true | wine "$folder/py/python.exe" "\$@" 2>&1 | cat

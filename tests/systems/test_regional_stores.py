@@ -203,7 +203,7 @@ def test_the_locks_of_two_regions_are_checked_separately() -> None:
 # Python
 
 
-def read_data(request: sim.Request) -> Generator[object, str, None]:
+def read_data(request: sim.Request) -> Generator[object, str]:
     if (yield request.call("data.read")) != "ok":
         request.fail()
 

@@ -24,7 +24,7 @@ def ages_of_changes(root: Path, since: str) -> dict[str, int] | None:
         log = git(
             "log", *names, f"--format=tformat:{COMMIT_MARK}", "--diff-merges=first-parent", f"{since}..HEAD", "--"
         )
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         return None
     ages, age = dict.fromkeys(uncommitted, 0), 0
     for entry in log:

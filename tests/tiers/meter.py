@@ -11,10 +11,6 @@ import time
 from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager, suppress
-from typing import ParamSpec, TypeVar
-
-Arguments = ParamSpec("Arguments")
-Result = TypeVar("Result")
 
 SUBPROCESS_SCAN_S = 0.05
 """Listing the running subprocesses takes milliseconds, so it is done at most this often."""
@@ -94,7 +90,7 @@ active: Meter | None = None
 """Set while costs are recorded."""
 
 
-def shared(function: Callable[Arguments, Result]) -> Callable[Arguments, Result]:
+def shared[**Arguments, Result](function: Callable[Arguments, Result]) -> Callable[Arguments, Result]:
     """Like `functools.cache`, but the recorded cost of a result is divided among all cases that use it."""
     results: dict[Hashable, Result] = {}
 

@@ -285,12 +285,12 @@ def _parameters(arguments: ast.arguments) -> list[str]:
 
     positional = [*arguments.posonlyargs, *arguments.args]
     defaults = [None] * (len(positional) - len(arguments.defaults)) + arguments.defaults
-    parameters = list(map(written, positional, defaults))
+    parameters = list(map(written, positional, defaults, strict=True))
     if arguments.posonlyargs:
         parameters.insert(len(arguments.posonlyargs), "/")
     if arguments.vararg or arguments.kwonlyargs:
         parameters.append("*" + (written(arguments.vararg) if arguments.vararg else ""))
-    parameters += map(written, arguments.kwonlyargs, arguments.kw_defaults)
+    parameters += map(written, arguments.kwonlyargs, arguments.kw_defaults, strict=True)
     if arguments.kwarg:
         parameters.append("**" + written(arguments.kwarg))
     return [parameter for parameter in parameters if parameter not in ("self", "cls")]
@@ -348,15 +348,21 @@ def _source(module: str) -> list[ast.stmt]:
     return body
 
 
+def _targets(node: ast.Assign | ast.AnnAssign | ast.TypeAlias) -> list[ast.expr]:
+    if isinstance(node, ast.TypeAlias):
+        return [node.name]
+    return node.targets if isinstance(node, ast.Assign) else [node.target]
+
+
 def _definitions(body: list[ast.stmt]) -> dict[str, Definition]:
     found: dict[str, Definition] = {}
     for node, following in zip(body, [*body[1:], None], strict=True):
         if isinstance(node, ast.FunctionDef | ast.ClassDef):
             found[node.name] = node, ast.get_docstring(node) or ""
-        elif isinstance(node, ast.Assign | ast.AnnAssign):
+        elif isinstance(node, ast.Assign | ast.AnnAssign | ast.TypeAlias):
             has_docstring = isinstance(following, ast.Expr) and isinstance(following.value, ast.Constant)
             text = str(following.value.value) if has_docstring else ""
-            for target in node.targets if isinstance(node, ast.Assign) else [node.target]:
+            for target in _targets(node):
                 for leaf in getattr(target, "elts", [target]):
                     if isinstance(leaf, ast.Name):
                         found[leaf.id] = node, text

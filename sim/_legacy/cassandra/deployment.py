@@ -53,7 +53,7 @@ class CassandraDeployment:
         self._results = Counter[str]()
         cluster.on_run_end.append(self._log_results)
 
-    def coordinate(self, request: Request, operation: str) -> Generator[simpy.Event, Any, None]:
+    def coordinate(self, request: Request, operation: str) -> Generator[simpy.Event, Any]:
         """Run a `read` or a `write` of the request's key at the server that received it."""
         key, plan = request.key, self._cluster.env.tables.model.run
         is_measured = plan.warmup_s <= request.now <= plan.duration_s

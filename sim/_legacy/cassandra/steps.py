@@ -15,7 +15,7 @@ from sim.systems.stores.cassandra.steps import _Coordinate
 class Coordinate(_Coordinate):
     """The step that hands a request to a `CassandraDeployment`."""
 
-    def handle(self, request: Any) -> Generator[Any, Any, None]:
+    def handle(self, request: Any) -> Generator[Any, Any]:
         yield from request.cluster.component(self.store).coordinate(request, self.operation)
 
     def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:

@@ -220,7 +220,9 @@ def _shows(row: Row, variant: str, cell: Cell) -> bool:
     if own is None or own.unit != cell.unit:
         return False
     values = (cell.before, cell.after) if own.better == cell.better else (1.0 - cell.before, 1.0 - cell.after)
-    return own is cell or (cell.unit == "share" and all(map(math.isclose, (own.before, own.after), values)))
+    return own is cell or (
+        cell.unit == "share" and all(map(math.isclose, (own.before, own.after), values, strict=True))
+    )
 
 
 def _telling_cells(verdict: OverallVerdict) -> list[Cell]:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from typing import TypeVar
 
 from sim.answer._why.event_log import AFTERMATH_S, CausalLog
 from sim.engine.observed.journal import TRUTH, VIEW
@@ -13,7 +12,6 @@ from sim.engine.observed.run import CALLS
 
 RUNNING = ("up", "resumed", "stopping")
 """The true states in which an instance serves requests and makes calls."""
-State = TypeVar("State")
 
 
 class ServerLists:
@@ -61,6 +59,6 @@ class ServerLists:
         yield from dict.fromkeys(caller.client for caller in callers if caller.client != service)
 
 
-def _latest(history: Sequence[tuple[float, State]], time_s: float, initial: State) -> State:
+def _latest[State](history: Sequence[tuple[float, State]], time_s: float, initial: State) -> State:
     count = bisect_right(history, time_s, key=lambda entry: entry[0])
     return history[count - 1][1] if count else initial

@@ -71,7 +71,9 @@ def _is_uncontended_lock(usage: Usage) -> bool:
     """Return whether it has a lock for each key, and requests rarely meet. Some lock is then always busy by chance."""
     if not usage.is_busiest_lock or usage.saturated_s or (waiting := usage.series("waiting")) is None:
         return False
-    most = max(np.nanmax(by_window, initial=0.0) for by_window in map(ratio, waiting.amounts, waiting.bases))
+    most = max(
+        np.nanmax(by_window, initial=0.0) for by_window in map(ratio, waiting.amounts, waiting.bases, strict=True)
+    )
     return bool(usage.mean("waiting") < FEW_WAITING and most < SHORTEST_QUEUE)
 
 
@@ -94,7 +96,7 @@ def _is_saturated_within(inner: Usage, outer: Usage) -> bool:
 
 def _share_within(inner: Sequence[np.ndarray], outer: Sequence[np.ndarray]) -> float:
     """Return the share of some masks' entries that others have too."""
-    return _count(map(np.logical_and, inner, outer)) / max(_count(inner), 1)
+    return _count(map(np.logical_and, inner, outer, strict=True)) / max(_count(inner), 1)
 
 
 def _count(masks: Iterable[np.ndarray]) -> int:

@@ -154,7 +154,7 @@ def estimate_text(estimate: Estimate, unit: Kind) -> str:
 
 
 def _masks(reader: SubjectReader, phase: Phase) -> Masks:
-    masks = map(phase.mask, reader.runs, reader.edges_s)
+    masks = map(phase.mask, reader.runs, reader.edges_s, strict=True)
     return {position: mask for position, mask in enumerate(masks) if mask.any()}
 
 

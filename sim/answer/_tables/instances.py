@@ -43,7 +43,7 @@ def odd_instances(windows: Windows, phases: Sequence[Phase]) -> Iterator[OddInst
         is_stopped = np.hstack([running_shares(run, service, names) for run in windows.activities]).min(axis=1) < 1.0
         found, places = [], {one.name: (one.name, one.node) for one in service.instances}
         for phase in (windows.whole, *_lasting(windows, phases)):
-            totals = np.sum(list(map(np.matmul, counts, windows.grid.masks(phase))), axis=0)
+            totals = np.sum(list(map(np.matmul, counts, windows.grid.masks(phase), strict=True)), axis=0)
             if odd := _most_different(totals, is_stopped):
                 size, position, outcome = odd
                 if not interrupted.isdisjoint(places[names[position]]) and phase is not windows.whole:

@@ -60,7 +60,7 @@ class Grid(NamedTuple):
     edges_s: Sequence[np.ndarray]
 
     def masks(self, phase: Phase) -> list[np.ndarray]:
-        return list(map(phase.mask, self.runs, self.edges_s))
+        return list(map(phase.mask, self.runs, self.edges_s, strict=True))
 
 
 @dataclass(frozen=True, eq=False)
@@ -78,7 +78,9 @@ class Series:
     def totals(self, phase: Phase) -> tuple[float, float]:
         """Return the sums of the amounts and of the bases."""
         masks = self.grid.masks(phase)
-        return float(sum(map(np.dot, self.amounts, masks))), float(sum(map(np.dot, self.bases, masks)))
+        amount = sum(map(np.dot, self.amounts, masks, strict=True))
+        base = sum(map(np.dot, self.bases, masks, strict=True))
+        return float(amount), float(base)
 
     def value(self, phase: Phase) -> float:
         """Return the measure in a phase; nan if nothing was measured."""

@@ -48,7 +48,7 @@ def _flow_signals(variant: VariantSeries, *, is_provoked: bool) -> Iterator[Sign
         offered, ok = [one["offered"] for one in totals], [one["ok"] for one in totals]
         # A job that still waits at the end has not failed. A request has: its user got no response.
         good = [one["ok"] + one["unfinished"] if flow.is_job else one["good"] for one in totals]
-        bad = Series(grid, list(map(np.subtract, offered, good)), offered)
+        bad = Series(grid, list(map(np.subtract, offered, good, strict=True)), offered)
         yield Signal(bad, HARM_STEP if is_provoked else UNPROVOKED_HARM_STEP, counts_events=True)
         if variant.growing or (is_provoked and flow.name in backlogs):
             latency = Series(grid, [one["latency_total_s"] for one in totals], ok)

@@ -32,5 +32,5 @@ def _agrees(resolved: object, simulated: object) -> bool:
     if isinstance(resolved, dict) and isinstance(simulated, dict):
         return bool(simulated) and all(key in resolved and _agrees(resolved[key], simulated[key]) for key in simulated)
     if isinstance(resolved, list) and isinstance(simulated, list):
-        return len(resolved) == len(simulated) and all(map(_agrees, resolved, simulated))
+        return len(resolved) == len(simulated) and all(map(_agrees, resolved, simulated, strict=True))
     return False

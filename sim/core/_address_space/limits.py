@@ -72,7 +72,7 @@ def free_bytes() -> float:
         free = [limit.size_bytes - _read_bytes("self/status", limit.status_field) for limit in process_limits()]
         if has_strict_overcommit():
             free.append(_read_bytes("meminfo", "CommitLimit") - _read_bytes("meminfo", "Committed_AS"))
-    except (FileNotFoundError, PermissionError, KeyError):
+    except FileNotFoundError, PermissionError, KeyError:
         return math.inf
     return min(free, default=math.inf)
 

@@ -41,7 +41,7 @@ def _read_row(line: str, where: str) -> dict[str, object]:
         value = json.loads(line.strip())
         if isinstance(value, dict):
             return dict(flatten(value))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise DsimError(f"{where} is not valid JSON; {allowed}") from None
     raise DsimError(f"{where} is not an object; {allowed}")
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -18,7 +18,7 @@ from sim.core.distributions.layouts import TableLayout
 if TYPE_CHECKING:
     import pandas as pd
 
-FieldValue: TypeAlias = "bool | int | float | str | list[FieldValue] | dict[str, FieldValue] | None"
+type FieldValue = bool | int | float | str | list[FieldValue] | dict[str, FieldValue] | None
 
 _FLAGS = {"true": True, "false": False}
 _NUMBER = re.compile(
@@ -41,7 +41,7 @@ class OneOf:
     shares: tuple[float, ...]
 
 
-DrawnField: TypeAlias = Distribution | OneOf
+type DrawnField = Distribution | OneOf
 
 
 def whole_as_int(number: float) -> int | float:

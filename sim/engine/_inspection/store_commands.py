@@ -10,7 +10,7 @@ from contextvars import ContextVar
 from copy import deepcopy
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from sim.engine._control.control_messages import MessageRecord
 from sim.engine._inspection.call_texts import call_text, outcome_text
@@ -26,7 +26,6 @@ from sim.engine._processes.messages import CallError, Message, Then
 from sim.engine._processes.network import MessageNetwork, Reply
 from sim.kernel.state.codes import NONE
 
-Result = TypeVar("Result")
 TRANSACTION_END = "the transaction has ended"
 UNSEEN_REPLY = "reply"
 """The text of a reply that no client has turned into a result."""
@@ -103,7 +102,7 @@ class CommandInspector:
 
     # Clients
 
-    async def follow_call(
+    async def follow_call[Result](
         self,
         owner: object,
         name: str,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 from functools import partial
 from math import prod
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal
 
 from sim.core.distributions import Distribution
 from sim.core.errors import DsimError
@@ -19,8 +19,6 @@ from sim.engine._tables import devices
 from sim.engine._tables.network import LinkChange
 from sim.engine.clock import Environment
 from sim.model import TargetKind, Undo
-
-_Result = TypeVar("_Result")
 
 
 class ActiveEffects:
@@ -153,7 +151,7 @@ class FaultInjector:
         heartbeats, are resumed before both the change and its undoing."""
         return partial(self._apply_to_network, self._apply_to_network(change))
 
-    def _apply_to_network(self, change: Callable[[], _Result]) -> _Result:
+    def _apply_to_network[Result](self, change: Callable[[], Result]) -> Result:
         self.quiescence.wake_all()
         self.env.apply_control_action(loop._EXPAND_PLANS, 0)
         result = change()

@@ -17,7 +17,7 @@ class Mutexes:
     def __init__(self) -> None:
         self._tables: dict[str, LockTable] = {}
 
-    def run_locked(self, request: Any, step: Any) -> Generator[Any, Any, None]:
+    def run_locked(self, request: Any, step: Any) -> Generator[Any, Any]:
         """Wait for the mutex of a `sim.model.steps.mutex.Mutex` step, run its steps, and release it."""
         if request.instance not in self._tables:
             service = Endpoint.parse(step.endpoint).service

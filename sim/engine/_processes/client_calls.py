@@ -10,13 +10,10 @@ import asyncio
 from collections.abc import Callable, Coroutine, Hashable, Mapping, Sequence
 from functools import wraps
 from inspect import iscoroutinefunction
-from typing import Any, TypeVar
+from typing import Any
 
 from sim.engine._processes.command_log import CommandLog
 from sim.engine._processes.event_loop import ProcessLoop
-
-Result = TypeVar("Result")
-Class = TypeVar("Class", bound=type)
 
 
 class LeaseHandle:
@@ -30,7 +27,7 @@ def _running_log() -> CommandLog | None:
     return loop.scheduler.command_log if isinstance(loop, ProcessLoop) else None
 
 
-def logged_call(
+def logged_call[Result](
     name: str, args: Sequence[object], kwargs: Mapping[str, object], call: Coroutine[Any, Any, Result]
 ) -> Coroutine[Any, Any, Result]:
     """Return a coroutine that runs `call`, whose command is logged as `name(*args, **kwargs)`. Its reply is logged as
@@ -39,7 +36,7 @@ def logged_call(
     return log.follow_call(None, name, args, kwargs, call) if log else call
 
 
-def logs_calls(cls: Class) -> Class:
+def logs_calls[Class: type](cls: Class) -> Class:
     """Make each public coroutine method of a class a `logged_call`."""
     for name, method in list(vars(cls).items()):
         if not name.startswith("_") and iscoroutinefunction(method):
@@ -68,7 +65,7 @@ def log_at_client(store: str, text: str, *keys: Hashable) -> None:
         log.note_at_client(store, text, keys)
 
 
-def log_yield(store: str, source: str, value: Result, *keys: Hashable) -> Result:
+def log_yield[Result](store: str, source: str, value: Result, *keys: Hashable) -> Result:
     """Log that the user's code now gets a value from a watch or a subscription, and return the value."""
     if log := _running_log():
         log.note_at_client(store, f"{source} yields {value!r}", keys)

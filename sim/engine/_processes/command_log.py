@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Coroutine, Hashable, Iterable, Mapping, Sequence
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from sim.engine._control.control_messages import MessageRecord
 from sim.engine._processes.messages import CallError, Message
 
-Result = TypeVar("Result")
 Life = Any
 Activity = Any
 """The classes of `host`, which imports this module."""
@@ -19,7 +18,7 @@ class CommandLog(Protocol):
 
     is_detailed: bool
 
-    async def follow_call(
+    async def follow_call[Result](
         self,
         owner: object,
         name: str,

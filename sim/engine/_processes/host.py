@@ -108,7 +108,7 @@ class Life:
                 result, failure = None, error if isinstance(error, CallError) else _as_call_error(error, "timeout")
             if then and not self.loop.is_closed():
                 then(result, failure)
-        except (KeyboardInterrupt, GeneratorExit):
+        except KeyboardInterrupt, GeneratorExit:
             raise
         except BaseException as error:
             self.loop.fail(error)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import sys
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractContextManager
 from inspect import isawaitable, isgenerator
@@ -145,8 +144,6 @@ async def _call_later(delay_s: float, function: Callable[..., Any], args: tuple[
     except Exception as error:
         if not is_call_failure(error):
             raise
-    while sys.version_info < (3, 13) and (task := asyncio.current_task()) and task.cancelling():
-        task.uncancel()  # a failed TaskGroup leaves its request to cancel, which a later timeout would pass on
 
 
 def attributes_of(life: Life, service: Service) -> dict[str, Any]:

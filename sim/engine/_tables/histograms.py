@@ -28,7 +28,7 @@ def allocate_histograms(histograms: int, instances: int) -> np.ndarray:
         if histograms < LARGE or IN_BROWSER:
             return np.zeros(histograms * BINS, np.uint32)
         return np.frombuffer(reserve_zeroed(size), np.uint32)
-    except (MemoryError, DsimError):
+    except MemoryError, DsimError:
         if is_limited():  # the caller names the limit
             raise
         raise DsimError(

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Any, Literal, TypeVar, get_args
+from typing import Any, Literal, get_args
 
 import numpy as np
 
@@ -316,8 +316,6 @@ MEASURES: dict[str, Measure] = _Registry()
 CLAIMED: dict[str, Measure] = _Registry()
 """The measures that claims can use, by their names in claims."""
 
-_Kind = TypeVar("_Kind", bound=type[Measure])
-
 
 _LATER_CLAIMS = {
     "backlog",
@@ -329,7 +327,7 @@ _LATER_CLAIMS = {
 """Names that were free for plugins in an earlier release. A plugin that uses one keeps it."""
 
 
-def register(kind: _Kind, *arguments: Any) -> _Kind:
+def register[MeasureType: type[Measure]](kind: MeasureType, *arguments: Any) -> MeasureType:
     """Register a measure: as a class decorator, or with the arguments of one member of a family."""
     measure = kind(*arguments)
     for known in filter(None, (MEASURES.get(measure.name), CLAIMED.get(measure.claim))):

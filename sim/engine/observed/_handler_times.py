@@ -27,7 +27,7 @@ def handler_times(traced: Traced) -> tuple[_HandlerTime, ...]:
     counts = np.bincount(endpoints, minlength=len(numbers)).tolist()
     totals = (np.bincount(endpoints, each[is_served], len(numbers)).tolist() for each in (self_s, in_calls_s, calls_s))
     uneven = _uneven_calls(traced, is_served)
-    found = map(_HandlerTime, numbers, counts, *totals, (tuple(uneven.get(name, ())) for name in numbers))
+    found = map(_HandlerTime, numbers, counts, *totals, (tuple(uneven.get(name, ())) for name in numbers), strict=True)
     return tuple(one for one in found if one.requests)
 
 

@@ -71,7 +71,7 @@ def _step_cpu_s(step: Mapping[str, Any]) -> float:
             for key, parameter in distribution.parameters.items()
         }
         return float(distribution(**values).mean())
-    except (AttributeError, DsimError, KeyError, TypeError, ValueError):  # distributions with tables, or made of others
+    except AttributeError, DsimError, KeyError, TypeError, ValueError:  # distributions with tables, or made of others
         return math.nan
 
 

@@ -139,7 +139,8 @@ class Segmenter:
             for number, (track, own) in enumerate(zip(timeline.tracks, spans_s, strict=True), 1)
         ]
         for numbers, hashes in self._shared.items():
-            steps.append((union_of_spans([spans_s[number] for number in numbers]), np.sum(hashes), 0, 0, 0))
+            joint_hash = np.sum(np.array(hashes), dtype=np.uint64)
+            steps.append((union_of_spans([spans_s[number] for number in numbers]), joint_hash, 0, 0, 0))
         edges_s, (state, active, identity, jobs) = _running_sums(steps, start_s, end_s)
 
         before, after = np.append(np.uint64(0), state[:-1]), np.append(state[1:], np.uint64(0))

@@ -69,7 +69,7 @@ class Estimates(dict[str, Estimate]):
         return self._evaluated().items()
 
     def get(self, name: str, default: Estimate | None = None) -> Estimate | None:  # type: ignore[override]
-        return self[name] if name in self else default  # noqa: SIM401 (this is `get`)
+        return self[name] if name in self else default
 
     def samples(self, name: str) -> Samples:
         """Return the per-replication samples of a measure."""

@@ -15,7 +15,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from queue import Empty, SimpleQueue
 from threading import Event, Thread
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal
 
 import numpy as np
 
@@ -25,12 +25,10 @@ from sim.core.plugins import Plugin, _plugin_inputs, load_plugin, loaded_plugins
 from sim.core.startup import enable_garbage_collector
 from sim.experiment._storage.unfinished import ScratchFolder
 
-Job = TypeVar("Job")
-Result = TypeVar("Result")
 Report = Callable[[float, int], None]
 """Called by a running job with the simulated seconds and the events so far."""
-Work = Callable[[Job, Report], Result]
-Take = Callable[[int, Result], None]
+type Work[Job, Result] = Callable[[Job, Report], Result]
+type Take[Result] = Callable[[int, Result], None]
 """Callback that receives the index and the result of each job when the job ends. It runs in the calling thread."""
 Watch = Callable[[int, float, int], None]
 """Progress callback that receives the number of finished jobs, and the simulated seconds and events summed over all
@@ -53,7 +51,7 @@ class JobCancelled(BaseException):
     """Raised inside a job whose result is no longer needed."""
 
 
-def run_jobs(
+def run_jobs[Job, Result](
     work: Work[Job, Result],
     jobs: Sequence[Job],
     take: Take[Result],
@@ -94,7 +92,7 @@ def run_jobs(
         raise DsimError(f"a worker process was killed, perhaps for lack of memory; {advice}") from None
 
 
-def _run_sequentially(
+def _run_sequentially[Job, Result](
     work: Work[Job, Result], jobs: Sequence[Job], take: Take[Result], board: ProgressBoard, look: Callable[[int], None]
 ) -> None:
     for number, job in enumerate(jobs):
@@ -107,7 +105,7 @@ def _run_sequentially(
         look(number + 1)
 
 
-def _submit(
+def _submit[Job, Result](
     executor: Executor, work: Work[Job, Result], jobs: Sequence[Job], board: ProgressBoard | Path | None
 ) -> Waiting:
     with _signals_blocked(starts_processes=not isinstance(executor, ThreadPoolExecutor)):
@@ -131,7 +129,7 @@ def _signals_blocked(*, starts_processes: bool) -> Iterator[None]:
         signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
 
-def _run_job(
+def _run_job[Job, Result](
     work: Work[Job, Result], job: Job, board: ProgressBoard | Path | None, number: int
 ) -> tuple[Result, tuple[float, int]]:
     """Run one job, and return its result and its last progress report. A remote executor has no progress board."""
@@ -149,7 +147,7 @@ def _run_job(
     return work(job, report), reached
 
 
-def _gather_results(
+def _gather_results[Result](
     waiting: Waiting, take: Take[Result], board: ProgressBoard, look: Callable[[int], None], *, are_killed: bool = False
 ) -> None:
     """Pass each result to `take` as it arrives, without keeping it, and report progress periodically.

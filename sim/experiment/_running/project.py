@@ -15,7 +15,7 @@ from concurrent.futures import Executor
 from contextlib import contextmanager
 from pathlib import Path
 from threading import Condition
-from typing import Generic, NamedTuple
+from typing import NamedTuple
 
 from sim.core._project.files import FileReads, file_digest, observing
 from sim.core._project.libraries import library_versions
@@ -23,7 +23,7 @@ from sim.core._project.modules import PROJECT, SourceFile, locate, location_of
 from sim.core.errors import DsimError, PluginError
 from sim.core.plugins import Plugin, _forget_plugins, _imports, _plugin_inputs, load_plugin, loaded_plugins
 from sim.experiment._running.fingerprint import engine_digest
-from sim.experiment._running.pool import Job, Report, Result, Take, Watch, Work, run_jobs
+from sim.experiment._running.pool import Report, Take, Watch, Work, run_jobs
 from sim.experiment._running.user_code import packages_used_by, this_process
 from sim.model import Model
 
@@ -49,7 +49,7 @@ class Project(NamedTuple):
         versions = library_versions(packages)
         return cls(this_process(), engine_digest(), plugins, modules, _plugin_inputs(), packages, versions)
 
-    def run_jobs(
+    def run_jobs[Job, Result](
         self, work: Work[Job, Result], jobs: Sequence[Job], take: Take[Result], executor: Executor, watch: Watch
     ) -> None:
         """Like `pool.run_jobs`. Raises: DsimError if a worker has other files or libraries."""
@@ -64,13 +64,13 @@ class Project(NamedTuple):
         run_jobs(_run_task, tasks, take_checked, executor, watch)
 
 
-class _Reply(NamedTuple, Generic[Result]):
+class _Reply[Result](NamedTuple):
     result: Result
     reads: FileReads
     worker: str
 
 
-def _run_task(task: tuple[Project, Work[Job, Result], bytes], report: Report) -> _Reply[Result]:
+def _run_task[Job, Result](task: tuple[Project, Work[Job, Result], bytes], report: Report) -> _Reply[Result]:
     project, work, job = task
     if project.sender == this_process():
         return _Reply(work(pickle.loads(job), report), FileReads(), _worker_name())

@@ -5,16 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Sequence
 from fnmatch import fnmatchcase
-from typing import TypeVar
 
 from sim.core.errors import DsimError
 from sim.engine.observed._subjects import Call, Flow, Instance, Queue, Resource, Subject
 from sim.model.forms import unknown
 
-Named = TypeVar("Named", bound=Subject | str)
 
-
-def find_named(keyword: str, names: Sequence[str], candidates: Iterable[Named]) -> list[Named]:
+def find_named[Named: Subject | str](keyword: str, names: Sequence[str], candidates: Iterable[Named]) -> list[Named]:
     """Return the candidates that these names mean. Raises: DsimError with the nearest valid names."""
     spellings = {candidate: [str(candidate), *_short_names(candidate)] for candidate in candidates}
     found: list[Named] = []
@@ -37,7 +34,7 @@ def _suggested(spellings: Sequence[str], has_arrow: bool) -> str:
     return next((one for one in spellings if ("→" in one) == has_arrow), spellings[0]).replace("→", "->")
 
 
-def _matches(name: str, spellings: dict[Named, list[str]]) -> list[Named]:
+def _matches[Named: Subject | str](name: str, spellings: dict[Named, list[str]]) -> list[Named]:
     """Return the candidates that the strictest fitting rule finds."""
     typed = with_standard_arrows(name)
     pattern = re.sub(r"[\[?]", r"[\g<0>]", typed)

@@ -153,7 +153,7 @@ class ServiceLoad:
         amounts = self.in_own_steps + TINY * self._arrivals  # a broker works without holding a request
         busy = self.busy_cores.sum(axis=0)
         if not np.isnan(demands_s).any() and any(demands_s):
-            declared = TINY * amounts + np.array(list(map(self._ending_within, self.calls, demands_s)))
+            declared = TINY * amounts + np.array(list(map(self._ending_within, self.calls, demands_s, strict=True)))
             amounts = spread_over_stays(declared, amounts, busy)
         return np.asarray(proportions(amounts) * busy)
 

@@ -30,7 +30,7 @@ class Use:
 
     @cached_property
     def measures(self) -> list[Measures]:
-        return list(map(self.family.measure, self.members, self.activities))
+        return list(map(self.family.measure, self.members, self.activities, strict=True))
 
     def has(self, measure: str) -> bool:
         return any(measure in own for own in self.measures)

@@ -46,7 +46,7 @@ class StationInputs:
         """The whole runs, weighted by the time that counts."""
         whole = {run.replication: run for run in self.whole_runs}
         runs = [whole[run.replication] for run in self.runs]
-        return activities_in(runs, self.outline, list(map(_counted_windows, runs, self.runs)))
+        return activities_in(runs, self.outline, list(map(_counted_windows, runs, self.runs, strict=True)))
 
     @cached_property
     def _whole_activities(self) -> list[Activity]:

@@ -138,7 +138,7 @@ def representative_stages(stages: Sequence[Stage]) -> list[Stage]:
     if len(stages) <= MAX_STAGES:
         return list(stages)
     ordered = sorted(stages, key=lambda stage: (stage.is_open, stage.rate_per_s or stage.users))
-    groups = np.array_split(np.arange(1, len(ordered) - 1), MAX_STAGES - 2)
+    groups = [group.tolist() for group in np.array_split(np.arange(1, len(ordered) - 1), MAX_STAGES - 2)]
     middles = [sorted(group, key=lambda n: typical_latency_s(ordered[n]) or 0.0)[len(group) // 2] for group in groups]
     return [ordered[n] for n in (0, *middles, -1)]
 

@@ -78,7 +78,7 @@ def parse_lines(text: Text, parse: Callable[[str], Sequence[float]], width: int,
             number += 1
             try:
                 values.extend(parse(line))
-            except (ValueError, DsimError, msgspec.DecodeError):
+            except ValueError, DsimError, msgspec.DecodeError:
                 if line.strip():
                     damaged, first_damaged = damaged + 1, first_damaged or number
     if damaged > max(MAX_DAMAGED_SHARE * number, 2):

@@ -100,7 +100,7 @@ def _csv_rows(table: CsvTable) -> np.ndarray:
     expected, status = (
         table.column_text(key) if key in table else [""] * len(table.rows) for key in ("expected_response", "status")
     )
-    outcomes = list(map(_outcome, expected, status))
+    outcomes = list(map(_outcome, expected, status, strict=True))
     metrics = list(map(_METRICS.index, table.column_text("metric_name")))
     return np.column_stack(
         [table.time_column_s("timestamp"), table.numeric_column("metric_value", is_required=True), outcomes, metrics]
@@ -114,7 +114,7 @@ def _outcome(expected: str, status: str) -> int:
 
 
 def _read_stages(samples: Samples, source: str) -> list[Stage]:
-    return mark_rate_limited(_steady_stages(samples, source), (samples["http_req_duration"][:, 2] < 0).sum())
+    return mark_rate_limited(_steady_stages(samples, source), int((samples["http_req_duration"][:, 2] < 0).sum()))
 
 
 def _steady_stages(samples: Samples, source: str) -> list[Stage]:

@@ -89,7 +89,7 @@ def read_load_test(file: str | Path) -> list[Stage]:
         cause = str(error).removeprefix(f"{path}: ")
     except KeyError as error:
         cause = f"lacks {error.args[0]}; give the complete file, as the tool wrote it"
-    except (AttributeError, ArithmeticError, RecursionError, TypeError, ValueError):
+    except AttributeError, ArithmeticError, RecursionError, TypeError, ValueError:
         cause = "has a value of the wrong type or range; give the file as the tool wrote it"
     raise DsimError(f"{'standard input' if is_piped else file} ({found.name}): {cause}")
 

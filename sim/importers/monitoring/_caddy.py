@@ -52,7 +52,7 @@ def parse_console_line(text: str) -> LineFields | None:
         return None
     try:
         fields = msgspec.json.decode(found[2])
-    except (ValueError, msgspec.DecodeError):  # The standard parser also accepts NaN and lone surrogates.
+    except ValueError, msgspec.DecodeError:  # The standard parser also accepts NaN and lone surrogates.
         fields = json.loads(found[2])
     fields["ts"] = found[1]
     return parse_entry(fields)

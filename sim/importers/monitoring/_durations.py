@@ -33,7 +33,7 @@ def stated_duration_s(fields: Mapping[str, Any]) -> float | None:
                 return _text_duration_s(value)
             if unit_s:
                 return float(value) * unit_s
-        except (DsimError, TypeError, ValueError):
+        except DsimError, TypeError, ValueError:
             return math.nan
     return None
 

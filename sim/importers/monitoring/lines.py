@@ -184,7 +184,7 @@ def _parse_json(text: str) -> LineFields | None:
     text = text[text.find("{") :]
     try:
         found = _decode_json(text)
-    except (ValueError, msgspec.DecodeError):  # for a number that it lacks, nginx writes - or nothing
+    except ValueError, msgspec.DecodeError:  # for a number that it lacks, nginx writes - or nothing
         found = json.loads(_NO_VALUE.sub(r"\1null", text))
     return _parse_json_entry(found)
 

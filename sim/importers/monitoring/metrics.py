@@ -7,7 +7,6 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
-from typing import TypeVar
 
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
@@ -44,7 +43,6 @@ _UNDELIVERED = {"UF", "UH", "UO", "NR", "NC", "FI"}
 circuit breaker, no route, no cluster, injected abort. Istio names the chosen workload even then."""
 UNLIKELY_S = 2.0
 """A mean latency above this suggests that the assumed unit is wrong."""
-K = TypeVar("K", bound=Hashable)
 Rows = Sequence[SeriesIncrease]
 
 
@@ -116,7 +114,9 @@ def _family_warnings(name: str, rows: Rows, routes: dict[str, MeasuredLoad]) -> 
         yield f"{name} has requests in {other.metric.family} too; only those of {taken} were taken."
 
 
-def _group_by(rows: Iterable[SeriesIncrease], key: Callable[[SeriesIncrease], K]) -> dict[K, list[SeriesIncrease]]:
+def _group_by[K: Hashable](
+    rows: Iterable[SeriesIncrease], key: Callable[[SeriesIncrease], K]
+) -> dict[K, list[SeriesIncrease]]:
     found = defaultdict(list)
     for row in rows:
         found[key(row)].append(row)

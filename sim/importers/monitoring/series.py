@@ -155,7 +155,7 @@ def parse_query_result(
         raise
     except RecursionError:
         raise DsimError(f"{where}: is nested more than {MAX_JSON_DEPTH} levels deep, the limit for JSON") from None
-    except (TypeError, ValueError, AttributeError, KeyError):
+    except TypeError, ValueError, AttributeError, KeyError:
         raise DsimError(f"{where}: is not a query result; must have series with metric, and values") from None
     return [series for series in found if series.points]
 

@@ -149,7 +149,7 @@ class PrometheusClient:
         text = self._get_text("/api/v1/label/__name__/values")
         try:
             return [name for name in json.loads(text)["data"] if re.fullmatch(r"[\w.]+", name)]
-        except (ValueError, KeyError, TypeError, RecursionError):
+        except ValueError, KeyError, TypeError, RecursionError:
             raise DsimError(f"{self.where}: does not respond like Prometheus; give the address of its API") from None
 
     def query_increases(self, since_s: float) -> Iterator[SeriesIncrease]:

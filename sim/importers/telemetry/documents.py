@@ -314,7 +314,7 @@ class _JsonStream:
             try:
                 parts.append(next(self.chunks))
                 size += len(parts[-1])
-            except (StopIteration, TruncatedFileError):
+            except StopIteration, TruncatedFileError:
                 self.is_over = True
         self.text, self.at, self.filled, self._counted = "".join(parts), 0, self.filled + 1, (0, 0)
 
@@ -369,7 +369,7 @@ class _JsonStream:
             return False
         try:
             return bool(json.loads(line[1] or ""))
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             return False
 
     def _skip_line(self) -> None:

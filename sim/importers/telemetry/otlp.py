@@ -117,7 +117,7 @@ def decode_message(line: str) -> OtlpMessage | None:
     """Decode a line as an OTLP message, or return None if it is anything else."""
     try:
         return _decode(line)
-    except (msgspec.DecodeError, RecursionError):
+    except msgspec.DecodeError, RecursionError:
         return None
 
 

@@ -64,7 +64,7 @@ def read_protobuf(chunks: Iterator[bytes], file: Path, to: SpanCollector) -> Non
                     _read_batch(batch, to)
             else:
                 _read_batch(ResourceSpans.FromString(buffer.take_field()), to)
-        except (DecodeError, _InvalidError):
+        except DecodeError, _InvalidError:
             raise DsimError(
                 f"{file}: message {number:,} is not a valid message of traces as {FORMAT}; the file is corrupt, or has "
                 "metrics or logs; export the traces again"

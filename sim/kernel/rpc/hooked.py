@@ -13,7 +13,7 @@ from dis import get_instructions
 from functools import lru_cache
 from pathlib import Path
 from types import FunctionType
-from typing import Any, ClassVar, NamedTuple, TypeVar
+from typing import Any, ClassVar, NamedTuple
 
 import numpy as np
 
@@ -228,10 +228,7 @@ def _record_type(fields: dict[str, str]) -> np.dtype[Any]:
     return _cached_row(*(fields or {"unused": "i8"}).items())
 
 
-Kind = TypeVar("Kind", bound=type[HookPlugin])
-
-
-def register_hook_plugin(kind: Kind, into: dict[str, Kind]) -> Kind:
+def register_hook_plugin[Kind: type[HookPlugin]](kind: Kind, into: dict[str, Kind]) -> Kind:
     """Validate a class and register it in `into` under its name. Raise PluginError if it is invalid."""
     where = f"{kind.noun} {kind.__name__}"
     if not getattr(kind, "name", "").partition("@")[0].isidentifier():

@@ -10,7 +10,7 @@ import difflib
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cache
-from typing import Any, ClassVar, Self, TypeVar
+from typing import Any, ClassVar, Self
 
 from pydantic import (
     BaseModel,
@@ -35,9 +35,7 @@ ADVICE = ("write ", "did you mean ", "remove ", "put ", "keep ", "give ", "lower
 """Words that begin the last clause of an error message if that clause says how to fix the error."""
 MOST_COMPARED = 500
 """Number of names above which suggestions are limited to those with the same first letter and a similar length."""
-_Item = TypeVar("_Item")
-_Form = TypeVar("_Form", bound="Form")
-FORMS: dict[str, type["Form"]] = {}
+FORMS: dict[str, type[Form]] = {}
 """The pydantic form classes that the scenario JSON schema refers to, by class name."""
 
 READ = "read"
@@ -214,7 +212,7 @@ def not_one_kind_message(value: Any, expected: str) -> str:
     return text
 
 
-def read_named_kind(value: Any, expected: str, read: Callable[[str, Mapping[str, Any]], _Item]) -> _Item:
+def read_named_kind[Item](value: Any, expected: str, read: Callable[[str, Mapping[str, Any]], Item]) -> Item:
     """Read a value written as `name` or `{name: {keys}}`. `expected` describes it for error messages."""
     if isinstance(value, str):
         return read(value, {})
@@ -283,10 +281,10 @@ def inside(*location: str | int) -> Iterator[None]:
         raise MistakesError([InputProblem(location, error.text)]) from None
 
 
-def read_each(items: Sequence[Any] | Mapping[Any, Any], read: Callable[[Any], _Item]) -> list[_Item]:
+def read_each[Item](items: Sequence[Any] | Mapping[Any, Any], read: Callable[[Any], Item]) -> list[Item]:
     """Read every item of a list or mapping, collecting all errors into one MistakesError instead of stopping
     early."""
-    result: list[_Item] = []
+    result: list[Item] = []
     found: list[InputProblem] = []
     locations = items if isinstance(items, Mapping) else range(len(items))
     for location, item in zip(locations, items.items() if isinstance(items, Mapping) else items, strict=True):
@@ -300,7 +298,7 @@ def read_each(items: Sequence[Any] | Mapping[Any, Any], read: Callable[[Any], _I
     return result
 
 
-def validate_form(form: type[_Form], value: Any, context: Any = None) -> _Form:
+def validate_form[FormType: Form](form: type[FormType], value: Any, context: Any = None) -> FormType:
     """Validate a value as the given form and return it. Raise MistakesError if it is invalid."""
     try:
         return form.model_validate(value, context=context)

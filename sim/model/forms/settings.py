@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, MutableMapping
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from sim.core.parameters import Parameter, Settings
 from sim.core.words import listed
@@ -22,7 +22,6 @@ from sim.model.forms.parameters import (
 )
 from sim.model.forms.schemas import _DEFAULTS, Schema, at_least_one_key_rule, shared_schema
 
-_Settings = TypeVar("_Settings", bound=Settings)
 _NAMES = {"type": "object", "propertyNames": IDENTIFIER_SCHEMA, "minProperties": 1}
 
 
@@ -33,9 +32,9 @@ def translate_native_settings(kinds: Iterable[type[Settings]], given: Mapping[st
         raise MistakesError(found)
 
 
-def read_settings(
-    cls: type[_Settings], given: Mapping[str, Any], folder: Path | None, version: str = "", /, **others: Any
-) -> _Settings:
+def read_settings[SettingsType: Settings](
+    cls: type[SettingsType], given: Mapping[str, Any], folder: Path | None, version: str = "", /, **others: Any
+) -> SettingsType:
     """Create a version of a settings class from the keys in a scenario. Raise MistakesError if they are invalid."""
     translate_native_settings([cls], given)
     values = read_parameters(cls.parameters, given, folder)

@@ -19,7 +19,7 @@ from sim.model.forms.fields import custom_parser_metadata
 from sim.model.forms.policy import CallPolicyForm
 from sim.model.forms.schemas import Schema, any_of, list_schema, shared_schema
 
-STEP_FORMS: dict[str, type["StepForm"]] = {}
+STEP_FORMS: dict[str, type[StepForm]] = {}
 """Step form classes by the key that names their kind."""
 LATER = frozenset({"consume", "store", "sleep_until", "quorum"})
 
@@ -27,7 +27,7 @@ LATER = frozenset({"consume", "store", "sleep_until", "quorum"})
 class StepScope(Protocol):
     """Interface through which a step form looks up the rest of the scenario while it is resolved."""
 
-    def steps(self, forms: Sequence["StepForm"]) -> tuple[Any, ...]:
+    def steps(self, forms: Sequence[StepForm]) -> tuple[Any, ...]:
         """Resolve nested steps. Errors are collected instead of raised."""
 
     def callee(self, reference: str) -> tuple[str, str]:
@@ -64,7 +64,7 @@ class StepScope(Protocol):
     def has_transactions(self, store: str) -> bool:
         """Return whether a store is a database, whose locks belong to transactions."""
 
-    def transaction_steps(self, store: str, forms: Sequence["StepForm"]) -> tuple[tuple[Any, ...], bool]:
+    def transaction_steps(self, store: str, forms: Sequence[StepForm]) -> tuple[tuple[Any, ...], bool]:
         """Resolve the steps of a transaction, whose calls to the database use its connection. Also return whether
         another transaction of that database encloses it."""
 

@@ -44,7 +44,7 @@ def number_pair(value: Any) -> tuple[float, float] | None:
     """Return a value as two finite numbers, or None if it is anything else."""
     try:
         x, y = map(float, () if isinstance(value, str | Mapping) else value)
-    except (TypeError, ValueError, OverflowError):
+    except TypeError, ValueError, OverflowError:
         return None
     return (x, y) if math.isfinite(x) and math.isfinite(y) else None
 

@@ -91,7 +91,7 @@ def _attributes(cells: list[str], header: list[str]) -> dict[str, object]:
     if cells and cells[0].startswith("{"):
         try:
             return dict(ast.literal_eval(cells[0]))
-        except (SyntaxError, TypeError, ValueError):
+        except SyntaxError, TypeError, ValueError:
             raise ValueError("its attributes must be a mapping such as {'latency': '1ms'}") from None
     value = " ".join(filter(None, cells))
     if value and not has_time_unit(value) and not _NUMBER.fullmatch(value):

@@ -131,7 +131,7 @@ class CachedBlock(Step):
 class MergeVersions(Step):
     """Ends a branch as if all that it has read had come in one response (`sim.kernel.rpc.versions`)."""
 
-    def handle(self, request: Any) -> Generator[Any, Any, None]:
+    def handle(self, request: Any) -> Generator[Any, Any]:
         versions = request.cluster.env.tables.state["task_versions"]
         versions["received"][request.task_row] = versions["response"][request.task_row]
         yield from ()

@@ -21,7 +21,7 @@ class Crash(Step):
     def failure_rate(self, failures: FailureRates) -> FailureRate:
         return FailureRate(1.0, 1.0)
 
-    def handle(self, request: Any) -> Generator[Any, Any, None]:
+    def handle(self, request: Any) -> Generator[Any, Any]:
         request.env.call_later(0.0, self._kill, request, request.crash_count)
         yield request.env.event()
 

@@ -62,7 +62,7 @@ class HeldConnection(Step):
     def uncontended_time(self, at: LatencyModel) -> Any:
         return at.sequence_time((self.begin, *self.steps))
 
-    def handle(self, request: Any) -> Generator[Any, Any, None]:
+    def handle(self, request: Any) -> Generator[Any, Any]:
         yield from request.cluster.component(self.store).transactions._run_on_connection(request, self.timeout_s)
 
     def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:

@@ -30,7 +30,7 @@ class Guard(Step):
 
     can_fail = True
 
-    def handle(self, request: Any) -> Generator[Any, Any, None]:
+    def handle(self, request: Any) -> Generator[Any, Any]:
         """Accept or reject the request's write. A request that holds no lock is always rejected."""
         yield from ()
         cluster, holding = request.cluster, request.held

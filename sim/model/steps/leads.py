@@ -34,7 +34,7 @@ class Leads(Step):
     def add_demand(self, to: DemandCollector, reached: float) -> None:
         to.add_caveat("only the leader runs these steps, but their load is counted as if all instances shared it")
 
-    def handle(self, request: Any) -> Generator[Any, Any, None]:
+    def handle(self, request: Any) -> Generator[Any, Any]:
         """Continue if this process believes that it is the leader, and otherwise fail the request."""
         yield from ()
         holding = request.cluster.component(self.election)[request.instance].holding

@@ -77,7 +77,7 @@ class Lock(Step):
     def uncontended_time(self, at: LatencyModel) -> Any:
         return at.sequence_time(self.steps)
 
-    def handle(self, request: Any) -> Generator[Any, Any, None]:
+    def handle(self, request: Any) -> Generator[Any, Any]:
         """Acquire the lock, run the steps and release it, following the store's rules
         (`sim.systems.registries.locks`)."""
         locks = request.cluster.component(self.store).locks

@@ -54,7 +54,7 @@ class Mutex(Step):
     def uncontended_time(self, at: LatencyModel) -> Any:
         return at.sequence_time(self.steps)
 
-    def handle(self, request: Any) -> Generator[Any, Any, None]:
+    def handle(self, request: Any) -> Generator[Any, Any]:
         yield from request.cluster.mutexes.run_locked(request, self)
 
     def _waits_for(self) -> _waits.Wait:

@@ -47,7 +47,7 @@ class CacheFill:
     operations = ("call", "keep", "ask")
     """The names of the programs that the handler may run."""
 
-    def handle(self, request: Any) -> Generator[Any, Any, None]:
+    def handle(self, request: Any) -> Generator[Any, Any]:
         locks = request.cluster.cache_locks
         if self.found == FOUND_TO_REVALIDATE:
             yield from locks.refresh_entry(request, self.step)

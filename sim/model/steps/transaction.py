@@ -79,7 +79,7 @@ class Transaction(Step):
     def uncontended_time(self, at: LatencyModel) -> Any:
         return at.sequence_time((*self.calls_made(), *self.steps))
 
-    def handle(self, request: Any) -> Generator[Any, Any, None]:
+    def handle(self, request: Any) -> Generator[Any, Any]:
         yield from request.cluster.component(self.store).transactions.run_at_client(request, self)
 
     def _waits_for(self) -> _waits.Wait:
@@ -92,7 +92,7 @@ class TransactionSession(Step):
 
     store: str
 
-    def handle(self, request: Any) -> Generator[Any, Any, None]:
+    def handle(self, request: Any) -> Generator[Any, Any]:
         yield from request.cluster.component(self.store).transactions.run_at_server(request)
 
     def _waits_for(self) -> _waits.Wait:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import TypeVar
 
 from sim.model._regional_copies import RegionalCopies, in_region
 from sim.model.forms import Form, MistakeError, StepForm
@@ -14,7 +13,6 @@ from sim.model.steps.step import Step
 
 _STORE_KEYS = ("call", "calls", "publish", "scatter", "broadcast", "store", "stores", "log")
 """The keys by which built-in steps name a store. In the step of a plugin, any key may."""
-_Form = TypeVar("_Form", bound=Form)
 
 
 class RegionResolver:
@@ -68,7 +66,7 @@ class RegionResolver:
         weights = [self._counts[region] / self._counts.total() for region in regions]
         return kind(self._service, tuple(regions), tuple(branches), weights)
 
-    def _localized(self, form: _Form, region: str) -> _Form:
+    def _localized[FormType: Form](self, form: FormType, region: str) -> FormType:
         """Return a form that names the copies of a region. Its nested steps are left for their own turn."""
 
         def local(value: object) -> object:

@@ -126,7 +126,7 @@ def _profile_rules(form: ScenarioForm, entry: Location) -> Iterator[tuple[str, A
 
 def _ends_with(path: KeyPath, pattern: str) -> bool:
     parts = pattern.split(".")
-    return len(path) > len(parts) and all(map(fnmatchcase, path[-len(parts) :], parts))
+    return len(path) > len(parts) and all(map(fnmatchcase, path[-len(parts) :], parts, strict=True))
 
 
 def _breaks(rule: AcceptedForm, value: object) -> bool:

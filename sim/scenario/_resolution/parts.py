@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import TypeVar
 
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.prices import PricesForm
@@ -13,7 +12,6 @@ from sim.scenario._yaml.tree import YamlMapping
 
 Parts = Mapping[str, Sequence[str]]
 """The names of the parts of each service or store that has any."""
-_Entry = TypeVar("_Entry")
 
 
 def with_parts(form: ScenarioForm, parts: Parts, is_per_part: Callable[[RolloutForm], bool]) -> ScenarioForm:
@@ -54,9 +52,9 @@ def _prices_per_part(prices: PricesForm, parts: Parts) -> PricesForm:
     return prices.model_copy(update={key: expanded(entries) for key, entries in by_name.items()})
 
 
-def _entries_per_part(entries: Mapping[str, _Entry], parts: Parts) -> dict[str, _Entry]:
+def _entries_per_part[Entry](entries: Mapping[str, Entry], parts: Parts) -> dict[str, Entry]:
     """Return a section with each entry repeated for its parts, which are adjacent and in order."""
-    found: dict[str, _Entry] = {}
+    found: dict[str, Entry] = {}
     for name, entry in entries.items():
         for part in parts.get(name, ()):
             found.pop(part, None)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TypeVar
 
 from rich.console import Console
 
@@ -39,7 +38,6 @@ RETRY_SERVERS = {
     "once": ", at most one for each server",
 }
 """How each `retry.server` restricts the balancer's choice."""
-Item = TypeVar("Item")
 
 
 def print_system(system: SystemSummary, console: Console) -> None:
@@ -71,7 +69,7 @@ def print_system(system: SystemSummary, console: Console) -> None:
     print_table(_probe_table(system.probes))
 
 
-def _grouped(items: Iterable[Item], key: Callable[[Item], Hashable]) -> list[list[Item]]:
+def _grouped[Item](items: Iterable[Item], key: Callable[[Item], Hashable]) -> list[list[Item]]:
     groups: dict[Hashable, list[Item]] = {}
     for item in items:
         groups.setdefault(key(item), []).append(item)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import numpy as np
 
@@ -26,7 +26,6 @@ from sim.scenario.analysis.rates import open_rate
 from sim.scenario.analysis.spread import is_hashed
 from sim.scenario.analysis.traffic import TrafficFlows
 
-StepT = TypeVar("StepT", bound=Step)
 LISTED_KEYS = 2000
 """Number of keys, counted from the most popular, that are placed one by one. The others are spread evenly."""
 
@@ -116,7 +115,7 @@ class ModelFlows:
         """Return the executions of an endpoint per request of each source."""
         return np.asarray(np.nan_to_num(self.traffic.visits[:, self.traffic.number[endpoint]], nan=0.0))
 
-    def executions(self, kind: type[StepT]) -> Iterator[tuple[EndpointName, StepT, np.ndarray]]:
+    def executions[StepT: Step](self, kind: type[StepT]) -> Iterator[tuple[EndpointName, StepT, np.ndarray]]:
         """Yield each step of a kind, with its endpoint and its executions per request of each source."""
         for name, handler in self.handlers.items():
             for reached, step in handler.executions:

@@ -10,12 +10,10 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping
 from random import Random
-from typing import NamedTuple, TypeVar
-
-_Choice = TypeVar("_Choice")
+from typing import NamedTuple
 
 
-def weighted(random: Random, weights: Mapping[_Choice, float]) -> _Choice:
+def weighted[Choice](random: Random, weights: Mapping[Choice, float]) -> Choice:
     """Draw a key, with a probability in proportion to its value."""
     return random.choices(list(weights), list(weights.values()))[0]
 

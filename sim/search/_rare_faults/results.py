@@ -3,27 +3,24 @@
 from __future__ import annotations
 
 from copy import copy
-from typing import TypeVar
 
 from sim.experiment._long_run.budget import LongRun
 from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._metrics.replications import Replications
 
-AnyResults = TypeVar("AnyResults", bound=Replications)
 
-
-def runs_only(results: AnyResults) -> AnyResults:
+def runs_only[AnyResults: Replications](results: AnyResults) -> AnyResults:
     """Return results whose claims and verdicts rest on their runs, whatever their faults and objectives are."""
     return _with_estimates(results, LongRuns())
 
 
-def with_long_run(results: AnyResults, long_run: LongRun) -> AnyResults:
+def with_long_run[AnyResults: Replications](results: AnyResults, long_run: LongRun) -> AnyResults:
     """Return the results of one variant, whose claims about availability rest on this estimate."""
     (variant,) = results.variants
     return _with_estimates(results, LongRuns(known={variant: long_run}))
 
 
-def _with_estimates(results: AnyResults, estimates: LongRuns) -> AnyResults:
+def _with_estimates[AnyResults: Replications](results: AnyResults, estimates: LongRuns) -> AnyResults:
     changed = copy(results)
     changed._long_runs = estimates
     return changed

@@ -65,7 +65,7 @@ class Setting:
             return written or None
         try:
             return parse_duration(str(written))
-        except (DsimError, ValueError):
+        except DsimError, ValueError:
             return None
 
     def written(self, number: float) -> str | int:

@@ -51,7 +51,7 @@ def _solution_in_link(text: str) -> str:
     link = unpack_link(packed[:-1] if len(packed) % 4 == 1 else packed)
     try:
         return solution_with_state(link["file"]["text"].encode().decode(), link["file"]["changes"], link["state"])
-    except (AttributeError, KeyError, RecursionError, TypeError, UnicodeError):
+    except AttributeError, KeyError, RecursionError, TypeError, UnicodeError:
         raise DsimError(DAMAGED) from None
 
 

@@ -8,7 +8,7 @@ from contextlib import nullcontext
 from dataclasses import dataclass, replace
 from functools import cache, partial
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.units import UnitError, parse_duration
@@ -32,7 +32,6 @@ _DIFFICULTIES = ("easy", "medium", "hard")
 FAULT_KEYS = ("kind", "target", "level", "for")
 PREDICTION_KEYS = ("question", "metric", "explanation")
 LEVEL_IS_OPTIONAL = frozenset({"stall", "crash", "hang", "node_crash", "zone_outage", "partition", "drain"})
-T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -161,7 +160,7 @@ class _ChallengeReader:
             raise MistakeError(f"no service runs it; write process: {PROCESS} in a service of the scenario")
         return _parse_text(value)
 
-    def _parse_entry(self, key: str, parse: Callable[[Any], T], index: int | None = None) -> T:
+    def _parse_entry[T](self, key: str, parse: Callable[[Any], T], index: int | None = None) -> T:
         """Parse a top-level entry or one of its items, and add its line to any error. Raises: DsimError."""
         value = self.tree.get(key) if index is None else self.tree[key][index]
         try:
@@ -171,7 +170,7 @@ class _ChallengeReader:
             line = locate_mark(self.tree, [key] if index is None else [key, index]).line
             raise DsimError(f"{self.file}:{line}: {key}: {text}") from None
 
-    def _parse_list(self, key: str, parse: Callable[[Any], T], *, required: bool = False) -> Iterator[T]:
+    def _parse_list[T](self, key: str, parse: Callable[[Any], T], *, required: bool = False) -> Iterator[T]:
         if required or key in self.tree:
             for index in range(self._parse_entry(key, _list_length)):
                 yield self._parse_entry(key, parse, index)

@@ -6,7 +6,6 @@ import math
 from collections.abc import Generator, Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import combinations, zip_longest
-from typing import TypeVar
 
 from sim.search.decisions.fault_trials import FaultPlan, FaultTrial, Timeline
 from sim.search.disturbances import KINDS, SPIKE, Disturbance
@@ -18,12 +17,11 @@ FAULT_SHARE, PAIR_SHARE = 1.0 / 3.0, 0.5
 """The largest share of the rest of a run that a disturbance may last, and two consecutive ones together."""
 PAIRED_DISTURBANCES = 5
 
-T = TypeVar("T")
-Minimizer = Generator[FaultPlan, bool, None]
+Minimizer = Generator[FaultPlan, bool]
 """Yields smaller plans, and is sent whether each is still harmful."""
 
 
-def interleave(groups: Iterable[Sequence[T]]) -> list[T]:
+def interleave[T](groups: Iterable[Sequence[T]]) -> list[T]:
     """Return the first item of each group, then the second of each, and so on."""
     return [item for row in zip_longest(*groups) for item in row if item is not None]
 

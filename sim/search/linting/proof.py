@@ -246,7 +246,7 @@ class TrialRunner:
             if calm:
                 fixed = self._run_with_changes(1, baseline_changes(self.system), cure.changes)
                 normal = (replace(calm.results, runs=calm.runs[:1]), name), (fixed.results, name)
-        except (BudgetSpentError, DsimError):
+        except BudgetSpentError, DsimError:
             unchecked = ("it was not tried without the fault",)
         judged = judge_change(((tried.results, name), (cured.results, name)), normal, self.system.scenario.expectations)
         return (*price_clauses(judged.verdict, old.models[name], new.models[name]), *unchecked), judged.objection

@@ -4,18 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Generic, TypeVar
 
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario._yaml.tree import YamlMapping
 from sim.scenario.analysis.explanation import EndpointLoad
 from sim.search.system import LintedSystem
 
-StepType = TypeVar("StepType")
-
 
 @dataclass(frozen=True)
-class StepLoad(Generic[StepType]):
+class StepLoad[StepType]:
     """A step of a service's handler, with the number of times that it runs per second at the mean load."""
 
     service: str
@@ -24,7 +21,7 @@ class StepLoad(Generic[StepType]):
     rate_per_s: float
 
 
-def step_loads(system: LintedSystem, kind: type[StepType]) -> Iterator[StepLoad[StepType]]:
+def step_loads[StepType](system: LintedSystem, kind: type[StepType]) -> Iterator[StepLoad[StepType]]:
     """Yield the steps of one class that the services of the file run, including nested steps."""
     for handler, endpoint in zip(system.loads.handlers, system.loads.endpoints, strict=True):
         service = handler.name[0]

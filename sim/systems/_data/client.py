@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from functools import lru_cache
-from typing import Any, Generic, NamedTuple, Protocol, TypeVar
+from typing import Any, Final, NamedTuple, Protocol
 
 import numpy as np
 
@@ -20,13 +20,11 @@ from sim.engine.cluster import Cluster
 from sim.model.forms import unknown
 from sim.systems.base import System
 
-Settings = TypeVar("Settings", bound=System, covariant=True)
-Value = TypeVar("Value")
 Encodable = str | bytes | int | float
 """What a store of strings accepts as a key or a value."""
 
 
-class StoreConnection(Generic[Settings]):
+class StoreConnection[Settings: System]:
     """A process's access to a store or to its shards. `create` makes the data of one, given cluster and settings."""
 
     def __init__(
@@ -48,7 +46,7 @@ class StoreConnection(Generic[Settings]):
             end_run(DsimError(f"{store} is resharded, but dsim cannot move the {kind.keeps} of processes; {advice}"))
         if isinstance(life, Life) and life.background.routes.caches(self.parts[0]):
             end_run(DsimError(f"the calls to {store} have a cache, which keeps no data; write cache: none"))
-        self.settings: Settings = known[self.parts[0]]
+        self.settings: Final[Settings] = known[self.parts[0]]
         for part in self.parts:
             if create and part not in network.commands.stores:
                 network.commands.stores[part] = create(network.cluster, known[part])
@@ -69,7 +67,7 @@ class StoreConnection(Generic[Settings]):
         """Call a function at this instant but outside the process's code, unless the process has died."""
         self.life.network.commands.soon(lambda: self.life.loop.is_closed() or function())
 
-    def callback(self, function: Callable[[Value], object]) -> Callable[[Value], None]:
+    def callback[Value](self, function: Callable[[Value], object]) -> Callable[[Value], None]:
         """Return a function by which a daemon has `function` called in the process."""
 
         def then(value: Value) -> None:
@@ -128,7 +126,7 @@ class Refused(NamedTuple):
         return f"refused: {self.reason}"
 
 
-def accepted(reply: Value | Refused, kind: type[CallError] = CallError) -> Value:
+def accepted[Value](reply: Value | Refused, kind: type[CallError] = CallError) -> Value:
     """Return a server's reply, or raise its refusal."""
     if isinstance(reply, Refused):
         raise refusal(kind, reply.reason)

@@ -38,7 +38,7 @@ class InitialData(Component):
     def start(self, cluster: Cluster) -> None:
         cluster.env.process(self._load(cluster))  # it runs once the servers' daemons have started
 
-    def _load(self, cluster: Cluster) -> Generator[Never, None, None]:
+    def _load(self, cluster: Cluster) -> Generator[Never]:
         network = cluster.component("processes").network
         for store in self.stores:
             open_access(network, store).load()

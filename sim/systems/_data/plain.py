@@ -82,7 +82,7 @@ def as_command(
             access = commands.accesses[to, name] = open_access(life.network, settings.name if is_server else to, name)
         rest = logged_call(name, args, kwargs, _run(access, endpoints, name, args, dict(kwargs)))
         part, endpoint, command = rest.send(None)
-    except (TypeError, DsimError, CallError):
+    except TypeError, DsimError, CallError:
         if is_endpoint:
             return None  # it still costs its time, and the run warns about its arguments
         raise

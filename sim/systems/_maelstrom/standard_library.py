@@ -26,7 +26,7 @@ from sim.engine._processes.patches import Patch, patches_for
 from sim.engine._processes.sources import DATETIME64, SOURCES, Refusal
 from sim.systems._maelstrom.node import STATEFUL_PACKAGES, Node
 
-_POLICY = getattr(asyncio.events, "_BaseDefaultEventLoopPolicy", None) or asyncio.events.BaseDefaultEventLoopPolicy
+_POLICY = asyncio.events._BaseDefaultEventLoopPolicy
 _STREAMS = {0: 0, 1: 1, 2: 2, "/dev/stdin": 0, "/dev/stdout": 1, "/dev/stderr": 2}
 
 

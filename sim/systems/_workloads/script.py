@@ -46,6 +46,6 @@ def _read_operation(line: str) -> ScriptedOperation:
     time, session, instance, endpoint, arguments, stream = match.groups()
     try:
         args = tuple(literal_eval(f"[{arguments}]"))
-    except (ValueError, SyntaxError, TypeError, MemoryError, RecursionError):
+    except ValueError, SyntaxError, TypeError, MemoryError, RecursionError:
         raise error from None
     return ScriptedOperation(float(time), int(session) - 1, instance, endpoint, args, int(stream) if stream else None)

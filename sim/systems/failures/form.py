@@ -9,7 +9,7 @@ import sys
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Annotated, Any, ClassVar, NamedTuple, TypeVar
+from typing import Annotated, Any, ClassVar, NamedTuple
 
 from pydantic import ValidationInfo
 
@@ -37,13 +37,12 @@ from sim.systems.failures.leader import AtLeader
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource
 from sim.systems.failures.system import FaultTargetIndex, LeaderName
 
-FAULT_FORMS: dict[str, type["FaultForm"]] = {}
+FAULT_FORMS: dict[str, type[FaultForm]] = {}
 """The pydantic class that parses each kind of fault, by the scenario key that names the kind."""
 ON_THE_NETWORK = (("nodes",), ("services",), ("traffic",), ("network",))
 """Scenario sections that must be readable before the targets of a network fault can be validated."""
 SCHEDULES = "use at: and for: to put the fault on a schedule, or mtbf: and mttr: for a random one"
 SHAPE = "a mapping such as {at: 40s, crash: app-2, for: 20s}"
-_Kind = TypeVar("_Kind", bound=type[Fault])
 
 
 class ResolvedFault(NamedTuple):
@@ -258,13 +257,13 @@ class TargetsForm(RandomFaultForm):
         return f"nothing runs on {fault.target}; name another {fault.target_kind}, or remove it"
 
 
-def fault(kind: str, base: Any, meaning: str = "", example: str = "") -> Callable[[_Kind], _Kind]:
+def fault[Kind: type[Fault]](kind: str, base: Any, meaning: str = "", example: str = "") -> Callable[[Kind], Kind]:
     """Register a dataclass as a kind of fault. `base` is the form for its type of target; `example` is such a target.
 
     If the class defines `drawn`, `unfelt(system)`, `idle(system)` or `some_of`, they override those of the form.
     """
 
-    def register(cls: _Kind) -> _Kind:
+    def register(cls: Kind) -> Kind:
         own: dict[str, Any] = {name: getattr(cls, name) for name in ("drawn", "some_of") if hasattr(cls, name)}
         own |= {name: staticmethod(getattr(cls, name)) for name in ("unfelt", "idle") if hasattr(cls, name)}
         keys = {kind: (base.whom, require(meaning, example))} if example else {}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 from itertools import count
-from typing import Any, TypeVar
+from typing import Any
 
 from sim.core.distributions import Distribution, Uniform
 from sim.model import Node
@@ -13,7 +13,6 @@ from sim.systems.failures.system import FaultTargetIndex
 
 DRAWS_PER_FAULT = 128
 """Random numbers reserved for each fault, so that its draws do not shift those of the next."""
-_Item = TypeVar("_Item")
 
 
 def sample_stream(distribution: Distribution, seed: int, stream: str, first: int = 0) -> Iterator[float]:
@@ -39,7 +38,7 @@ class ChaosRandomSource:
     def between(self, low: float, high: float) -> float:
         return low + (high - low) * self.number()
 
-    def choice(self, items: Sequence[_Item], weights: Sequence[float] | None = None) -> _Item:
+    def choice[Item](self, items: Sequence[Item], weights: Sequence[float] | None = None) -> Item:
         """Return a random element of a non-empty sequence, uniformly or by weight."""
         if weights is None:
             return items[int(self.number() * len(items))]

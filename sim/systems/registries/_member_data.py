@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import Generic, TypeVar
 
 from sim.engine._processes.commands import Delivery
 from sim.engine._processes.messages import CallError
@@ -13,10 +12,8 @@ from sim.engine.daemons import Daemon
 from sim.systems._data.client import store_memory
 from sim.systems.registries._consensus import ConsensusRegistry
 
-Server = TypeVar("Server", bound=Daemon)
 
-
-class MemberData(ABC, Generic[Server]):
+class MemberData[Server: Daemon](ABC):
     """The content of a command is a request of the model's server, or a function that reads that server's state."""
 
     def __init__(self, cluster: Cluster, settings: ConsensusRegistry) -> None:

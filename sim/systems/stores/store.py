@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, ClassVar, Literal, TypeVar
+from typing import Any, ClassVar, Literal
 
 from sim.core.parameters import Parameter
 from sim.core.units import format_size
@@ -211,10 +211,7 @@ def consuming_keys() -> dict[str, Parameter]:
     return {key: rule for kind in consuming_kinds() for key, rule in kind.parameters.items()} | dict(Consume.parameters)
 
 
-Role = TypeVar("Role", bound=Store)
-
-
-def usual(role: type[Role]) -> type[Role]:
+def usual[Role: Store](role: type[Role]) -> type[Role]:
     """Return the default kind of cache or broker, which is suggested when a scenario has none."""
     return next(kind for kind in STORES.values() if issubclass(kind, role) and kind.example)
 

@@ -54,7 +54,7 @@ def read_notebook(file: Path, published: Collection[str]) -> Notebook:
         markdown = "\n".join("".join(cell["source"]) for cell in cells if cell["cell_type"] == "markdown")
     except OSError as error:
         raise DsimError(f"{file}: cannot be read: {error.strerror}") from None
-    except (AttributeError, KeyError, RecursionError, TypeError, ValueError):
+    except AttributeError, KeyError, RecursionError, TypeError, ValueError:
         raise DsimError(f"{file}: is not a Jupyter notebook of format 4; open it in Jupyter, and save it") from None
     heading = re.search(r"(?m)^# +(.+)", markdown)
     return Notebook(heading[1].strip() if heading else file.stem, text, content)

@@ -13,7 +13,7 @@ from contextlib import suppress
 from functools import partial
 from importlib import import_module
 from itertools import count
-from typing import Any, TypeVar
+from typing import Any
 
 from sim.core.compiled._wasm import IN_BROWSER
 from sim.core.errors import DsimError
@@ -28,7 +28,6 @@ from sim.ui.page._long_run import estimate_for_page
 from sim.ui.page.worker import simulate_for_page
 from sim.ui.page.workers import Watch, WorkerPool
 
-T = TypeVar("T")
 IsWanted = Callable[[], bool]
 PAUSE_EVERY_S = 0.05
 PAUSE_TURNS = 6
@@ -85,7 +84,7 @@ class InProcessPool(WorkerPool):
         while not await self.run_exclusively(attempt):
             pass
 
-    async def run_exclusively(self, work: Callable[[IsWanted], T]) -> T:
+    async def run_exclusively[T](self, work: Callable[[IsWanted], T]) -> T:
         """Call `work` with a function that it must poll, and that returns False once the caller is cancelled."""
         is_cancelled, pause_at_s = False, 0.0
 

@@ -26,7 +26,7 @@ from sim.ui._site.programs import pip_command, run_program
 Files = dict[str, bytes]
 PYODIDE = "314.0.8"
 PLATFORM = ("--platform=pyemscripten_2026_0_wasm32", "--python-version=3.14", "--only-binary=:all:")
-WHEELS = ("numpy==2.6.0rc1", "pydantic==2.14.4")
+WHEELS = ("numpy==2.6.0", "pydantic==2.14.4")
 """The packages with compiled code."""
 PURE_PACKAGES = ("networkx", "pyyaml", "rich", "simpy", *(name for kind in STORES.values() for name in kind._packages))
 """These are copied from this installation. PyYAML works without its extension module."""

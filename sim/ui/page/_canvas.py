@@ -175,7 +175,7 @@ def _describe(draft: Draft) -> dict[str, Any]:
         if LAYOUT in draft.text:
             common[LAYOUT] = draft.written().get(LAYOUT)
         content = {"common": common, "variants": [[name, draft.merged(name)] for name in draft.patches]}
-    except (DsimError, UnicodeError):  # reported among the problems
+    except DsimError, UnicodeError:  # reported among the problems
         return {"text": draft.text}
     constants = {"Infinity": ".inf", "-Infinity": "-.inf", "NaN": ".nan"}
     return {"text": draft.text, "content": json.loads(json.dumps(content), parse_constant=constants.get)}

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 from functools import cache
-from typing import Any, TypeAlias
+from typing import Any
 
 from sim.model.balancing import POLICIES
 from sim.model.forms.schemas import with_unversioned_names
@@ -27,7 +27,7 @@ COMMON_POLICIES = ("round_robin", "least_outstanding", "power_of_two", "random",
 OWN_LINES = {"power_of_two": "Of two random instances, the one with the fewest open requests from this client."}
 """The lines for policies whose description has a parameter. A choice in the menu gives that parameter its default."""
 
-JsonSchema: TypeAlias = dict[str, Any]
+type JsonSchema = dict[str, Any]
 
 
 @cache

@@ -78,5 +78,5 @@ def read_link(link: str) -> tuple[LinkContent, str]:
     packed = "".join(link.partition(MARK)[2].split())
     try:
         return LinkContent.from_json(_links.unpack_link(packed)["file"]), MARK + packed
-    except (KeyError, RecursionError, TypeError):
+    except KeyError, RecursionError, TypeError:
         raise DsimError(DAMAGED) from None

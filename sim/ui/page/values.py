@@ -65,7 +65,7 @@ def slider_for_number(scenario: Scenario, variant: str, key: str, place: int) ->
     own, unit = number.found.groups()
     try:
         around = read_range(key, _range_around(Decimal(own), unit.strip()), fine=True)
-    except (ArithmeticError, ValueError):  # a number such as 1e999
+    except ArithmeticError, ValueError:  # a number such as 1e999
         return None
     amounts = dict(sorted(({value: f"{value:.12g}" for value in around.numbers} | {float(own): own}).items()))
     values = {number.with_amount(text): value_label("", text + unit) for text in amounts.values()}

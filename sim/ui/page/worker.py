@@ -97,7 +97,7 @@ class Worker:
         while True:
             try:
                 job: WorkerJob = pickle.load(self._jobs)
-            except (EOFError, OSError, pickle.UnpicklingError):
+            except EOFError, OSError, pickle.UnpicklingError:
                 os._exit(0)
             self._newest = job.number
             self._waiting.put(job)

@@ -221,7 +221,7 @@ class _WorkerProcess:
         self._send(loaded_plugins(), payload, code)
         try:
             return await self._answer
-        except (asyncio.CancelledError, DisplacedError):
+        except asyncio.CancelledError, DisplacedError:
             self._send()
             asyncio.get_running_loop().call_later(CANCEL_GRACE_S, self._end_if_stuck, self._process, self._number)
             raise

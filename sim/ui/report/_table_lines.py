@@ -72,7 +72,7 @@ def _narrowed(grid: TextTable, layout: Layout, width: int) -> Layout:
     words = [max(map(_longest_word, column)) for column in zip(grid.headers, *grid.rows, strict=True)]
     figures = [max(map(_text_width, column)) for column in zip(*grid.rows, strict=True)]
     floors = [0 if is_text else figure for figure, is_text in zip(figures, layout.is_text, strict=True)]
-    for least in (list(map(max, floors, words)), [max(floor, NARROWEST_COLUMN) for floor in floors]):
+    for least in (list(map(max, floors, words, strict=True)), [max(floor, NARROWEST_COLUMN) for floor in floors]):
         for _ in range(layout._replace(widths=widths).width - width):
             slack = [own - floor for own, floor in zip(widths, least, strict=True)]
             if max(slack) > 0:

@@ -50,5 +50,5 @@ def _with_wrapped_labels(grid: TextTable, excess: int) -> TextTable:
         is_too_wide = max(map(len, cell.split("\n"))) > column_width
         return textwrap.fill(cell, column_width, break_on_hyphens=False) if is_too_wide else cell
 
-    headers, *rows = (list(map(fill, row, widths)) for row in (grid.headers, *grid.rows))
+    headers, *rows = (list(map(fill, row, widths, strict=True)) for row in (grid.headers, *grid.rows))
     return replace(grid, headers=headers, rows=rows)

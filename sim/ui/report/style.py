@@ -9,7 +9,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import wraps
 from inspect import Parameter, signature
 from textwrap import fill
-from typing import Any, ParamSpec, Protocol, TypeVar, cast, overload
+from typing import Any, Protocol, cast, overload
 
 import matplotlib as mpl
 import numpy as np
@@ -88,10 +88,6 @@ LONG_S, HOURS, MOST_TICKS = 7200.0, (0.5, 1.0, 2.0, 3.0, 6.0, 12.0, 24.0), 6
 """The run length from which the time axis is in hours, the allowed tick steps, and the maximum number of ticks."""
 TICK_STEPS = ((1.0, 1.5, 2.0, 3.0, 4.0, 5.0, 7.0), (1.0, 2.0, 5.0), (1.0, 3.0), (1.0,))
 
-P = ParamSpec("P")
-R = TypeVar("R")
-_Drawn = TypeVar("_Drawn", covariant=True)
-
 
 class Picture(Figure):
     """A matplotlib Figure that uses no global state, and that a notebook displays without any setup."""
@@ -108,16 +104,16 @@ class Picture(Figure):
         return self.png(), {"width": round(width_in * SCREEN_DPI), "height": round(height_in * SCREEN_DPI)}
 
 
-class _Plot(Protocol[P, _Drawn]):
+class _Plot[**P, Drawn](Protocol):
     __name__: str
 
     @overload
-    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> _Drawn: ...
+    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Drawn: ...
     @overload
     def __call__(self, *args: Any, ax: Any, **kwargs: Any) -> Any: ...
 
 
-def styled(draw: Callable[P, R]) -> _Plot[P, R]:
+def styled[**P, R](draw: Callable[P, R]) -> _Plot[P, R]:
     """Decorate a plotting function so that it uses this style, regardless of the user's matplotlib settings.
 
     It gains the keyword `ax`: the axes to draw into, which it then returns instead of a new figure.

@@ -13,7 +13,7 @@ def log(arrivals_s, latencies_s, targets="/") -> str:
         time = datetime.fromtimestamp(START_S + at_s + latency_s, UTC).strftime("%d/%b/%Y:%H:%M:%S +0000")
         return f'10.0.0.1 - - [{time}] "GET {target} HTTP/1.1" 200 1 "-" "-" {latency_s:.3f}\n'
 
-    return "".join(map(line, *np.broadcast_arrays(arrivals_s, latencies_s, targets)))
+    return "".join(map(line, *np.broadcast_arrays(arrivals_s, latencies_s, targets), strict=True))
 
 
 def counter(busy_cores, service="web") -> str:

@@ -26,7 +26,7 @@ def is_noticed(function: str, right: str, wrong: str) -> bool:
     with planted(Mutant("sim.kernel.rpc.admission", function, right, wrong)):
         try:
             test_important_requests_interrupt_others()
-        except (AssertionError, IndexError):
+        except AssertionError, IndexError:
             return True
     return False
 

@@ -199,6 +199,7 @@ def test_a_function_is_a_handler_or_an_endpoint(shop, keys, calls) -> None:
         (lambda shop: sim.System("shop.yaml"), "System.load"),
     ],
 )
+@pytest.mark.filterwarnings("ignore:The 'generic' unit:DeprecationWarning")  # NumPy's, of a timedelta without a unit
 def test_errors_name_the_argument(shop, mistake, message: str) -> None:
     with pytest.raises(sim.DsimError, match=message) as caught:  # noqa: PT012
         mistake(shop)

@@ -55,7 +55,7 @@ def shows_by_itself(text: str) -> bool:
     """Is a value wrong, whatever the names in the file stand for?"""
     try:
         values = {key: value for key, value in as_json(text).items() if key not in (*FILE_ONLY, "replace")}
-    except (ScenarioErrors, AttributeError):
+    except ScenarioErrors, AttributeError:
         return False
     try:
         ScenarioForm.model_validate(values, context={"folder": INVALID})

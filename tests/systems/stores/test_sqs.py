@@ -61,7 +61,7 @@ def reference_model(prefetch: int, timeout_s: int) -> tuple[int, float]:
     """Return the executions and the last end for 16 jobs of 20 s at 4 workers, which refill after each job."""
     env, visible_at, ends = simpy.Environment(), dict.fromkeys(range(16), 0.0), list[float]()
 
-    def worker() -> Generator[simpy.Event, None, None]:
+    def worker() -> Generator[simpy.Event]:
         held: list[int] = []
         while visible_at or held:
             received = [job for job, time_s in visible_at.items() if time_s <= env.now][: prefetch - len(held)]

@@ -16,7 +16,7 @@ from sim.model.steps.call import Call
 MOST_CALLS = 4
 
 
-def wander(request: Request) -> Generator[simpy.Event, Any, None]:
+def wander(request: Request) -> Generator[simpy.Event, Any]:
     """CPU, waits, calls one by one and side by side; every seventh request fails."""
     calls = sorted({name for name in request._calls if "." in name})
     yield request.cpu(0.002 + 0.0001 * (request.index % 13))

@@ -161,7 +161,7 @@ def is_told(mutant: Mutant, story: str) -> bool:
         signal.alarm(LONGEST_S)
         try:
             return not happens(path)
-        except (AssertionError, IndexError, ValueError, TimeoutError):
+        except AssertionError, IndexError, ValueError, TimeoutError:
             return True
         finally:
             signal.alarm(0)

@@ -49,7 +49,7 @@ def load_export(path: Path) -> pd.DataFrame:
         raise DsimError(f"{path}: line {error.lineno} is not valid JSON; must be {_FORMATS}") from None
     except (DsimError, OSError) as error:
         raise DsimError(f"{path}: {error}") from None
-    except (AttributeError, LookupError, RecursionError, TypeError, ValueError):
+    except AttributeError, LookupError, RecursionError, TypeError, ValueError:
         raise DsimError(f"{path}: has a malformed series; must be {_FORMATS}") from None
     if frame.empty:
         raise DsimError(f"{path}: has no values; export a time range that has data")

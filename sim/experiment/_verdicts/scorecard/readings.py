@@ -268,7 +268,7 @@ def _work_readings(name: str, kind: FlowKind, scopes: Sequence[Scope]) -> Iterat
     if kind == "job":
         yield _count(name, JOB_COUNT, "jobs per run", "other", offered)
         # An item can be repeated or killed several times, and in a later period than that of its request.
-        repeated, killed = (list(map(min, counted(entry), offered)) for entry in ("duplicates", "killed"))
+        repeated, killed = (list(map(min, counted(entry), offered, strict=True)) for entry in ("duplicates", "killed"))
         yield _harm_share(name, "doubled", "items processed twice", "other", Shares(repeated, offered))
         yield _harm_share(name, "killed_job_share", "killed jobs", "other", Shares(killed, offered))
 

@@ -131,7 +131,9 @@ def _needed_pairs(work: SharedWork) -> list[FlowPair]:
         """Return whether a flow says more than its traffic class does."""
         if pair[0].kind == "endpoint":
             return pair[0].origin not in classes or any(counts[pair[0].origin] > 1 for counts in endpoints)
-        return pair[0].kind != "all work" or not all(map(_is_done_with_response, pair, classes[pair[0].name]))
+        return pair[0].kind != "all work" or not all(
+            map(_is_done_with_response, pair, classes[pair[0].name], strict=True)
+        )
 
     return list(filter(is_needed, pairs))
 

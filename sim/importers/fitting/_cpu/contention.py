@@ -228,7 +228,7 @@ class ContentionAnalysis:
         if replicas == 1 or self.hosts.get(name):
             if shares_cores(intervals.select_rows(numbers % 2 == 0), intervals.select_rows(numbers % 2 == 1)):
                 return intervals.on_one_machine(), False, replicas > 1
-            return replace(intervals, machine=process), replicas <= numbers.max(), False
+            return replace(intervals, machine=process), replicas <= int(numbers.max()), False
         return intervals, False, False
 
     def _estimate_machine_cpu(self, machine: tuple[str, ...]) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import TypeVar
 
 import numpy as np
 
@@ -17,7 +16,6 @@ from sim.importers.monitoring.loads import RateSeries, combine_loads
 MIN_WINDOWS = 6
 PRECISE = 0.2
 """A regression by route is used if it gives every main route's demand with at most this relative standard error."""
-T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -41,7 +39,7 @@ class MeasuredCpu:
         return self.why.rpartition(" ")[2].startswith("process_")
 
 
-def entry_for_part(values: Mapping[str, T], part: SystemPart) -> T | None:
+def entry_for_part[T](values: Mapping[str, T], part: SystemPart) -> T | None:
     """Return the value that belongs to a service (`part`), from a mapping keyed by workload name, or None."""
     names = {service_name_stem(name) for name in (part.name, *part.also)}
     return next((value for name, value in values.items() if service_name_stem(name) in names), None)

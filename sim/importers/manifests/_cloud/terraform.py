@@ -57,7 +57,7 @@ def read_terraform(files: Sequence[Path]) -> SystemFacts:
             raise DsimError(
                 f"{file}:{error.lineno}: is not valid JSON; give all output of `terraform show -json`"
             ) from None
-        except (LookupError, TypeError, AttributeError, RecursionError):
+        except LookupError, TypeError, AttributeError, RecursionError:
             raise DsimError(f"{file}: has a malformed resource; give the output of `terraform show -json`") from None
     if not (count := len(workloads.known.parts)):
         raise DsimError(

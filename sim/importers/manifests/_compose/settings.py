@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from sim.core.errors import DsimError
 from sim.core.units import format_duration
@@ -15,8 +15,6 @@ from sim.importers.known import Fact, SharedHost, SystemPart
 from sim.importers.manifests._calls.calls import parse_manifest_duration
 from sim.importers.manifests._syntax.compose_files import ComposeFiles
 from sim.importers.manifests._syntax.documents import ManifestMap
-
-Value = TypeVar("Value")
 
 
 class ServiceSettingsReader:
@@ -55,7 +53,9 @@ class ServiceSettingsReader:
         if update := service.map("deploy", "update_config"):
             part.rollout = self._update_strategy(update)
 
-    def _value(self, mapping: ManifestMap, key: str, read: Callable[[str], Value | None], needed: str) -> Value | None:
+    def _value[Value](
+        self, mapping: ManifestMap, key: str, read: Callable[[str], Value | None], needed: str
+    ) -> Value | None:
         """Parse the value of a key. Return None if it is absent or uses a variable without a value. Raises:
         DsimError."""
         missing: list[str] = []

@@ -132,7 +132,7 @@ def _read_small_file(file: Path) -> str | None:
     try:
         is_small = is_readable(file) and file.is_file() and file.stat().st_size <= MAX_FILE_BYTES
         return read_manifest_text(file) if is_small else None
-    except (DsimError, OSError):
+    except DsimError, OSError:
         return None
 
 

@@ -147,7 +147,7 @@ def _command_text(text: str) -> str:
     """Return a command in exec form (a JSON list) or in shell form as one line."""
     try:
         words = json.loads(text) if text.startswith("[") else None
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         words = None
     return _join_arguments(map(str, words)) if isinstance(words, list) else text
 

@@ -10,13 +10,10 @@ import re
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from itertools import islice
-from typing import TypeVar
 
 from sim.core.words import listed, truncate_names
 from sim.importers.command_lines import CommandLine
 from sim.importers.known import SystemPart
-
-Line = TypeVar("Line", bound=CommandLine)
 
 UNSET = "\ufffc"
 """Marks the place of a variable without a value."""
@@ -41,7 +38,7 @@ def is_unknown_number(value: str | None) -> bool:
     return value is None or not re.fullmatch(r"(-?[0-9]{1,6})?", value.strip())
 
 
-def with_counts(line: Line, count: int, only: str = "") -> Line:
+def with_counts[Line: CommandLine](line: Line, count: int, only: str = "") -> Line:
     """Return a copy in which each unknown count, or only that of one option or variable, has a value."""
 
     def filled(text: str) -> str:
@@ -56,7 +53,7 @@ def with_counts(line: Line, count: int, only: str = "") -> Line:
     return replace(line, command=filled(line.command), variables=variables)
 
 
-def unknown_counts(line: Line, infer: Callable[[Line], object]) -> list[str]:
+def unknown_counts[Line: CommandLine](line: Line, infer: Callable[[Line], object]) -> list[str]:
     """Return the options and variables without a known value on which the result of `infer` depends."""
     candidates = {
         name: where
@@ -72,7 +69,7 @@ def unknown_counts(line: Line, infer: Callable[[Line], object]) -> list[str]:
     ]
 
 
-def unknown_choices(line: Line, infer: Callable[[Line], object]) -> list[str]:
+def unknown_choices[Line: CommandLine](line: Line, infer: Callable[[Line], object]) -> list[str]:
     """Return the options such as `--worker-class $CLASS` on whose unknown value the result of `infer` depends."""
     return [
         f"{found[1]} at {line.where}"

@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import PurePath
-from typing import Any, TypeVar
+from typing import Any
 
 from sim.core._shell import quote_argument
 from sim.core.errors import DsimError
@@ -16,7 +16,6 @@ from sim.core.words import listed, truncate_names
 from sim.importers.manifests._calls.calls import parse_manifest_duration
 from sim.importers.manifests._syntax.documents import ManifestMap
 
-Value = TypeVar("Value")
 ObjectKey = tuple[str, str]
 """Namespace and name."""
 VERSIONS = {
@@ -136,7 +135,7 @@ class ObjectIndex:
     def everything(self) -> list[KubernetesObject]:
         return self.of_kind(*self._kinds)
 
-    def _parse_or_warn(
+    def _parse_or_warn[Value](
         self, mapping: ManifestMap, key: str, read: Callable[[str], Value | None], needed: str
     ) -> Value | None:
         if mapping.get(key) is None:

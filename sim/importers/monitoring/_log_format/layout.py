@@ -68,7 +68,7 @@ class LogLayout(ABC):
             found = self._match(json.loads(text)["log"] if text.startswith('{"log":') else text)  # Docker's wrapper
             found = found or (self._match(text + '"') if len(text) >= MIN_TRUNCATED_LENGTH else None)
             return self.build_line(found.groupdict("")) if found else None
-        except (ValueError, TypeError, OverflowError, RecursionError):
+        except ValueError, TypeError, OverflowError, RecursionError:
             return None
 
     def parse_batch(self, texts: list[str]) -> list[LineFields | None]:

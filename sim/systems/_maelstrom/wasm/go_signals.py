@@ -44,7 +44,7 @@ def without_signal_loop(binary: bytes) -> bytes:
     try:
         for body in _waiting_bodies(memoryview(copy)):
             body[:-1] = RETURN.ljust(len(body) - 1, NOP)
-    except (LookupError, RuntimeError, ValueError):
+    except LookupError, RuntimeError, ValueError:
         return binary
     return bytes(copy)
 

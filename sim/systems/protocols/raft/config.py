@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TypeVar
-
-Number = TypeVar("Number", int, float)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -48,7 +45,7 @@ class RaftConfig(ElectionRules):
     def has_quorum(self, members: Collection[str]) -> bool:
         return 2 * len(set(self.members).intersection(members)) > len(self.members)
 
-    def reached_by_quorum(self, numbers: Mapping[str, Number]) -> Number:
+    def reached_by_quorum[Number: (int, float)](self, numbers: Mapping[str, Number]) -> Number:
         """Return the highest value (an index or a time) that a quorum has reached. Missing members count as 0."""
         ascending = sorted(numbers.get(member, 0) for member in self.members)
         return ascending[(len(ascending) - 1) // 2]

@@ -89,7 +89,7 @@ class Transactions:
             self._servers[instance] = Server(usage, LockTable(usage))
         return self._servers[instance]
 
-    def run_at_server(self, request: Request) -> Generator[simpy.Event, Any, None]:
+    def run_at_server(self, request: Request) -> Generator[simpy.Event, Any]:
         """Hold a connection until the caller's transaction ends. If the server dies first, so does the transaction."""
         transaction = request.token(self._open)
         if transaction is None or transaction.ended.triggered or transaction.server is not None:
@@ -104,7 +104,7 @@ class Transactions:
             if not request.is_run_over:
                 self._end(transaction, "disconnected")
 
-    def run_at_client(self, request: Request, step: Transaction) -> Generator[simpy.Event, Any, None]:
+    def run_at_client(self, request: Request, step: Transaction) -> Generator[simpy.Event, Any]:
         if step.begin is None:
             if not (yield from self._lock_and_run(request, step, request.token(self._open))):
                 request.fail()
@@ -133,7 +133,7 @@ class Transactions:
             transaction.reason = Reason("pool_timeout", store=self._name)
         return transaction.server is not None
 
-    def _run_on_connection(self, request: Request, timeout_s: float | None) -> Generator[simpy.Event, Any, None]:
+    def _run_on_connection(self, request: Request, timeout_s: float | None) -> Generator[simpy.Event, Any]:
         """Run the steps of a `HeldConnection`. They commit by themselves, so only their outcome counts."""
         transaction = OpenTransaction(LockOwner(""), request.env.event(), request.env.event())
         request.set_token(self._open, transaction)

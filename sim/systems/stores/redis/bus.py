@@ -182,7 +182,8 @@ class ClusterServer(RedisStoreServer):
         `clusterProcessGossipSection`)."""
         self._offsets[peer] = gossip.offset
         self.kept["epoch"] = max(self.kept["epoch"], gossip.epoch)
-        if (primaries := tuple(map(max, self.kept["primaries"], gossip.primaries))) != self.kept["primaries"]:
+        primaries = tuple(map(max, self.kept["primaries"], gossip.primaries, strict=True))
+        if primaries != self.kept["primaries"]:
             self.kept["primaries"] = primaries
             self.follow(primaries[self.shard][1])
             self._update_state()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from sim.core.names import NumberedName
 from sim.core.units import format_bit_rate
@@ -19,7 +19,6 @@ MOST_SINGLED_OUT = 8
 """The targets of faults stay outside the groups, unless there are more of them."""
 MOST_TILES, MOST_CLASSES = 6, 3
 ASIDE_WIDTH, NARROWEST, WIDEST = 104.0, 176.0, 260.0
-Item = TypeVar("Item")
 
 
 class Hosted(NamedTuple):
@@ -131,7 +130,7 @@ def client_sites(model: Plain) -> Iterator[tuple[str | None, str]]:
         yield from ((site, source["name"]) for site in sites)
 
 
-def grouped(items: Iterable[Item], key: Callable[[Item], Hashable]) -> list[list[Item]]:
+def grouped[Item](items: Iterable[Item], key: Callable[[Item], Hashable]) -> list[list[Item]]:
     groups: dict[Hashable, list[Item]] = {}
     for item in items:
         groups.setdefault(key(item), []).append(item)

@@ -34,7 +34,7 @@ def single_requests(pick_port, timeout_s):
                 reader, writer = await asyncio.open_connection("127.0.0.1", port := pick_port())
                 writer.write(f"GET / HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nConnection: close\r\n\r\n".encode())
                 return (await reader.readuntil(b"\r\n\r\n"))[9:12] == b"200"
-        except (OSError, EOFError):
+        except OSError, EOFError:
             return False
         finally:
             if writer:
@@ -53,7 +53,7 @@ def pooled_requests(port, connections):
         try:
             async with asyncio.timeout(1):
                 return (await client.get(f"http://127.0.0.1:{port}/")).status_code == 200
-        except (OSError, httpx.HTTPError):
+        except OSError, httpx.HTTPError:
             return False
 
     return send

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from sim.core.errors import DsimError
 from sim.core.words import listed
@@ -32,7 +32,6 @@ BEHAVIORS = {"release": CreateSession, "delete": _CreateDeletingSession}
 MAX_LOCK_DELAY_S = 60.0
 """Consul accepts a longer lock delay, but applies only so much."""
 DEFAULT_WAIT_S = 300.0
-Found = TypeVar("Found")
 
 
 class ConsulError(CallError):
@@ -161,7 +160,7 @@ class Consul(Client):
     async def _write(self, name: str, shown: tuple[object, ...], command: Any) -> bool:
         return bool(await self._send(name, shown, "put", CatalogWrite(command), getattr(command, "key", None)))
 
-    async def _read(
+    async def _read[Found](
         self, name: str, read: Callable[[str, Catalog], Found], key: str, index: int | None, wait_s: float, mode: str
     ) -> Found:
         if mode not in ENDPOINTS:

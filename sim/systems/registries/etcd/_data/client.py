@@ -138,7 +138,7 @@ class Etcd(Client):
         await self._send("lease", (ttl,), "put", WriteRequest(GrantLease(lease.id, lease.ttl)))
         return lease
 
-    def watch(self, key: str, start_revision: int | None = None) -> AsyncGenerator[WatchEvent, None]:
+    def watch(self, key: str, start_revision: int | None = None) -> AsyncGenerator[WatchEvent]:
         """Yield each change with its `type`, `key`, `value` and `revision`, by default from the first iteration on.
 
         Raises: EtcdError if the next revision is compacted.
@@ -147,7 +147,7 @@ class Etcd(Client):
             raise refusal(EtcdError, NO_KEY)
         return self._watch(self._step(("get", key)), start_revision)
 
-    def watch_prefix(self, prefix: str, start_revision: int | None = None) -> AsyncGenerator[WatchEvent, None]:
+    def watch_prefix(self, prefix: str, start_revision: int | None = None) -> AsyncGenerator[WatchEvent]:
         return self._watch(self._step(("get_prefix", prefix)), start_revision)
 
     def lock(self, name: str, ttl: float = 60) -> EtcdLock:
@@ -234,7 +234,7 @@ class Etcd(Client):
         parts = f"a key; {listed(member.FIELDS, 'or')}; {listed(member.RELATIONS, 'or')}; and a value"
         raise DsimError(f"got the comparison {given!r:.60}; must be a tuple of {parts}")
 
-    async def _watch(self, step: Step, revision: int | None) -> AsyncGenerator[WatchEvent, None]:
+    async def _watch(self, step: Step, revision: int | None) -> AsyncGenerator[WatchEvent]:
         while not revision:
             try:
                 query = self._send("watch", (step.key,), "get_stale", lambda server: server.store.revision + 1)

@@ -53,7 +53,7 @@ class EtcdLock(StrictCommands):
                 with charged_to(life.loop, Wait(LOCK, place=self._client._connection.store)):
                     await self._deletion(predecessor.key, entries.revision + 1)
                 entries = await self._client.get_prefix(self._prefix)
-        except (CallError, asyncio.CancelledError):
+        except CallError, asyncio.CancelledError:
             if self._stop_renewing():
                 life.spawn(self._lease.revoke, lambda result, error: None)
             raise

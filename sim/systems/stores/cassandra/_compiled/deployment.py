@@ -82,7 +82,7 @@ class CompiledDeployment:
 
         return KeyspaceView(self, self._data_locations)
 
-    def coordinate(self, request: Request, operation: str) -> Generator[simpy.Event, Any, None]:
+    def coordinate(self, request: Request, operation: str) -> Generator[simpy.Event, Any]:
         """Run a `read` or a `write` of the request's key at the server that received it, for a handler in Python."""
         if request.instance not in self._settings.hosts:
             name = self._settings.name

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Hashable, Mapping, Sequence
 from itertools import takewhile
 from math import inf
-from typing import Any, TypeVar
+from typing import Any
 
 from sim.core.errors import DsimError
 from sim.engine._locks.lock_table import LockName, LockOwner, LockRequest, LockTable
@@ -18,8 +18,7 @@ from sim.systems.stores.postgres._data.errors import SerializationFailure, Uniqu
 from sim.systems.stores.postgres._data.limits import check_row, check_texts
 from sim.systems.stores.postgres._data.rows import ALL_ROWS, Row, Timeline, Version, Writer, copy_row
 
-Result = TypeVar("Result")
-Statement = Generator[LockRequest, None, Result]
+type Statement[Result] = Generator[LockRequest, None, Result]
 Predicate = Callable[[Row], object]
 Change = Callable[[Row], Row | None]
 LEVELS = READ_COMMITTED, REPEATABLE_READ, SERIALIZABLE = "read_committed", "repeatable_read", "serializable"

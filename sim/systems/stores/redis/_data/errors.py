@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import cache, wraps
 from inspect import isfunction
-from typing import TypeVar
 
 from redis import exceptions
 from redis._parsers import BaseParser
@@ -13,8 +12,6 @@ from redis._parsers import BaseParser
 from sim.engine._processes.messages import CallError
 from sim.systems._data.client import refusal
 from sim.systems.stores.redis._data.commands import SUPPORTED
-
-Client = TypeVar("Client")
 
 
 class ResponseError(CallError, exceptions.ResponseError):
@@ -67,7 +64,7 @@ def connection_error(failure: CallError) -> CallError:
     return error
 
 
-def with_call_errors(client: type[Client]) -> type[Client]:
+def with_call_errors[Client](client: type[Client]) -> type[Client]:
     """Decorate a subclass of redis-py's commands, so that their checks of arguments raise this module's `DataError`."""
     for name in (command.replace(" ", "_") for command in SUPPORTED):
         if isfunction(method := getattr(client, name, None)):

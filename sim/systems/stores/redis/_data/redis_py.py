@@ -5,17 +5,15 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Iterator
 from copy import copy
-from typing import Any, TypeVar
+from typing import Any
 from weakref import WeakKeyDictionary, WeakSet
 
 from sim.engine._processes.event_loop import ProcessLoop
 from sim.engine._processes.libraries import BLOCKING_CLIENT
 from sim.engine._processes.sources import LIBRARIES, Library, Refusal
 
-Member = TypeVar("Member", bound=str | bytes)
 
-
-class SortedMembers(set[Member]):
+class SortedMembers[Member: str | bytes](set[Member]):
     """A set that iterates in sorted order, so that a run does not depend on Python's hash seed."""
 
     def __iter__(self) -> Iterator[Member]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from operator import methodcaller
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from sim.systems.stores.redis._data.adapter.names import SimpleError, SimpleString
 from sim.systems.stores.redis._data.numbers import score_text
@@ -28,9 +28,7 @@ class PythonReply(NamedTuple):
     value: object
 
 
-Reply: TypeAlias = (
-    "bytes | str | int | float | list[Reply] | dict[Reply, Reply] | ErrorReply | PushReply | PythonReply | None"
-)
+type Reply = bytes | str | int | float | list[Reply] | dict[Reply, Reply] | ErrorReply | PushReply | PythonReply | None
 """A `str` is a status, such as `OK`. Floats and dicts occur only in RESP3."""
 
 

@@ -32,7 +32,7 @@ def wait_until(condition):
         try:
             if found := condition():
                 return found
-        except (subprocess.CalledProcessError, ValueError):
+        except subprocess.CalledProcessError, ValueError:
             pass
         time.sleep(1)
     raise TimeoutError("the system did not start")
