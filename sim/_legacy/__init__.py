@@ -15,6 +15,7 @@ The other modules:
 - `outages`: Released functions that simulated the requests in a failure state.
 - `spans`: The released recorder of the requests that ended in parts of a run.
 - `summary_lines`: Lines that the summaries of 0.7.0 and earlier printed.
+- `type_variables`: The type variables that earlier releases defined in their modules.
 - `utilization`: Released functions that computed utilizations from gauges.
 - `variant_pairs`: Released functions that judge differences which a caller supplies.
 - `versions`: The functions of `sim.kernel.rpc.versions` that find a key from the request's number, and know no
