@@ -17,6 +17,9 @@ class Recorder:
 def collector():
     return gc.isenabled(), gc.get_threshold(), gc.get_freeze_count()
 
+# On first use, the module resolves a lazy import and compiles a pattern, which changes its own variables.
+dataclasses.make_dataclass("First", [("field", "int")])
+
 specials = set()
 sys.meta_path.insert(0, Recorder())
 gc.set_threshold(901, 11, 12)
