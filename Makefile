@@ -1,29 +1,13 @@
-# A fresh machine needs only make and Python 3.15 or newer with venv. CONTRIBUTING.md says when to run each goal.
+# A fresh machine needs only make and Python 3.15 or newer with venv.
 #
 #   make demo       compare the variants of the quickstart; results and plots go to runs/demo
 #   make test       Ruff and the quick tests, which follow the main path; installs only the `test` extra
 #   make lint       Ruff, import-linter and mypy
-#   make affected   the other fast tests, and the slow ones that your changes can affect
-#   make generated  renew all generated files, in the right order
-#   make notebooks  run the notebooks
-#   make outputs    renew the outputs that are stored in the notebooks
-#   make browser    test the page, the site and JupyterLab in Chromium; needs npm
-#   make bundle     build the page's scripts from frontend/; needs npm
-#   make frontend   type check and lint frontend/, and fail if the built scripts are out of date
-#   make lowest     run the quickstart with the lowest allowed version of each dependency
-#   make verify     all tests, and renew the record of their costs; docs/internals/tests.md lists its parts
-#   make costs      record the costs of new tests
-#   make lock       renew requirements-dev.lock; UPGRADE=--upgrade takes the newest versions
-#   make digests    renew the stored digests of seeded results, and the stored outputs of the main path
 #   make docs       build the manual as a searchable site in build/site; fails on broken links
-#   make reference  regenerate the typed builder, and the parts of docs/ that come from the code
-#   make results    run the gallery, and renew its index and digests in results/
-#   make reports    build the gallery's outputs and interactive reports, which the next `make docs` includes
-#   make pictures   redraw the pictures of the gallery and the tutorial, and retake the screenshots of the page; needs Chromium
-#   make bench      requests per second, peak memory, kernel entry cost
-#   make wheel      build dist/*.whl for this platform, with the compiled kernel inside
-#   make prebuilt   renew the compiled code with which a clone starts; prebuilt-check compares it with its sources
-#   make clean      remove the environment and all caches
+#   make generated  renew all generated files, in the right order
+#   make verify     all tests, including the slow and verification tests; takes hours
+#
+# `.ci/run` is the check before a merge. docs/internals/tests.md describes the other goals, and the parts of `verify`.
 
 PYTHON ?= $(shell python3 tools/fastest_python.py)
 VENV ?= .venv
@@ -46,7 +30,7 @@ ifeq ($(words $(MAKECMDGOALS)),1)
 MAKEFLAGS += --jobs=2
 endif
 
-.PHONY: demo test quick-tests affected notebooks outputs browser lowest kernel verify costs
+.PHONY: demo test quick-tests check notebooks outputs browser lowest kernel verify
 .PHONY: generated digests results reports pictures docs reference bench prebuilt prebuilt-check wheel ruff lint lock clean
 
 demo: $(VENV)/.installed-run
@@ -57,11 +41,12 @@ test: ruff quick-tests
 
 # One process runs them, because a second one would repeat the imports and the shared runs.
 quick-tests: kernel $(VENV)/.installed-test
-	$(BIN)/python -m pytest --select=quick
+	$(BIN)/python -m pytest -m quick
 
+# The tests that `.ci/run` adds to `make test`.
 # The output ends with one line for each failure. By default, pytest would repeat whole messages there in CI.
-affected: kernel $(VENV)/.installed-dev | $(VENV)/axe
-	$(PYTEST) --select=ci -rsfE --force-short-summary --durations=25
+check: kernel $(VENV)/.installed-dev | $(VENV)/axe
+	$(PYTEST) -m "not (quick or slow or verification)" -rsfE --force-short-summary --durations=25
 
 notebooks: kernel $(VENV)/.installed-dev
 	$(BIN)/python -m pytest tests/ui/notebooks
@@ -113,18 +98,14 @@ PLATFORMS := verify-windows verify-arm
 .PHONY: $(VERIFY) $(BOUNDS) $(PLATFORMS)
 
 # A part skips the cases that have already passed on this commit, unless there are uncommitted changes.
-CLEAN_COMMIT = $(shell test -z "$$(git status --porcelain -- . ':!tests/tiers/costs.json')" && git rev-parse HEAD)
+CLEAN_COMMIT = $(shell test -z "$$(git status --porcelain)" && git rev-parse HEAD)
 resume = $(foreach commit,$(CLEAN_COMMIT),--resume=build/verify/$(commit)/$(1).txt)
 
-# Costs are measured with an empty cache of compiled plugins, as on a fresh machine.
-EMPTY_CACHE := rm -rf build/cache && DSIM_CACHE_DIR=$(abspath build/cache)
-
 verify:
-	$(EMPTY_CACHE) $(MAKE) --jobs=1 --keep-going RECORD=--record-costs $(VERIFY) $(BOUNDS) $(PLATFORMS) prebuilt-check
-	$(BIN)/python -m tests.tiers.costs --verified
+	$(MAKE) --jobs=1 --keep-going $(VERIFY) $(BOUNDS) $(PLATFORMS) prebuilt-check
 
 $(VERIFY): verify-%: kernel $(VENV)/.installed-dev
-	$(PYTEST) $(RECORD) $(call resume,native) $(VERIFY_$*)
+	$(PYTEST) $(call resume,native) $(VERIFY_$*)
 
 verify-tools: | $(VENV)/axe
 
@@ -134,7 +115,7 @@ $(BOUNDS): verify-bounds-%: $(VENV)/.installed-dev
 
 verify-windows: $(VENV)/windows/python
 	$< -m tests.compile_all
-	$< -m pytest -n $(WORKERS) --dist worksteal -rfEs $(call resume,windows) --select=quick
+	$< -m pytest -n $(WORKERS) --dist worksteal -rfEs $(call resume,windows) -m quick
 	$< -m pytest -rfEs $(call resume,windows) tests/platforms
 
 verify-arm: $(VENV)/arm/python
@@ -142,11 +123,6 @@ verify-arm: $(VENV)/arm/python
 
 $(VENV)/windows/python $(VENV)/arm/python: $(VENV)/%/python: tests/platforms/%.sh $(VENV)/.installed-dev
 	PATH="$(abspath $(BIN)):$$PATH" $< $(@D)
-
-# pytest's status 5 means that no test is new.
-costs: kernel $(VENV)/.installed-dev
-	$(EMPTY_CACHE) $(PYTEST) --select=new --record-costs || test $$? = 5
-	$(BIN)/python -m tests.tiers.costs
 
 # Each step needs those before it, and leaves what is up to date alone. No step replaces a digest of seeded results.
 # Compiled code is kept only for Linux on x86-64.
@@ -157,7 +133,6 @@ generated: $(VENV)/.installed-dev
 	$(BIN)/python -m tools.reference
 	$(BIN)/python -m tests.kernel.digests --missing
 	$(BIN)/python -m benchmarks.gallery --changed
-	$(BIN)/python -m tests.tiers.costs
 	git diff --quiet HEAD -- frontend || $(MAKE) --no-print-directory bundle
 
 digests: $(VENV)/.installed-test

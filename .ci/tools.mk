@@ -5,7 +5,7 @@ tools: servers conda-servers go chromium linker $(VENV)/axe
 
 # The tests start these servers themselves, on loopback, to compare them with the simulated stores.
 chromium: | servers
-affected: export DSIM_NEEDS_SERVERS = 1
+check: export DSIM_NEEDS_SERVERS = 1
 servers:
 	{ command -v etcd && command -v memcached && ls /usr/lib/postgresql/*/bin/initdb; } || \
 	  { apt-get update -qq && DEBIAN_FRONTEND=noninteractive \
@@ -16,7 +16,7 @@ servers:
 SERVERS_PREFIX = $(abspath $(VENV))/servers
 INSTALL_SERVERS = rm -rf $(SERVERS_PREFIX) && micromamba create --quiet --yes --prefix $(SERVERS_PREFIX) \
   --override-channels --channel conda-forge consul=1.7.3 rabbitmq-server=4.2.5 redis-server=7.4
-affected: export DSIM_SERVERS = $(SERVERS_PREFIX)/bin
+check: export DSIM_SERVERS = $(SERVERS_PREFIX)/bin
 conda-servers: | go
 	ls $(addprefix $(SERVERS_PREFIX)/bin/,consul rabbitmq-server redis-server) 2>/dev/null || \
 	  { $(INSTALL_SERVERS); } || { $(INSTALL_SERVERS); }
@@ -27,8 +27,8 @@ GO_PREFIX = $(abspath $(VENV))/go
 GO = XDG_CONFIG_HOME=$(abspath $(VENV))/config go
 INSTALL_GO = rm -rf $(GO_PREFIX) && \
   micromamba create --quiet --yes --prefix $(GO_PREFIX) --override-channels --channel conda-forge go-nocgo=1.26
-affected: export DSIM_NEEDS_GO = 1
-affected go: export PATH := $(GO_PREFIX)/bin:$(PATH)
+check: export DSIM_NEEDS_GO = 1
+check go: export PATH := $(GO_PREFIX)/bin:$(PATH)
 go: | $(BIN)/pip
 	$(GO) telemetry off 2>/dev/null || { $(INSTALL_GO); } || { $(INSTALL_GO); }
 	$(GO) telemetry off && $(GO) version
@@ -38,7 +38,8 @@ chromium:
 	-command -v chromium-headless-shell || \
 	  { apt-get update -qq && apt-get install -qq --no-install-recommends chromium-headless-shell >/dev/null; }
 
-# Rebuilding the site's kernel needs the linker. It waits for the browser, because only one apt-get can run at a time.
+# Without the linker, the test of an outdated WebAssembly library would skip instead of fail. Its installation waits for
+# the browser, because only one apt-get can run at a time.
 linker: | chromium
 	command -v wasm-ld-19 || { apt-get update -qq && apt-get install -qq --no-install-recommends lld-19 >/dev/null; }
 

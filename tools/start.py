@@ -43,7 +43,7 @@ def test() -> None:
     run_module("ruff", "check", ".")
     run_module("ruff", "format", "--check", ".")
     run_module("tests.compile_all")
-    run_module("pytest", "--select=quick")
+    run_module("pytest", "-m", "quick")
 
 
 def main() -> None:

@@ -15,15 +15,13 @@ env:
   PYTHONUTF8: "1"
 
 jobs:
-  # The README's commands, the linters, the manual, the lowest versions, the fast tests and the affected slow tests.
+  # The README's commands, the linters, the manual, the lowest versions, and all but the slow and verification tests.
   checks:
     runs-on: ubuntu-latest
     container: python:3.15-bookworm
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
-        with:
-          fetch-depth: 0 # the slow tests are chosen by the changes since the last `make verify`
       # The container's user does not own the checkout, so git would refuse to read it.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-go@v6
@@ -50,7 +48,9 @@ jobs:
           cache: pip
       - run: python -m pip install --constraint requirements-dev.lock --editable ".[dev]"
       - run: python -m tests.compile_all
-      - run: python -m pytest -n auto --dist worksteal --select=fast --ignore tests/ui/notebooks --ignore tests/ui/browser
+      - run: >-
+          python -m pytest -n auto --dist worksteal -m "not slow and not verification"
+          --ignore tests/ui/notebooks --ignore tests/ui/browser
 
   # Shows whether the lock file can be upgraded, and Numba's upper bound raised.
   newest:
@@ -66,7 +66,9 @@ jobs:
           python-version: "3.15"
       - run: python -m pip install --editable ".[dev]" && python -m pip install --upgrade numba llvmlite
       - run: python -m tests.compile_all
-      - run: python -m pytest -n auto --dist worksteal --select=fast --ignore tests/ui/notebooks --ignore tests/ui/browser
+      - run: >-
+          python -m pytest -n auto --dist worksteal -m "not slow and not verification"
+          --ignore tests/ui/notebooks --ignore tests/ui/browser
 
   verify:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

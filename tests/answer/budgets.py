@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from functools import cache
+
 import sim
 from sim.experiment import Results
 from sim.scenario import load_text
-from tests.tiers.meter import shared
 
 SHOP = """\
 scenario: shop
@@ -45,7 +46,7 @@ def run(text: str, *overrides: str) -> Results:
     return sim.run(load_text(text, "test.yaml", overrides), workers=1)
 
 
-@shared
+@cache
 def shop() -> Results:
     results = run(SHOP)
     results._estimate_long_runs()

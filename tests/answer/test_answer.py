@@ -31,6 +31,7 @@ traffic: {users: {to: api, arrivals: poisson(200/s), slo: {latency: 300ms}}}
 """
 
 
+@pytest.mark.quick
 def test_a_pool_of_workers_is_the_bottleneck_though_the_cores_are_idle() -> None:
     found = answered(POOL)
     assert found.bottleneck is not None
@@ -42,6 +43,7 @@ def test_a_pool_of_workers_is_the_bottleneck_though_the_cores_are_idle() -> None
     assert service.cores_busy < 0.25
 
 
+@pytest.mark.quick
 def test_the_lines_are_the_answer() -> None:
     lines = answered(POOL).lines
     assert list(lines) == ["Load", "Latency", "Availability", "Bottleneck"]
@@ -51,6 +53,7 @@ def test_the_lines_are_the_answer() -> None:
     assert re.fullmatch(r"4 workers of api: 5\d % utilization.*, saturates at 400/s", lines["Bottleneck"])
 
 
+@pytest.mark.quick
 def test_calls_rejected_by_a_breaker_are_not_attributed_to_server_load() -> None:
     """100 calls fail, and the breaker refuses the rest for a minute."""
     text = """
@@ -70,6 +73,7 @@ traffic: {users: {to: search, arrivals: poisson(100/s)}}
 """
 
 
+@pytest.mark.slow
 def test_saturation_is_given_in_user_load_whatever_users_call() -> None:
     """Each request makes 20 calls of 5 ms, on 20 cores. That also holds where most requests fail."""
     found = answered(FAN_OUT).bottleneck
@@ -81,6 +85,7 @@ def test_saturation_is_given_in_user_load_whatever_users_call() -> None:
     assert "calls/s" not in found.sentence
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "changes, most",
     [
@@ -101,6 +106,7 @@ def test_instances_that_come_and_go_count_while_they_run(changes: list[str], mos
     assert bottleneck.full_at_per_s == pytest.approx(most / 0.008, rel=0.05)
 
 
+@pytest.mark.quick
 def test_a_node_with_more_instances_than_the_others_is_the_bottleneck() -> None:
     """Two of four instances are on db-1. In the rush its core gets 120 requests of 10 ms a second, the others 60."""
     text = """
@@ -116,6 +122,7 @@ def test_a_node_with_more_instances_than_the_others_is_the_bottleneck() -> None:
     assert found.busy < 0.5 and found.full_s > 3.0
 
 
+@pytest.mark.quick
 def test_all_traffic_is_counted_together() -> None:
     both = POOL.replace("traffic: {", "traffic: {robots: {to: api, arrivals: poisson(100/s)}, ")
     found = answered(both)
@@ -126,6 +133,7 @@ def test_all_traffic_is_counted_together() -> None:
     assert min(users, robots) <= found.all_traffic.estimates["latency_p50_s"].value <= max(users, robots)
 
 
+@pytest.mark.quick
 def test_a_growing_queue_is_overload() -> None:
     found = answered(POOL, "traffic.users.arrivals=poisson(500/s)")
     assert found.growth is not None
@@ -147,6 +155,7 @@ failures: {db stalls: {pause: db-1, at: 20s, for: 5s}}
 """
 
 
+@pytest.mark.quick
 def test_an_error_is_attributed_to_the_deepest_failed_call() -> None:
     failures = answered(DEEP).failures
     assert [(reason.ended, list(reason.at)) for reason in failures.reasons] == [("timeout", ["db"])]
@@ -165,6 +174,7 @@ traffic: {users: {to: shop, arrivals: {spike: {base: 200/s, peak: 2000/s, at: 10
 """
 
 
+@pytest.mark.quick
 def test_a_system_that_never_recovers_says_so_first() -> None:
     found = answered(STORM)
     assert found.stuck is not None
@@ -174,6 +184,7 @@ def test_a_system_that_never_recovers_says_so_first() -> None:
     assert answered(STORM, "services.shop.calls.db.retry=none").stuck is None
 
 
+@pytest.mark.quick
 def test_a_busy_moment_at_the_end_is_no_outage() -> None:
     """One server at 96 % utilization: users wait long now and then, in one of these runs during its last 9 s."""
     busy = """
@@ -184,6 +195,7 @@ def test_a_busy_moment_at_the_end_is_no_outage() -> None:
     assert answered(dedent(busy), *plan).stuck is None
 
 
+@pytest.mark.quick
 def test_bimodal_outcomes_are_counted() -> None:
     results = run(STORM, "traffic.users.arrivals.spike.peak=620/s", "run.replications=12")
     for fates in results.fates():
@@ -193,6 +205,7 @@ def test_bimodal_outcomes_are_counted() -> None:
         )
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("consumer, what", [("io: 10ms", "prefetch of jobs.mail"), ("cpu: 10ms", "CPU of mailer")])
 def test_consumers_saturate_at_their_processing_rate_not_the_publish_rate(consumer: str, what: str) -> None:
     """Two messages a request, and 100/s or 200/s of them for one consumer with 10 ms a message, and a prefetch of 1."""

@@ -61,6 +61,7 @@ def test_explain_says_that_it_does_not_count_the_hot_partition() -> None:
     assert "one key has 74 % of a source's requests" in str(explained)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_confirmations")
 def test_capacity_does_not_print_the_analytic_limit_of_a_skewed_system() -> None:
     scenario = sim.load(CASES / "bottleneck-hot-kafka-partition.yaml")
@@ -83,6 +84,7 @@ rollouts: {v2: {at: 10s, service: mailer}}
     assert answered(text).bottleneck.full_at_per_s == pytest.approx(20.0, rel=0.03)
 
 
+@pytest.mark.slow
 def test_a_stampede_is_named_and_not_extrapolated() -> None:
     results = case("bottleneck-stampede")
     lines = answer(results, "baseline").lines

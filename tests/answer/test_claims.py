@@ -14,6 +14,8 @@ from sim.experiment.checking import CheckResult
 from sim.scenario import load_text
 from sim.scenario._sections.expectations import parse_claims
 
+pytestmark = pytest.mark.quick
+
 TEXT = "scenario: s\nservices: {api: {cpu: 5ms}}\ntraffic: {u: {to: api, arrivals: poisson(9/s)}}\n"
 
 

@@ -64,6 +64,7 @@ def test_only_a_flow_that_is_worse_than_its_class_gets_a_row() -> None:
     assert "users → web.pay" in text and "web.browse" not in text
 
 
+@pytest.mark.slow
 def test_jobs_that_fail_more_than_the_requests_have_their_own_causes() -> None:
     changes = (
         "stores={q: {rabbitmq: {queues: {mail: {}}}}}",
@@ -99,6 +100,7 @@ def test_the_verdict_quotes_the_class_and_not_its_endpoint() -> None:
     assert "“users → web.browse”" in replace(verdict, cells=same).text
 
 
+@pytest.mark.slow
 def test_the_verdict_prefers_the_class_with_an_objective() -> None:
     assert "for “users” falls" in run(TWO_CLASSES).compare().overall["slow"].text
 
@@ -137,6 +139,7 @@ def test_json_gains_the_budgets() -> None:
     assert {one["cause"] for one in data["comparison"]["differing_causes"]} == {"hosts"}
 
 
+@pytest.mark.slow
 def test_recorded_outages_are_shown_beside_independent_ones(tmp_path: Path) -> None:
     (tmp_path / "log.csv").write_text("start,end\n1000,4000\n90000,95000\n5000000,5000600\n", "utf-8")
     faults = "failures: {down: {errors: api, outages: {file: log.csv, start: start, end: end, unit: s, length: 90d}}}"
@@ -145,6 +148,7 @@ def test_recorded_outages_are_shown_beside_independent_ones(tmp_path: Path) -> N
     assert "users, independent faults" in text and "from 90 d of faults" in text
 
 
+@pytest.mark.slow
 def test_a_scheduled_fault_counts_once_in_the_period() -> None:
     text = words(run(SINGLE, "failures.dies={at: 10s, crash: api-1, for: 30s}"))
     assert "of the requests fail in the simulated runs" in text and "misses" not in text
@@ -187,12 +191,14 @@ def test_the_command_estimates_with_its_workers_before_it_saves(
     assert given == [1] and [path.name for path in tmp_path.glob("*out*")] == []
 
 
+@pytest.mark.quick
 def test_a_month_is_judged_as_a_whole() -> None:
     text = words(run(MONTH))
     assert "Objective Holds: users has 99.97" in text and "Worst 2 h: 240:00 to 242:00" in text
     assert "Does not hold" not in text and "misses" not in text
 
 
+@pytest.mark.quick
 def test_shorter_periods_are_counted_in_the_runs() -> None:
     results = run(MONTH, "run.duration=12d", "traffic.users.slo.per=1d")
     sentence = answer(results, "baseline").worst_period

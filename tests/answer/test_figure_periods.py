@@ -48,6 +48,7 @@ def run_text(text: str) -> Results:
     return sim.run(sim.load_text(text, "case.yaml"), workers=1)
 
 
+@pytest.mark.slow
 def test_entries_that_outlive_the_run_do_not_expire() -> None:
     results = run_case("bottleneck-invents-expiry")
     found = stations(results, "baseline")[0]
@@ -56,6 +57,7 @@ def test_entries_that_outlive_the_run_do_not_expire() -> None:
     assert check_figures(results)["collapse"] == 1
 
 
+@pytest.mark.slow
 def test_the_share_before_a_fault_leaves_out_the_requests_to_the_dead_instance() -> None:
     results = run_case("bottleneck-share-of-dead-instance")
     assert all(
@@ -64,6 +66,7 @@ def test_the_share_before_a_fault_leaves_out_the_requests_to_the_dead_instance()
     assert check_figures(results)["skew"] == 2
 
 
+@pytest.mark.slow
 def test_a_collapse_begins_after_its_trigger() -> None:
     results = run_case("never-recovers-time")
     stuck = answer(results, "baseline").stuck

@@ -50,6 +50,7 @@ def test_a_disk_at_half_utilization_is_the_bottleneck() -> None:
     assert lines(system(disk="1MB/s", rate=250))["Bottleneck"].startswith("disk of data-1…3")
 
 
+@pytest.mark.slow
 def test_the_saturated_resource_is_the_cause() -> None:
     assert "nodes.data.disk.throughput: 1MB/s → " in proved_cause(system(disk="1MB/s"))
     assert "bandwidth: 8Mbps → " in proved_cause(system(link="8Mbps"))

@@ -19,6 +19,7 @@ from sim.scenario.gallery import gallery_scenarios
 from sim.ui.report.finding.selection import plan_picture
 from tests.answer import recomputed
 from tests.answer.saturating import TOLERANCE, runs_keep_up
+from tests.marks import slow_except
 
 DURATIONS_S, MOST_PROBE_EVENTS = (40, 120, 600), 4_000_000
 PYTHON_EVENT_COST = 200
@@ -100,6 +101,7 @@ def check_saturation(name: str, results: Results) -> bool:
     return True
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ALWAYS)
 def test_scenarios_with_waiting_retries_and_periods(name: str) -> None:
     assert check_figures(short_runs(name, 3)) >= Counter(ALWAYS[name])
@@ -120,7 +122,15 @@ def test_the_utilization_during_the_harm_is_that_of_the_windows_with_late_reques
     assert station.busy == pytest.approx(np.mean(utilizations))
 
 
-@pytest.mark.parametrize("name", [name for name in gallery_scenarios() if name not in ALWAYS])
+FAST_SCENARIOS = [
+    "daily-peak", "idle-race", "pinned-client", "slow-disk-elections", "small-request", "too-many-clients",
+    "watch-gossip", "watch-lease", "watch-registry",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize(
+    "name", slow_except([name for name in gallery_scenarios() if name not in ALWAYS], FAST_SCENARIOS)
+)
 def test_the_rest_of_the_gallery(name: str) -> None:
     results = short_runs(name)
     checks = check_figures(results) + Counter(saturation=check_saturation(name, results))

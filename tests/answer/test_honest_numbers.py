@@ -33,6 +33,7 @@ def answered(*changes: str) -> Answer:
     return answer(run(*changes), "baseline")
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "estimate, kind, text",
     [
@@ -49,15 +50,18 @@ def test_an_interval_is_written_by_its_ends_if_plus_minus_is_impossible(
     assert format_estimate(estimate, kind) == text
 
 
+@pytest.mark.quick
 def test_the_mean_of_values_that_are_never_negative_has_no_negative_end() -> None:
     assert Averages([0.0, 0.0, 90.0]).estimate().low == 0.0
     assert Averages([-1.0, 0.0, 90.0]).estimate().low < 0.0
 
 
+@pytest.mark.quick
 def test_a_difference_of_availability_leads_to_a_possible_availability() -> None:
     assert interval_text(difference("availability", -1.35, 0.96, "undecided")) == "difference −98 to 2 points"
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("low, shown", [(0.93, "100 %"), (0.99, "> 99 %")])
 def test_a_share_is_given_as_a_bound_only_if_the_other_lies_beyond_it(low: float, shown: str) -> None:
     entry = difference("availability", -0.19, 0.01, "undecided")
@@ -71,11 +75,13 @@ def bimodal(bad_runs: int, replications: int) -> Results:
     return Results({variant: fakes.outlined(variant) for variant in ("base", "other")}, runs, wall_s=0.1)
 
 
+@pytest.mark.quick
 def test_the_data_of_a_difference_of_shares_stays_within_100_points() -> None:
     interval = bimodal(1, 2).compare().of("other", "users", "availability").difference
     assert (interval.low, interval.high) == (-1.0, 1.0)
 
 
+@pytest.mark.slow
 def test_the_number_of_bad_runs_is_tested_where_the_means_cannot_decide() -> None:
     """McNemar's mid-p is 1/32 for five pairs that differ in one direction, and 1/16 for four."""
     ((meaning, _, text),) = bimodal(5, 20).compare().changes
@@ -84,18 +90,21 @@ def test_the_number_of_bad_runs_is_tested_where_the_means_cannot_decide() -> Non
     assert [bimodal(bad, 20).compare().overall["other"].word for bad in (1, 8)] == ["undecided", "worse"]
 
 
+@pytest.mark.quick
 def test_few_successes_are_not_reported_as_none() -> None:
     lines = answered("services.api.fail=98%").lines
     assert not lines["Availability"].startswith(("0 %", "<"))
     assert lines["Latency"].startswith("too few requests succeeded")
 
 
+@pytest.mark.quick
 def test_a_lost_zone_mentions_that_nothing_is_rescheduled() -> None:
     results = run("failures.zone={at: 2s, outage: {zone: a}, for: 4s}")
     (sentence,) = answer(results, "baseline").simplifications
     assert "not rescheduled" in sentence and sentence in results_html(results)
 
 
+@pytest.mark.quick
 def test_a_busy_broker_mentions_that_its_throughput_is_an_upper_bound() -> None:
     results = run(
         "stores.log={kafka@4.0: {topics: {orders: {}}}}",
@@ -110,6 +119,7 @@ def test_a_busy_broker_mentions_that_its_throughput_is_an_upper_bound() -> None:
     assert "upper bound" in answer(results, "baseline").simplifications[0]
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("kind, work", [("link", "io: 1ms, response: 30MB"), ("disk", "steps: [{disk: 30MB}]")])
 def test_a_resource_that_is_full_for_a_short_time_mentions_its_simplification(kind: str, work: str) -> None:
     text = f"""
@@ -122,11 +132,13 @@ def test_a_resource_that_is_full_for_a_short_time_mentions_its_simplification(ki
     assert sentence.startswith(f"A busy {kind}")
 
 
+@pytest.mark.quick
 def test_a_simplification_that_does_not_matter_is_not_mentioned() -> None:
     assert answered("failures.reboot={at: 2s, crash: app-1, for: 1s}").simplifications == ()
     assert answered("failures.gone={at: 2s, crash: app-1}").simplifications
 
 
+@pytest.mark.quick
 def test_an_interval_within_the_last_digit_of_a_share_is_one_bound() -> None:
     assert format_estimate(Estimate(1 - 2e-7, 1 - 9e-7, 1 - 1e-8), "share").endswith("% (> 99.999 %)")
     assert format_estimate(Estimate(2e-7, 1e-8, 9e-7), "share").endswith("% (< 0.001 %)")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -16,7 +17,6 @@ from sim.engine.measures.availability import pooled_availability
 from sim.experiment.bottleneck import stations
 from sim.ui.page.view_data import state_json
 from sim.ui.report import print_summary
-from tests.tiers.meter import shared
 from tests.ui.page.seen import seen
 
 CASES = Path(__file__).parent / "cases"
@@ -34,12 +34,13 @@ EXPLAINED = {
 }
 
 
-@shared
+@cache
 def run(name: str) -> sim.Results:
     scenario = sim.load(CASES / f"{name}.yaml")
     return sim.run(scenario, variants=[scenario.baseline], workers=1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", EXPLAINED)
 def test_the_mechanism_is_named_and_the_design_is_fixed(name: str) -> None:
     (cause,), (why, fix) = sim.why(run(name)).values(), EXPLAINED[name]
@@ -68,11 +69,13 @@ def test_calls_during_the_drain_do_not_count_as_utilization() -> None:
     assert found.bottleneck.full_at_per_s == pytest.approx(1024 / 2, rel=0.02) and not found.cause.factors
 
 
+@pytest.mark.slow
 def test_dropped_messages_limit_the_capacity() -> None:
     (found,) = sim.capacity(CASES / "capacity-ignores-dropped-messages.yaml", "p99 < 300ms", workers=1)
     assert found.amount == pytest.approx(250, rel=0.02)
 
 
+@pytest.mark.slow
 def test_dropped_messages_are_the_outcome_and_have_a_cause() -> None:
     shorter = ["run.duration=4min", "run.replications=1", "failures.provider down.for=40s"]
     scenario = sim.load(CASES / "dropped-messages-not-explained.yaml", shorter)
@@ -112,6 +115,7 @@ def test_answers_without_an_optional_reply_are_counted() -> None:
     assert "services.s3.instances: not set → 2" in sim.why(results)["baseline"].summary
 
 
+@pytest.mark.slow
 def test_a_cause_has_the_figures_of_the_actual_system() -> None:
     results = run("figures-of-a-dropped-rerun")
     (cause,) = sim.why(results).values()

@@ -16,6 +16,7 @@ from sim.experiment.bottleneck.inputs import StationInputs
 from sim.experiment.bottleneck.measure import MEASUREMENTS
 from sim.scenario.analysis.explanation import StationKind
 from tests.answer.limit_cases import CASES
+from tests.marks import slow_for
 
 FILES = Path(__file__).parent / "limits"
 NOISE = 0.1
@@ -41,7 +42,9 @@ def test_explain_finds_the_limit(name: str) -> None:
 
 
 @pytest.mark.parametrize("load", [0.6, 2.0])
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize(
+    "name", slow_for(CASES, ["hot row", "table lock", "distributed lock", "pool held by transactions"])
+)
 def test_run_gives_the_limit_in_user_requests(name: str, load: float) -> None:
     found = stations(sim.run(CASES[name].scenario(load, 1000), workers=1), "baseline")
     assert found[0].kind == CASES[name].kind and found[0].services
@@ -52,7 +55,12 @@ def test_run_gives_the_limit_in_user_requests(name: str, load: float) -> None:
     assert all(station.kind in STATION_KINDS and station.members for station in found)
 
 
-@pytest.mark.parametrize("name", CASES)
+SLOW_CASES = [
+    "mutex", "mutex with a timeout", "hot row", "table lock", "distributed lock", "pooler", "pool held by transactions",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("name", slow_for(CASES, SLOW_CASES))
 def test_a_simulation_keeps_up_below_the_limit_and_falls_behind_above_it(name: str) -> None:
     def least_completed_share(load: float) -> float:
         (run,) = sim.run(CASES[name].scenario(load), workers=1).runs

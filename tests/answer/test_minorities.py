@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import re
 from collections.abc import Callable
+from functools import cache
 
 import pytest
 from rich.console import Console
@@ -18,7 +19,6 @@ from sim.ui.page.difference import change_verdict
 from sim.ui.page.headline import StateResults, headline
 from sim.ui.report import comparison_document, print_comparison, print_summary, results_html
 from sim.ui.report.sweep import sweep_grid, sweep_sentences
-from tests.tiers.meter import shared
 
 PROVIDER = """
 scenario: provider
@@ -57,7 +57,7 @@ variants:
 """
 
 
-@shared
+@cache
 def run(text: str, *changes: str) -> Results:
     return sim.run(sim.load_text(text, "s.yaml", changes), workers=1)
 

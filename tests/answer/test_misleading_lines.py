@@ -1,5 +1,7 @@
 """Alerts and bottlenecks for systems whose measurements are easy to misread."""
 
+import pytest
+
 import sim
 from sim.answer import answer
 from sim.engine.observed.collapse import find_final_failure
@@ -36,6 +38,7 @@ traffic: {analyst: {to: browser, arrivals: {closed: {users: 1, think: 5s}}}}
     assert not results.fates()
 
 
+@pytest.mark.slow
 def test_a_pooler_is_the_bottleneck_while_plain_queries_queue_behind_transactions() -> None:
     results = run("""
 run: {duration: 20s, warmup: 5s}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from itertools import permutations
 from pathlib import Path
 
@@ -11,7 +12,6 @@ import sim
 from sim.answer.verdicts import verdicts
 from sim.experiment._verdicts.scorecard.verdict import first_look
 from sim.search.causes._judging import judge_change, price_clauses
-from tests.tiers.meter import shared
 
 CASES = Path(__file__).parent / "cases"
 SYSTEM = """
@@ -76,7 +76,7 @@ WINNERS = {
 }
 
 
-@shared
+@cache
 def run(*variants: str, more: str = "") -> sim.Results:
     listed = ", ".join(f"v{number}: {{{variant}}}" for number, variant in enumerate(variants))
     return sim.run(sim.load_text(f"{SYSTEM}variants: {{{listed}}}\n{more}", "pair.yaml"), workers=1)
@@ -89,6 +89,7 @@ def test_the_obvious_winner_wins(name: str) -> None:
     assert (forward.word, backward.word) == ("better", "worse"), (forward, backward)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["median", "shortener"])
 def test_a_lower_median_is_better_and_is_named(name: str) -> None:
     comparison = sim.run(CASES / f"{name}.yaml", workers=1).compare()
@@ -97,6 +98,7 @@ def test_a_lower_median_is_better_and_is_named(name: str) -> None:
     assert verdicts(comparison)[0].text == verdict.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("more", ["", "judge_by: p99", "judge_by: availability"])
 def test_equal_never_stands_above_a_figure_that_differs(more: str) -> None:
     shares, times = (40, 40, 17, 3), (20, 40, 80, 160)

@@ -130,6 +130,7 @@ def test_why_names_health_checks_that_hold_a_pool() -> None:
     assert rows(results, "pool of app → db").index[0] == "probes → app.status"
 
 
+@pytest.mark.slow
 def test_why_names_the_endpoint_that_holds_a_pool_during_a_remote_call() -> None:
     results = run_file("pool-held-by-remote-call")
     assert suspect(results, "connection pool").holder == "app.status"

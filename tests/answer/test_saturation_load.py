@@ -170,6 +170,7 @@ def test_the_load_of_a_batch_consumer_that_falls_behind_is_counted_in_messages()
         assert load.completed_per_s([endpoint]) == pytest.approx(10 / 0.1, rel=0.01), endpoint
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["a bulkhead", "a server's rate limit"])
 def test_capacity_names_the_same_bottleneck(name: str) -> None:
     text, what, _ = CASES[name]
@@ -178,6 +179,7 @@ def test_capacity_names_the_same_bottleneck(name: str) -> None:
     assert f"busiest: the {what}" in first
 
 
+@pytest.mark.slow
 def test_capacity_says_why_an_autoscaled_service_carries_less() -> None:
     text = """
     services: {web: {cpu: 20ms, start: {boot: 30s}, autoscale: {kubernetes: {min: 1, max: 4}}}}
@@ -223,6 +225,7 @@ def test_closed_loop_users_are_limited_by_flushes() -> None:
     assert answer(sim.run(scenario(text), workers=1), "baseline").bottleneck.what.startswith("disk of db")
 
 
+@pytest.mark.slow
 def test_variants_with_other_loads_are_compared_by_what_they_carry() -> None:
     text = """
     services: {web: {cpu: 10ms}}

@@ -112,6 +112,7 @@ def test_traffic_that_returns_is_no_growing_backlog() -> None:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("load, grows", [("100%", False), ("130%", True)])
 def test_only_an_overloaded_queue_counts_as_growing(load: str, grows: bool) -> None:
     scenario = sim.load(FILES / "stable-queue.yaml", [f"run.load={load}"])

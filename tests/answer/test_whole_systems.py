@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -13,12 +14,11 @@ from sim.answer._outcome import outcome_sentence
 from sim.answer._overview.events import events_paragraph
 from sim.answer._tables import Tables
 from sim.answer._tables.resources import ResourceRow
-from tests.tiers.meter import shared
 
 SYSTEMS = Path(__file__).parent / "systems"
 
 
-@shared
+@cache
 def run(name: str, variant: str = "baseline", replications: int = 1, *changes: str) -> sim.Results:
     scenario = sim.load(SYSTEMS / f"{name}.yaml", changes)
     return sim.run(scenario, variants=[variant], replications=replications, workers=1)
@@ -42,6 +42,7 @@ def main_failure(results: sim.Results, source: str) -> tuple[str, str]:
     return first.place, first.detail
 
 
+@pytest.mark.slow
 def test_transcoders_saturate_before_the_api() -> None:
     rows = resources(run("snapshare", "baseline", 1, "run.load=300%"))
     assert rows["workers of transcoder"].demand.mean == pytest.approx(2.17, abs=0.01)
@@ -49,6 +50,7 @@ def test_transcoders_saturate_before_the_api() -> None:
     assert list(rows).index("workers of transcoder") < list(rows).index(first_of_api) and rows[first_of_api].saturated_s
 
 
+@pytest.mark.slow
 def test_the_surviving_region_collapses() -> None:
     rows = over_time(run("snapshare-region"))
     before, during, *_, end = rows["feed from eu", "failed"]
@@ -57,6 +59,7 @@ def test_the_surviving_region_collapses() -> None:
     assert "jobs still lists" not in events(run("snapshare-region"))  # a broker does not call from a list
 
 
+@pytest.mark.slow
 def test_a_cold_cache_saturates_the_database_and_nothing_else() -> None:
     results = run("snapshare-cold-cache", "baseline", 3)
     saturated = {name: row for name, row in resources(results).items() if row.saturated_s > 0.0}
@@ -64,6 +67,7 @@ def test_a_cold_cache_saturates_the_database_and_nothing_else() -> None:
     assert "hot-1 starts with an empty cache" in events(results)
 
 
+@pytest.mark.slow
 def test_orders_still_wait_for_their_locks_after_a_zone_has_failed() -> None:
     results = run("dishdash-zone")
     rows = over_time(results)
@@ -73,6 +77,7 @@ def test_orders_still_wait_for_their_locks_after_a_zone_has_failed() -> None:
     assert main_failure(results, "order")[0] == "locks"
 
 
+@pytest.mark.slow
 def test_an_overloaded_lock_gets_the_timeouts_and_does_not_hide_the_notifier() -> None:
     results = run("dishdash-lock", "today")
     rows = resources(results)
@@ -81,6 +86,7 @@ def test_an_overloaded_lock_gets_the_timeouts_and_does_not_hide_the_notifier() -
     assert main_failure(results, "order") == ("locks", "waiting for a lock: restaurant")
 
 
+@pytest.mark.slow
 def test_webhooks_wait_for_their_retries_and_some_are_dropped() -> None:
     results = run("dishdash-partner")
     first = results.select(flow="notifier.main").breakdown(replay=False).table().iloc[0]
@@ -110,6 +116,7 @@ def test_the_outcome_names_the_jobs_that_wait_behind_an_export() -> None:
     assert "worker.confirm" in outcome_sentence(run("hotel", "export", 3), "export")
 
 
+@pytest.mark.slow
 def test_rows_that_rarely_meet_are_no_busy_resource_and_only_their_users_hold_them() -> None:
     results = run("hotel", "slow_psp", 3)
     assert not [name for name in resources(results) if "lock" in name]
@@ -123,10 +130,12 @@ def test_the_picture_of_one_variant_shows_the_harmed_traffic() -> None:
     assert "Availability for “members”" in texts and "searchers" not in texts
 
 
+@pytest.mark.slow
 def test_a_share_of_rejections_says_that_another_group_has_more() -> None:
     assert answer(run("hotel", "triple", 3), "triple").why.startswith("At least ")
 
 
+@pytest.mark.slow
 def test_runs_that_fail_from_the_start_have_not_recovered_and_their_retries_are_shown() -> None:
     results = run("rides", "maps_quota", 3)
     assert answer(results, "maps_quota").stuck.replications == (0, 1, 2)
@@ -134,5 +143,6 @@ def test_runs_that_fail_from_the_start_have_not_recovered_and_their_retries_are_
     assert list(resources(results)) == ["rate limit of maps", "CPU of eta"]
 
 
+@pytest.mark.slow
 def test_a_client_that_restarts_has_dropped_no_instance() -> None:
     assert "dispatch drops eta-1 and pricing-1;" in events(run("rides", "zone_out", 3))

@@ -12,6 +12,7 @@ import json
 import lzma
 import pickle
 from collections.abc import Callable
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -28,7 +29,6 @@ from sim.experiment._storage.migrations import OLDEST, STEPS, upgrade_manifest
 from sim.experiment.store import FORMAT
 from sim.report import document
 from sim.ui.cli import app
-from tests.tiers.meter import shared
 from tests.ui.cli.command import CachingRunner
 
 FOLDER = Path(__file__).parent / "results"
@@ -40,7 +40,7 @@ RELEASES_WITH_EQUAL_RUNS = *RELEASES_WITHOUT_PERIODS, "0.7.0"
 by_folder = pytest.mark.parametrize("folder", sorted(FOLDER.iterdir()), ids=lambda folder: folder.name)
 
 
-@shared
+@cache
 def loaded(folder: Path) -> Results:
     return load_results(folder)
 

@@ -52,6 +52,7 @@ def test_both_ends_of_every_table_can_be_used_within_a_quarter_of_their_size() -
     """)
 
 
+@pytest.mark.slow
 def test_a_released_buffer_frees_its_share_of_the_limit_and_the_next_is_zero() -> None:
     assert_passes("""
         buffer = reserve(10**10)
@@ -65,6 +66,7 @@ def test_a_released_buffer_frees_its_share_of_the_limit_and_the_next_is_zero() -
     """)
 
 
+@pytest.mark.slow
 def test_threads_grow_their_own_and_shared_buffers_at_once() -> None:
     assert_passes("""
         from concurrent.futures import ThreadPoolExecutor

@@ -17,6 +17,8 @@ from sim.core.statistics import _special
 from sim.model.network.routes import _shortest_distances
 from sim.scenario.analysis.saturation import _LinearProgram
 
+pytestmark = pytest.mark.quick
+
 SHAPES, TAILS = (0.05, 1, 2.5, 40, 3000, 2e6), (1e-10, 0.025, 0.5, 0.975)
 ARGUMENTS = {
     "ndtr": [(-math.inf, -30, -1, 0, 2, math.inf, math.nan)],

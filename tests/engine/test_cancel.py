@@ -13,6 +13,8 @@ import pytest
 from tests.engine.machines.told import run_of
 from tests.engine.test_channels import model_of
 
+pytestmark = pytest.mark.quick
+
 NODES = {"a": {"zones": ["a"]}, "b": {"zones": ["b"]}}
 NETWORK = {"across_zones": {"latency": "10ms"}}
 

@@ -9,6 +9,8 @@ from sim.engine import simulate
 from sim.model.clients import Tcp
 from sim.scenario import load_text
 
+pytestmark = pytest.mark.quick
+
 SCENARIO = """
 scenario: s
 run: {duration: 2s, warmup: 0s, drain: 20s}

@@ -10,6 +10,8 @@ from sim.core.errors import ScenarioErrors
 from sim.experiment._running.fingerprint import model_digest
 from sim.experiment._verdicts.judging import judge_all_claims
 
+pytestmark = pytest.mark.quick
+
 SHOP = """
 run: {duration: 10s, warmup: 0s, replications: 2}
 nodes: {app: {count: 4, zones: [a, b], cores: 8}}

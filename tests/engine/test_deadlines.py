@@ -16,6 +16,8 @@ from sim.engine import Simulation
 from sim.engine.observed.run import Run
 from sim.scenario import load_text
 
+pytestmark = pytest.mark.quick
+
 RUN = "scenario: s\nrun: {duration: 10s, warmup: 0s, drain: 5s, replications: 1}\n"
 RETRIES = "timeout: 20ms, retry: {attempts: 9, backoff: {initial: 10ms, factor: 1, jitter: none}}"
 

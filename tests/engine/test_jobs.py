@@ -233,6 +233,7 @@ def test_flows_survive_saving(tmp_path) -> None:
     assert sim.load_results(tmp_path / "saved").flows().equals(results.flows())
 
 
+@pytest.mark.slow
 def test_every_mutant_is_caught() -> None:
     command = [sys.executable, "-m", "tests.engine.job_mutants"]
     done = subprocess.run(command, capture_output=True, text=True, env=os.environ | {"NUMBA_DISABLE_JIT": "1"})

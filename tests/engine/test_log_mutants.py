@@ -8,6 +8,8 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("subject, least", [("log", 24), ("channel", 8), ("route", 4), ("report", 7)])
 def test_every_mutant_is_caught(subject: str, least: int) -> None:

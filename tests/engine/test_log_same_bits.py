@@ -17,6 +17,8 @@ from sim.systems.failures.loss import Loss
 from tests.engine.groups import FIRST_LEADS, Act, group_of, name, requests, told
 from tests.validation.reference.build import crash, pause, story
 
+pytestmark = pytest.mark.slow
+
 
 def latencies() -> str:
     """Of writes and reads at five members with random disks and links, some lost; all digits."""

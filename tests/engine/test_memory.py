@@ -108,11 +108,13 @@ def run_with_limit(
     return python_with_limit(flag, limit_gb, "-m", "sim", "run", file, f"--workers={workers}")
 
 
+@pytest.mark.slow
 @on_linux
 def test_the_limit_that_sufficed_for_0_6_0_still_does(tmp_path: Path) -> None:
     assert run_with_limit("v", 4, 1, tmp_path).returncode == 0
 
 
+@pytest.mark.slow
 @on_linux
 @pytest.mark.parametrize("flag, limit_gb, workers", [("v", 1, 1), ("v", 2, 1), ("d", 2, 2), ("v", 6, 1), ("v", 8, 2)])
 def test_a_small_run_fits_into_a_memory_limit(flag: str, limit_gb: int, workers: int, tmp_path: Path) -> None:
@@ -120,6 +122,7 @@ def test_a_small_run_fits_into_a_memory_limit(flag: str, limit_gb: int, workers:
     assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.slow
 @on_linux
 @pytest.mark.parametrize("cores, options", [(2, []), (64, []), (2, ["--workers=1"])])
 def test_the_demo_is_saved_within_2_gb(cores: int, options: list[str], tmp_path: Path) -> None:
@@ -129,6 +132,7 @@ def test_the_demo_is_saved_within_2_gb(cores: int, options: list[str], tmp_path:
     assert sim.load_results(tmp_path / "demo").variants
 
 
+@pytest.mark.slow
 @on_linux
 @pytest.mark.parametrize(
     "flag, limit_gb, workers, text",
@@ -153,6 +157,7 @@ def test_a_limit_that_is_too_low_is_named_and_the_advised_one_works(
     assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.slow
 @on_linux
 def test_a_limit_changes_no_bit_of_any_kind_of_run() -> None:
     """The digests cover every store, registry, fault and policy, and Python processes."""
@@ -162,6 +167,7 @@ def test_a_limit_changes_no_bit_of_any_kind_of_run() -> None:
     assert json.loads(done.stdout) == [digests.digests(name) for name in digests.names()]
 
 
+@pytest.mark.slow
 @on_linux
 def test_a_run_that_fills_the_tables_stops_at_the_same_event_under_a_limit() -> None:
     code = (

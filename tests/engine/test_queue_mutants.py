@@ -6,6 +6,10 @@ import os
 import subprocess
 import sys
 
+import pytest
+
+pytestmark = pytest.mark.slow
+
 
 def test_every_mutant_is_caught() -> None:
     environment = {**os.environ, "NUMBA_DISABLE_JIT": "1"}

@@ -100,6 +100,7 @@ def test_a_dead_host_is_detected_after_two_missed_heartbeats() -> None:
     check_silence("crash: work-1")
 
 
+@pytest.mark.slow
 def test_a_paused_or_partitioned_consumer_is_detected_by_heartbeats() -> None:
     """Measured with RabbitMQ 3.10.8 and consumers stopped by SIGSTOP: after 11.1 to 14.8 s with a heartbeat of 5 s, and
     after 23.3 to 30.0 s with 10 s."""

@@ -90,6 +90,7 @@ def test_a_first_come_link_sends_what_it_has_accepted_before_the_silence_begins(
     assert FAULT_S + READ_TIMEOUT_S - 0.15 < ended_s < ending(request_with(changes))[1] + READ_TIMEOUT_S + 0.15
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("transport", [*TRANSPORTS, "udp"])
 def test_a_slow_server_times_out_and_is_retried(transport: str) -> None:
     changes = {"services.files.steps": "[{io: 5s}]", f"{CALL}.transport": transport}
@@ -98,11 +99,13 @@ def test_a_slow_server_times_out_and_is_retried(transport: str) -> None:
     assert ending(request) == (False, pytest.approx(SENT_S + 3 * READ_TIMEOUT_S, abs=0.01))
 
 
+@pytest.mark.quick
 def test_the_wait_for_a_connection_is_no_silence() -> None:
     changes = {"failures.x": "{at: 500ms, crash: back-1}", f"{CALL}.transport": "{tcp: {connect_timeout: 5s}}"}
     assert ending(request_with(changes)) == (False, pytest.approx(SENT_S + 5.0))
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("key", ["timeout", "total_timeout", "deadline"])
 def test_the_other_limits_still_end_a_steady_transfer(key: str) -> None:
     request = request_with(transfer("ideal", "interface", "response") | {f"{CALL}.{key}": "5s"})
@@ -124,6 +127,7 @@ def test_a_proxy_passes_bytes_on_as_they_arrive(transport: str) -> None:
         assert ending(request) == (False, pytest.approx(FAULT_S + READ_TIMEOUT_S, abs=0.15)), stall
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("key, nested", [("total_timeout", "ok"), ("deadline", "timeout")])
 def test_only_a_deadline_reaches_nested_calls(key: str, nested: str) -> None:
     changes = {"services.files.steps": "[{call: disk}]", "services.disk": "{io: 5s}"}

@@ -58,6 +58,7 @@ def test_the_wait_grows() -> None:
     assert failed(after_crashes(GRPC, ("api-1", 1, 3.1))) / 10 == pytest.approx(5.16, abs=0.2 * 4.16 + 0.1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", [Case("pick_first", 20), Case("round_robin", 100, 30)], ids=str)
 def test_the_recovery_time_has_the_distribution_of_the_formula(case: Case) -> None:
     jitter = np.random.default_rng(1).uniform(0.8, 1.2, (5000, 20))

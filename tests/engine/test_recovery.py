@@ -85,6 +85,7 @@ def test_noise_alone_is_no_recovery(rate_per_s):
     assert recovery(run(SERVER, *noisy, *harmless, replications=10)).value == 0.0
 
 
+@pytest.mark.slow
 def test_a_system_that_never_recovers_fails_the_claim_and_the_comparison():
     variants = "variants: {patient: {}, storm: {traffic: {users: {timeout: 1s, retry: {attempts: 4}}}}}"
     results = run(SERVER + variants, pause(10, 5), replications=6)
@@ -110,6 +111,7 @@ def test_what_cannot_be_measured_says_so(change, reason):
     assert claim_lines(results)[0].startswith("?") and reason in claim_lines(results)[0]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_confirmations")
 def test_sweeps_and_advice_use_the_measure():
     sweep = sim.sweep(sim.load_text(SERVER, "test", [pause(10, 10)]), {"services.api.cpu": ["10ms", "5ms"]}, workers=1)

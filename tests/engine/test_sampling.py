@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from pathlib import Path
 
 import numpy as np
@@ -14,7 +15,6 @@ from sim.engine import Run, simulate
 from sim.engine.measures.instance_hours import instance_hours
 from sim.engine.sampling.eligibility import is_sampled
 from sim.experiment._running.serialization import pack_run, unpack_run
-from tests.tiers.meter import shared
 
 HOURS = """
 scenario: hours
@@ -43,7 +43,7 @@ def source_series(run: Run) -> dict[str, np.ndarray]:
     return next(run.windows.columns_of_kind("source"))[1]
 
 
-@shared
+@functools.cache
 def crashed() -> sim.Results:
     claim = "expect: [{that: errors > 40%, after: 1h, before: 61min}]"
     return sim.run(sim.load_text(HOURS + claim, "hours.yaml", CRASH), workers=1)

@@ -7,6 +7,8 @@ import pytest
 from sim.engine import Run, simulate
 from sim.scenario import load_text
 
+pytestmark = pytest.mark.quick
+
 TEXT = """
 scenario: windows
 run: {{duration: {duration}, warmup: 0s, window: {window}, drain: 0s, replications: 1, max_in_flight: {limit}}}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -15,7 +16,6 @@ from sim.engine.observed.traces import Traced, Tracing, sampled_request_mask
 from sim.kernel.state.traces import DRAIN_THRESHOLD
 from sim.scenario import load_text
 from tests.kernel.fingerprint import columns_of, everything
-from tests.tiers.meter import shared
 
 ONE_PLACE = """
 scenario: one_place
@@ -40,7 +40,7 @@ def eventful() -> tuple[Run, Traced]:
 FOLDER = TemporaryDirectory(prefix="dsim-")
 
 
-@shared
+@cache
 def run_everything() -> tuple[Run, Traced]:
     """Called by tests, not by a fixture of the module, whose plugins would stay for all tests after it."""
     path = Path(FOLDER.name) / "requests.parquet"

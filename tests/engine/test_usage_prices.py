@@ -112,6 +112,7 @@ def test_a_cost_leaves_out_what_has_no_price() -> None:
     assert not load(f"{{{everything}}}").resolve("baseline").billing.omissions
 
 
+@pytest.mark.slow
 def test_comparisons_checks_and_sweeps_name_the_omissions() -> None:
     scenario = load("{core: 30/month}", more="variants: {a: {}, b: {services.api.cores: 4}}\nexpect: [cost < 1000]")
     results, printed = sim.run(scenario, workers=1), StringIO()

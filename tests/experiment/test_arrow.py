@@ -6,6 +6,7 @@ import subprocess
 import sys
 
 import pandas as pd
+import pytest
 
 import sim
 from sim.experiment._storage.tables import concat_runs
@@ -29,6 +30,7 @@ def test_saved_tables_equal_the_frames_of_the_runs(tmp_path):
         pd.testing.assert_frame_equal(pd.read_parquet(tmp_path / "out" / f"{name}.parquet"), expected, check_exact=True)
 
 
+@pytest.mark.slow
 def test_a_comparison_is_saved_and_plotted_without_pandas(tmp_path):
     (tmp_path / "shop.yaml").write_text(SHOP.replace("registry: etcd", ""), "utf-8")
     command = [sys.executable, "-X", "importtime", "-m", "sim", "compare", "shop.yaml", "--out", "out", "--no-reruns"]

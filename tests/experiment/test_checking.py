@@ -12,6 +12,8 @@ from sim.experiment.checking import check_scenario, replications_to_decide
 from sim.scenario import Scenario, load_text
 from tests.experiment import fakes
 
+pytestmark = pytest.mark.quick
+
 TEXT = """
 scenario: fake
 services: {api: {cpu: 5ms}}

@@ -35,6 +35,7 @@ def said(comparison: Comparison, metric: str = P99) -> str:
     return next(text for text in texts if name in text)
 
 
+@pytest.mark.quick
 def test_every_metric_is_compared() -> None:
     comparison = compared(common_luck(1.2))
     metrics = [difference.metric for difference in comparison.differences]
@@ -44,6 +45,7 @@ def test_every_metric_is_compared() -> None:
     assert (comparison.baseline, comparison.replications) == ("base", made.REPLICATIONS)
 
 
+@pytest.mark.quick
 def test_differences_are_other_minus_base_in_pairs() -> None:
     results = made.results({"base": common_luck(), "other": common_luck(1.2)})
     scopes = [[run.scope("source", "users") for run in results.of(variant)] for variant in ("base", "other")]
@@ -59,6 +61,7 @@ def test_differences_are_other_minus_base_in_pairs() -> None:
     assert back.difference.value == pytest.approx(-difference.difference.value)
 
 
+@pytest.mark.quick
 def test_p_values_are_adjusted_over_the_cells_of_each_variant() -> None:
     slower = {"users": common_luck(1.01), "robots": common_luck(1.1)}
     results = made.results({"base": dict.fromkeys(slower, common_luck()), "one": slower, "two": slower})
@@ -72,6 +75,7 @@ def test_p_values_are_adjusted_over_the_cells_of_each_variant() -> None:
     assert [entry.adjusted_p for entry in tested] == pytest.approx(expected, abs=0.0, rel=1e-9)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "factor, verdict, words",
     [
@@ -87,6 +91,7 @@ def test_latency_in_words(factor: float, verdict: str, words: str) -> None:
     assert comparison.overall["other"].text == words
 
 
+@pytest.mark.quick
 def test_the_words_say_what_the_numbers_say() -> None:
     comparison = compared(common_luck(0.7, failed=100), common_luck(failed=40))
     available = comparison.of("other", "users", "availability")
@@ -97,6 +102,7 @@ def test_the_words_say_what_the_numbers_say() -> None:
     assert re.fullmatch(rf"{loss}, but p50 falls from 7\.\d+ ms to 5\.\d+ ms", both)
 
 
+@pytest.mark.quick
 def test_an_undecided_verdict_estimates_the_runs_still_needed() -> None:
     noise = np.random.default_rng(3).normal(0.0, 0.3, made.REPLICATIONS)
 
@@ -111,6 +117,7 @@ def test_an_undecided_verdict_estimates_the_runs_still_needed() -> None:
     assert re.fullmatch(pattern, said(comparison)), said(comparison)
 
 
+@pytest.mark.quick
 def test_without_failures_there_is_a_bound_never_plus_minus_zero() -> None:
     comparison = compared(common_luck(1.2))
     difference = comparison.of("other", "users", "availability")
@@ -121,6 +128,7 @@ def test_without_failures_there_is_a_bound_never_plus_minus_zero() -> None:
     assert many.of("other", "users", "availability").verdict == "equal"
 
 
+@pytest.mark.quick
 def test_margins() -> None:
     """5 % of the baseline's value; of shares, 5 % of what was bad, and at least one request in 10,000."""
     comparison = compared(common_luck(), common_luck(failed=200))
@@ -133,12 +141,14 @@ def test_margins() -> None:
     assert wide.of("other", "users", P99).verdict == "equal"
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("margin", [-0.1, 1.0, math.nan])
 def test_a_margin_is_a_share(margin: float) -> None:
     with pytest.raises(DsimError, match=r"margin: got .*; must be a share from 0 to below 1"):
         compare(made.results({"base": common_luck(), "other": common_luck()}), margin=margin)
 
 
+@pytest.mark.quick
 def test_one_replication_gives_an_explanation() -> None:
     comparison = compared(common_luck(1.4), replications=1)
     difference = comparison.of("other", "users", P99)
@@ -147,6 +157,7 @@ def test_one_replication_gives_an_explanation() -> None:
     assert math.isfinite(difference.difference.value) and not difference.difference.has_interval
 
 
+@pytest.mark.quick
 def test_a_variant_that_stopped_is_not_compared() -> None:
     for stopped in ({"other": [1, 4]}, {"base": range(8)}):
         comparison = compare(made.results({"base": common_luck(), "other": common_luck(1.4)}, stopped=stopped))
@@ -159,6 +170,7 @@ def test_a_variant_that_stopped_is_not_compared() -> None:
         assert "nan" not in said(comparison)
 
 
+@pytest.mark.quick
 def test_the_estimates_of_a_variant_that_stopped_say_so() -> None:
     results = made.results({"base": common_luck(requests=1000)}, stopped={"base": [2]})
     for metric, estimate in results.estimates("base", "users").items():
@@ -167,6 +179,7 @@ def test_the_estimates_of_a_variant_that_stopped_say_so() -> None:
         assert estimate.reason.startswith("p99.9 needs" if withheld else "1 of 8 replications stopped at a limit")
 
 
+@pytest.mark.quick
 def test_sources_that_one_variant_lacks_are_explained() -> None:
     results = made.results(
         {
@@ -184,6 +197,7 @@ def test_sources_that_one_variant_lacks_are_explained() -> None:
         comparison.of("other", "robots", P99)
 
 
+@pytest.mark.quick
 def test_withheld_and_infinite_quantiles_are_explained() -> None:
     short = compared(common_luck(1.4, requests=900))
     assert not_compared(short) == ()
@@ -209,6 +223,7 @@ def stuck(replications: tuple[int, ...], failed: int = 1500) -> made.Make:
     return make
 
 
+@pytest.mark.quick
 def test_bimodal_outcomes_are_counted_and_no_verdict_averages_over_them_silently() -> None:
     comparison = compared(stuck((1, 4, 6)))
     (fates,) = comparison.fates
@@ -222,6 +237,7 @@ def test_bimodal_outcomes_are_counted_and_no_verdict_averages_over_them_silently
     assert compared(common_luck(1.4)).fates == ()
 
 
+@pytest.mark.quick
 def test_nobody_is_stuck_while_a_fault_lasts() -> None:
     results = made.results({"other": stuck((1, 4, 6))})
     for run in results.runs:
@@ -230,6 +246,7 @@ def test_nobody_is_stuck_while_a_fault_lasts() -> None:
     assert fates.happened == "had lower availability"
 
 
+@pytest.mark.quick
 def test_bimodal_outcomes_of_the_baseline_and_of_latency() -> None:
     comparison = compared(common_luck(), stuck((0, 2, 3, 5, 6, 7)))
     assert comparison.fates[0].variant == "base"
@@ -242,6 +259,7 @@ def test_bimodal_outcomes_of_the_baseline_and_of_latency() -> None:
     ), sentence
 
 
+@pytest.mark.quick
 def test_no_steady_state_is_noted() -> None:
     warmup = Warmup(6.0, False, "no steady state shown: it grows")
     results = made.results({"base": common_luck(), "other": common_luck()}, warmup=warmup)
@@ -249,6 +267,7 @@ def test_no_steady_state_is_noted() -> None:
     assert "no steady state shown" in compare(results).of("other", "users", P99).base.reason
 
 
+@pytest.mark.quick
 def test_the_frame_has_one_row_per_difference() -> None:
     comparison = compared(common_luck(1.4))
     frame = comparison.to_frame()
@@ -261,6 +280,7 @@ def test_the_frame_has_one_row_per_difference() -> None:
     assert bool(row["primary"]) and row["adjusted_p"] == difference.adjusted_p
 
 
+@pytest.mark.quick
 def test_what_cannot_be_compared_at_all() -> None:
     with pytest.raises(DsimError, match="variant base alone; must be at least two"):
         compare(made.results({"base": common_luck()}))
@@ -272,6 +292,7 @@ def test_what_cannot_be_compared_at_all() -> None:
         compare(results)
 
 
+@pytest.mark.slow
 def test_common_random_numbers_reduce_the_variance() -> None:
     """Two policies that look at the servers: their paired interval is at most a third as wide as that of as many
     independent runs, in throughput, p99 and mean. The spread of `random` is many times that of the others, and what

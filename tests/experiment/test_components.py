@@ -343,6 +343,7 @@ traffic:
 """
 
 
+@pytest.mark.slow
 def test_a_queue_whose_messages_keep_returning_is_not_drained():
     results = sim.run(sim.load_text(RETURNING, "returning.yaml"), workers=1)
     (summary,) = summarize_queues(results, results.variants[0])

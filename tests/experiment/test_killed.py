@@ -18,6 +18,8 @@ import pytest
 from sim.experiment._running.run_store import PARTIAL
 from tests.ui.cli.command import Command
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).resolve().parents[2]
 SCENARIO = """\
 scenario: killed

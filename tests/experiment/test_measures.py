@@ -15,6 +15,8 @@ from sim.experiment._metrics.estimates import gauge_estimates, scope_estimates
 from sim.scenario.loader import load_text
 from tests.experiment import fakes, made
 
+pytestmark = pytest.mark.quick
+
 OUTAGE = """
 scenario: outage
 run: {duration: 40s, warmup: 10s, window: 2s, replications: 1}

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from copy import deepcopy
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 
 import numpy as np
@@ -14,7 +15,6 @@ import sim
 from sim.core.errors import DsimError
 from sim.engine.observed.series import Series, SeriesBlock
 from sim.experiment import Results
-from tests.tiers.meter import shared
 
 LINE = """
 run: {duration: 5s, warmup: 1s, window: 1s}
@@ -47,7 +47,7 @@ CARRIED_BPS = pytest.approx(100 * 25_000 * 8, rel=0.06)
 """The responses of `LINE`. Their headers add up to 6 %."""
 
 
-@shared
+@cache
 def results_of(text: str) -> Results:
     return sim.run(sim.load_text(text, "s.yaml"), workers=1, replications=2)
 

@@ -10,6 +10,7 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
+from tests.marks import slow_for
 
 pytestmark = pytest.mark.usefixtures("short_confirmations")
 
@@ -36,7 +37,7 @@ CALLS: dict[str, Callable[[Any], Any]] = {
 }
 
 
-@pytest.mark.parametrize("name", CALLS)
+@pytest.mark.parametrize("name", slow_for(CALLS, ["compare", "capacity"]))
 def test_a_path_loads_the_scenario_in_that_file(name: str, tmp_path: Path) -> None:
     file = tmp_path / "tiny.yaml"
     file.write_text(TINY)

@@ -105,12 +105,14 @@ def test_threads_end_at_their_next_report_when_another_fails() -> None:
     assert time.monotonic() - start < 20
 
 
+@pytest.mark.slow
 def test_processes_are_kept_for_the_next_call() -> None:
     """The quicker of two may take both jobs of a call."""
     seen = {number for _ in range(4) for number in run_jobs(process_number, [0, 1], 2)}
     assert len(seen) <= 2 and os.getpid() not in seen
 
 
+@pytest.mark.slow
 def test_a_script_needs_no_guard(tmp_path: Path) -> None:
     """It would run again in each process that imported it."""
     script = tmp_path / "script.py"
@@ -125,6 +127,7 @@ def test_a_killed_worker_gives_a_clear_error() -> None:
         run_jobs(die, [1, 2], 2)
 
 
+@pytest.mark.slow
 def test_workers_load_the_plugins_of_this_process(tmp_path: Path) -> None:
     file = tmp_path / "plugin_for_workers.py"
     file.write_text("ANSWER = 42\n")
@@ -132,6 +135,7 @@ def test_workers_load_the_plugins_of_this_process(tmp_path: Path) -> None:
     assert run_jobs(use_plugin, ["plugin_for_workers"] * 2, 2) == ["42", "42"]
 
 
+@pytest.mark.slow
 def test_ctrl_c_ends_the_workers_at_once() -> None:
     code = (
         "import signal\n"
@@ -160,6 +164,7 @@ def test_ctrl_c_ends_the_workers_at_once() -> None:
     assert not _group_lives(process.pid)
 
 
+@pytest.mark.slow
 def test_workers_end_when_their_parent_is_killed(tmp_path: Path) -> None:
     files = [str(tmp_path / name) for name in "ab"]
     code = f"from tests.experiment.test_pool import run_jobs, touch_and_wait\nrun_jobs(touch_and_wait, {files}, 2)\n"

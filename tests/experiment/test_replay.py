@@ -69,6 +69,7 @@ SCENARIOS: dict[str, Callable[[], Scenario]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", SCENARIOS)
 def test_a_folder_replays_its_runs_without_the_original_files(kind: str) -> None:
     fresh = sim.run(SCENARIOS[kind](), seed=7, replications=2, workers=1, directory="first")
@@ -88,6 +89,7 @@ def test_a_folder_replays_its_runs_without_the_original_files(kind: str) -> None
     assert {model.run.seed for model in loaded.scenario.changed({"run.load": "50%"}).models.values()} == {7}
 
 
+@pytest.mark.slow
 def test_a_gallery_scenario_is_traced_from_its_folder() -> None:
     sim.run(sim.load("quickstart", {"run.duration": "80s"}), replications=3, workers=1).save("out")
     assert len(sim.trace(sim.load_results("out").scenario, "monolith", from_s=61, to_s=62).spans) > 0
@@ -163,6 +165,7 @@ def test_recorded_requests_must_be_in_the_folder() -> None:
         sim.load_results("out")
 
 
+@pytest.mark.slow
 def test_showing_a_folder_neither_builds_its_scenario_nor_simulates(monkeypatch: pytest.MonkeyPatch) -> None:
     sim.run("main/shop.yaml", replications=2, workers=1).save("out")
     monkeypatch.setattr(Simulation, "__init__", lambda *_, **__: pytest.fail("simulated"))
@@ -172,6 +175,7 @@ def test_showing_a_folder_neither_builds_its_scenario_nor_simulates(monkeypatch:
     assert CachingRunner().invoke(app, ["compare", "out"]).exit_code == 0
 
 
+@pytest.mark.slow
 def test_the_report_of_a_folder_reads_a_data_file_or_its_copy() -> None:
     sim.run(sim.load("main/shop.yaml", absolute_trace()), workers=1).save("out")
     shutil.copytree("out", "without", ignore=shutil.ignore_patterns("inputs"))

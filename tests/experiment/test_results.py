@@ -11,6 +11,8 @@ from sim.core.errors import DsimError
 from sim.experiment import Results
 from tests.experiment import fakes
 
+pytestmark = pytest.mark.quick
+
 
 def results(**changes: object) -> Results:
     runs = [fakes.run("base", r) for r in range(3)] + [fakes.run("other", r, **changes) for r in range(3)]  # type: ignore[arg-type]

@@ -15,6 +15,8 @@ from sim.core.errors import DsimError
 from sim.experiment import Progress, load_results, run_scenario
 from tests.experiment import fakes
 
+pytestmark = pytest.mark.quick
+
 RECORDING = replace(fakes.PLAN, record="all")
 
 

@@ -109,6 +109,7 @@ def test_damaged_and_missing_periods_are_refused(results: sim.Results, tmp_path:
         sim.load_results(tmp_path)
 
 
+@pytest.mark.slow
 def test_a_sweep_keeps_its_runs(
     sweep: Sweep, results: sim.Results, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -66,6 +66,7 @@ TABLES: list[Callable[[Results], pd.DataFrame]] = [
 ]  # fmt: skip
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("table", TABLES, ids=lambda table: table.__name__)
 def test_every_table_is_the_same(fresh_and_loaded: tuple[Results, Results], table: Any) -> None:
     fresh, loaded = fresh_and_loaded
@@ -73,6 +74,7 @@ def test_every_table_is_the_same(fresh_and_loaded: tuple[Results, Results], tabl
     assert_frame_equal(table(loaded), table(fresh), check_exact=True)
 
 
+@pytest.mark.quick
 def test_every_measurement_is_the_same(fresh_and_loaded: tuple[Results, Results]) -> None:
     fresh, loaded = fresh_and_loaded
     for a, b in zip(fresh.runs, loaded.runs, strict=True):
@@ -86,6 +88,7 @@ def test_every_measurement_is_the_same(fresh_and_loaded: tuple[Results, Results]
             np.testing.assert_array_equal(one.latency.histogram, other.latency.histogram)
 
 
+@pytest.mark.slow
 def test_the_comparison_and_its_plots_are_the_same(fresh_and_loaded: tuple[Results, Results]) -> None:
     fresh, loaded = fresh_and_loaded
     assert_frame_equal(loaded.compare().to_frame(), fresh.compare().to_frame(), check_exact=True)
@@ -98,6 +101,7 @@ def test_the_comparison_and_its_plots_are_the_same(fresh_and_loaded: tuple[Resul
             np.testing.assert_array_equal(one, other)
 
 
+@pytest.mark.quick
 def test_the_document_is_the_same(fresh_and_loaded: tuple[Results, Results]) -> None:
     fresh, loaded = fresh_and_loaded
     assert document(loaded) == document(fresh)
@@ -105,6 +109,7 @@ def test_the_document_is_the_same(fresh_and_loaded: tuple[Results, Results]) -> 
     assert (loaded.origin, loaded.wall_s, loaded.directory) == (fresh.origin, fresh.wall_s, fresh.directory)
 
 
+@pytest.mark.quick
 def test_the_control_planes_log_is_kept_with_what_is_read_of_it(tmp_path: Path) -> None:
     runs = [replace(journals.run(KILL, replication=r), violations=["two leaders"][:r]) for r in range(2)]
     runs.append(fakes.run("base", 2))
@@ -127,16 +132,19 @@ def saved(folder: Path, **changes: Any) -> Path:
     return folder
 
 
+@pytest.mark.quick
 def test_the_warmup_that_was_found_is_kept(tmp_path: Path) -> None:
     assert load_results(saved(tmp_path)).warmup == WARMUP
 
 
+@pytest.mark.quick
 def test_a_variant_that_stopped_says_so_again(tmp_path: Path) -> None:
     assert load_results(saved(tmp_path, stopped="stopped at 3 s")).unstable() == dict.fromkeys(
         ("base", "other"), "stopped at 3 s"
     )
 
 
+@pytest.mark.quick
 def test_tables_are_tidy(tmp_path: Path) -> None:
     metrics = pd.read_parquet(saved(tmp_path, failed=7) / "metrics.parquet")
     assert list(metrics.columns) == ["variant", "replication", "kind", "name", "metric", "value"]
@@ -153,6 +161,7 @@ def test_tables_are_tidy(tmp_path: Path) -> None:
     assert histograms.groupby(["kind", "name"], observed=True)["count"].sum().tolist() == [4 * 1000, 4 * 2000]
 
 
+@pytest.mark.quick
 def test_what_results_know_of_a_model() -> None:
     known, model = build_outline(model_to_plain_data(fakes.model())), fakes.model()
     assert (known.scenario, known.run) == (model.scenario, model.run)
@@ -172,6 +181,7 @@ def refused(folder: Path) -> str:
     return str(caught.value).removeprefix(f"{folder}").replace(os.sep, "/")
 
 
+@pytest.mark.quick
 def test_a_folder_without_results_is_refused(tmp_path: Path) -> None:
     assert refused(tmp_path / "none").startswith(": there is no such folder; give a folder that `dsim run --out`")
     (tmp_path / "file").write_text("")
@@ -186,6 +196,7 @@ def change_manifest(folder: Path, **changes: Any) -> None:
     (folder / "manifest.json").write_text(json.dumps(facts | changes))
 
 
+@pytest.mark.quick
 def test_other_formats(tmp_path: Path) -> None:
     change_manifest(saved(tmp_path), format=FORMAT + 1, versions={"dsim": "9.9"})
     assert refused(tmp_path).startswith(f": was written by a newer dsim (9.9, format {FORMAT + 1})")
@@ -194,11 +205,13 @@ def test_other_formats(tmp_path: Path) -> None:
     assert "run the scenario again" in refused(tmp_path)
 
 
+@pytest.mark.quick
 def test_a_deeply_nested_manifest_is_damaged(tmp_path: Path) -> None:
     (tmp_path / "manifest.json").write_text("[" * 200_000)
     assert refused(tmp_path).startswith("/manifest.json: is damaged, or not a manifest of dsim")
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("text", ["", "{", "[]", '{"format": null}', "null", '{"format": "2"}'])
 def test_a_damaged_manifest(tmp_path: Path, text: str) -> None:
     saved(tmp_path)
@@ -206,6 +219,7 @@ def test_a_damaged_manifest(tmp_path: Path, text: str) -> None:
     assert refused(tmp_path).startswith("/manifest.json: is damaged, or not a manifest of dsim")
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("table", ["metrics", "histograms", "timeseries", "control"])
 def test_missing_and_damaged_tables(tmp_path: Path, table: str) -> None:
     file = saved(tmp_path) / f"{table}.parquet"
@@ -217,6 +231,7 @@ def test_missing_and_damaged_tables(tmp_path: Path, table: str) -> None:
     assert refused(tmp_path).startswith(f"/{table}.parquet: is missing; copy the whole folder of results again")
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("table", ["metrics", "timeseries"])
 def test_tables_that_lack_a_replication(tmp_path: Path, table: str) -> None:
     file = saved(tmp_path) / f"{table}.parquet"
@@ -225,6 +240,7 @@ def test_tables_that_lack_a_replication(tmp_path: Path, table: str) -> None:
     assert refused(tmp_path).startswith(": its manifest and its tables do not fit together")
 
 
+@pytest.mark.quick
 def test_requests_that_have_gone(tmp_path: Path) -> None:
     runs = json.loads((saved(tmp_path) / "manifest.json").read_text("utf-8"))["runs"]
     change_manifest(tmp_path, runs=[entry | {"requests": "base-0.parquet"} for entry in runs])
@@ -232,6 +248,7 @@ def test_requests_that_have_gone(tmp_path: Path) -> None:
         load_results(tmp_path).requests()
 
 
+@pytest.mark.quick
 def test_a_name_that_is_taken_meanwhile_loses_nothing(tmp_path: Path) -> None:
     with pytest.raises(DsimError, match="another process wrote there meanwhile; the results are kept in") as caught:
         _write_while_another_does(tmp_path / "out")
@@ -248,6 +265,7 @@ def _write_while_another_does(target: Path) -> None:
         (target / "theirs").write_text("")
 
 
+@pytest.mark.quick
 def test_a_spike_of_one_traffic_class_can_be_summarized_from_its_folder(tmp_path: Path) -> None:
     text = """
 run: {duration: 12s, warmup: 0s, window: 1s, replications: 2}
@@ -261,6 +279,7 @@ traffic:
     assert answers(load_results(tmp_path / "results"))[0].lines == answers(fresh)[0].lines
 
 
+@pytest.mark.quick
 def test_results_without_a_readiness_probe_are_saved_and_explained(tmp_path: Path) -> None:
     text = """
 scenario: no-probe
@@ -276,6 +295,7 @@ traffic: {users: {to: web, arrivals: poisson(50/s)}}
     assert Diagnosis(loaded, loaded.variants[0], ()).scenario is not None
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("number", [math.inf, -math.inf, math.nan])
 def test_no_number_keeps_a_manifest_from_being_written(number: float, tmp_path: Path) -> None:
     results = run_scenario(load_text(SCENARIO, "s.yaml", {"run.record": "none"}), variants=["plain"], workers=1)

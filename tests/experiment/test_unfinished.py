@@ -45,6 +45,7 @@ def write() -> None:
         (another / "whole").write_text("whole")
 
 
+@pytest.mark.slow
 def test_leftovers_of_dead_processes_are_removed_and_those_of_live_ones_stay(folder: Path) -> None:
     environment = os.environ | {"PYTHONPATH": str(ROOT)}
     process = subprocess.Popen([sys.executable, "-c", WRITER], stdout=subprocess.PIPE, env=environment)

@@ -48,6 +48,7 @@ def test_a_value_settles_its_unknown_and_its_question() -> None:
     assert "poisson(5/s)}  # corrected" in fit.text
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("all_agreement_runs")
 def test_a_file_corrects_traces(tmp_path: Path) -> None:
     (tmp_path / "traces.json").write_text(lambda_traces(0.02))

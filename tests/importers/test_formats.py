@@ -17,6 +17,7 @@ from sim.importers.loadtests.stage import Stage
 from sim.importers.monitoring.lines import parse_log_line
 from sim.importers.telemetry.reading import read_spans
 from tests.importers.formats_written import BINARY, EPOCH_MS, LOAD_TESTS, LOGS, Request, write_requests
+from tests.marks import slow_for
 
 DATA = Path(__file__).with_name("data")
 
@@ -34,7 +35,7 @@ def test_load_tests_agree(name: str, tmp_path: Path) -> None:
     )
 
 
-@pytest.mark.parametrize("name", LOAD_TESTS)
+@pytest.mark.parametrize("name", slow_for(LOAD_TESTS, ["k6-json", "vegeta-json", "plain"]))
 def test_no_row_is_lost_between_batches(name: str, tmp_path: Path) -> None:
     assert [stage.count for stage in read_load_test(write_requests(name, 100_000, tmp_path / "result"))] == [100_000]
 

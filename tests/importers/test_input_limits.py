@@ -192,6 +192,7 @@ def test_invalid_json_is_not_quoted(tmp_path) -> None:
     assert "hunter2" not in str(error.value)
 
 
+@pytest.mark.slow
 def test_services_with_too_few_calls_are_counted(tmp_path) -> None:
     names = ["".join("abcdefghijklmnopqrst"[digit] for digit in divmod(number, 20)) for number in range(400)]
     (file := tmp_path / "t.jsonl").write_text("".join(span_line(*entry) for entry in enumerate(names)))
@@ -221,6 +222,7 @@ def test_no_data_file_remains_if_the_scenario_cannot_be_written(tmp_path) -> Non
     assert found.files and set(tmp_path.iterdir()) == {log, taken}
 
 
+@pytest.mark.slow
 def test_a_report_has_no_local_path(tmp_path) -> None:
     (tmp_path / "t.csv").write_text("ms\n5\n7\n")
     (tmp_path / "s.yaml").write_text(

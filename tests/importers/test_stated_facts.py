@@ -154,6 +154,7 @@ def lambda_traces(latency_s: float) -> str:
     return json.dumps({"Traces": traces})
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("all_agreement_runs")
 def test_callers_do_not_wait_for_the_overhead_of_lambda(tmp_path: Path) -> None:
     write_files(tmp_path, {"traces.json": lambda_traces(0.024)})

@@ -9,6 +9,7 @@ import hashlib
 import json
 import platform
 import sys
+from functools import cache
 from importlib.metadata import version
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -22,7 +23,6 @@ from sim.model import Model
 from sim.model.balancing import POLICIES
 from sim.scenario import Scenario, load
 from tests.kernel.fingerprint import digest, fingerprint, model_of
-from tests.tiers.meter import shared
 
 FOLDER = Path(__file__).parent / "digested"
 STORED = FOLDER / "digests.json"
@@ -39,7 +39,7 @@ def define_process() -> None:
                 await self.call(self.random.choice(self.peers), "main", hops - 1, timeout=0.1)
 
 
-@shared
+@cache
 def scenarios() -> dict[str, Scenario]:
     define_process()
     return {path.stem: load(path) for path in sorted(FOLDER.glob("*.yaml"))}

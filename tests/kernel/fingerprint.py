@@ -31,7 +31,6 @@ from sim.engine.observed.run import Run
 from sim.model import Model
 from sim.model.balancing import POLICIES
 from sim.scenario import Scenario, load
-from tests.tiers.meter import shared
 from tests.validation.reference.generate import random_model
 from tests.validation.swarm.swarm import usual_balance
 
@@ -47,7 +46,7 @@ def everything() -> Scenario:
     return _read_everything()
 
 
-@shared
+@cache
 def _read_everything() -> Scenario:
     return load(EVERYTHING / "everything.yaml", plugins=[EVERYTHING / "shop.py"])
 

@@ -95,6 +95,7 @@ def test_only_one_file_looks_inside_numba() -> None:
     assert inside == ["internals.py"]
 
 
+@pytest.mark.slow
 def test_the_kernel_gives_the_same_bits_without_any_numba_internals() -> None:
     program = "import sim; print(sim.run(sim.load('quickstart'), replications=2, workers=1).summary().to_csv())"
     environments = ({**os.environ, "DSIM_STORE": "off", "DSIM_NUMBA_WITHOUT": pieces} for pieces in ("", "all"))

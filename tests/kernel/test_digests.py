@@ -11,6 +11,8 @@ from sim.systems.failures import FAULT_FORMS
 from sim.systems.registries import REGISTRIES, STORES
 from tests.kernel.digests import FOLDER, STORED, digests, environment, names
 
+pytestmark = pytest.mark.quick
+
 EXPECTED = json.loads(STORED.read_text("utf-8"))
 
 

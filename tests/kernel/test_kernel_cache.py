@@ -68,6 +68,7 @@ def edit(path: Path, old: str, new: str) -> None:
     path.write_text(text.replace(old, new))
 
 
+@pytest.mark.slow
 def test_edits_take_effect(copy: Path) -> None:
     """Of the kernel, a policy, a step and a plugin, each compiled once. Where two are edited at once, their effects can
     be told apart. `tests/engine/test_kernel_cache.py` has small units for the same."""

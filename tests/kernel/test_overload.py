@@ -76,6 +76,7 @@ def test_an_overload_stops_at_the_limit(tmp_path: Path) -> None:
     assert not unbalanced(accounts_of(simulation, run))
 
 
+@pytest.mark.slow
 def test_the_command_line_keeps_partial_results_and_says_so(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The other variant is finished as if nothing had happened; exit status 3."""
     monkeypatch.chdir(tmp_path)
@@ -99,6 +100,7 @@ def test_a_stable_load_is_not_stopped_by_a_close_limit(tmp_path: Path) -> None:
     assert run.stopped is None
 
 
+@pytest.mark.slow
 def test_the_tables_may_overflow_before_the_limit(tmp_path: Path) -> None:
     """Requests that split into a thousand waiting branches: more tasks than rows, at a thousand requests in flight."""
     branches = ", ".join(["{io: 1h}"] * 1000)
@@ -116,6 +118,7 @@ traffic: {{users: {{to: api, arrivals: constant(100/s)}}}}
     assert not unbalanced(accounts_of(simulation, run))
 
 
+@pytest.mark.slow
 def test_requests_whose_callers_have_given_up_are_reported_as_such() -> None:
     text = """
 scenario: given up
@@ -145,6 +148,7 @@ def peak(folder: Path, requests: int, record: str) -> int:
     return int(taken)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "record, few, many",
     [("none", 100_000, 1_500_000), ("all", 300_000, 3_000_000)],

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import numpy as np
+import pytest
 
 from sim.core.compiled.row_types import row
+
+pytestmark = pytest.mark.quick
 
 
 def test_a_field_comes_before_an_attribute_of_numpy() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -42,7 +43,6 @@ from tests.kernel.fingerprint import (
     model_of,
     run_of,
 )
-from tests.tiers.meter import shared
 
 NEED_A_STORE = (
     ByRegion,
@@ -68,7 +68,7 @@ AT_SCALE = ("digested:shards", "digested:geography", "digested:links", "named:ke
 NAMES = ("everything:as_it_is", "everything:batched", *RANDOM)
 
 
-@shared
+@cache
 def whole(name: str) -> Fingerprint:
     """The run to which the others are held: compiled, in this process, in one piece."""
     return run_of(name)
@@ -107,6 +107,7 @@ def test_the_everything_scenario_uses_every_feature() -> None:
     assert not unused
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(INTERPRETED, reason="compares with compiled runs")
 @pytest.mark.parametrize(
     "names",
@@ -118,6 +119,7 @@ def test_same_bits_compiled_or_interpreted(names: tuple[str, ...]) -> None:
     assert not {name: differences(whole(name), interpreted[name]) for name in names if whole(name) != interpreted[name]}
 
 
+@pytest.mark.slow
 def test_same_bits_in_another_process() -> None:
     """Where sets, and dictionaries by hash, have another order."""
     again = in_new_process(NAMES, PYTHONHASHSEED="12345")
@@ -181,6 +183,7 @@ def test_same_bits_traced_or_not(name: str) -> None:
     assert not differences(whole(name), run_of(name, disturb=trace))
 
 
+@pytest.mark.slow
 def test_same_bits_with_one_worker_or_two(tmp_path: Path) -> None:
     runs = [run_scenario(everything(), workers=workers, directory=tmp_path / str(workers)).runs for workers in (1, 2)]
     assert len(runs[0]) == 6

@@ -76,6 +76,7 @@ def hash_before_changes() -> None:
 # All built-in units -------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_the_hash_reaches_the_functions_that_the_compiler_does() -> None:
     for name, unit in units().items():
         unit._hash(hasher := UnitHasher())
@@ -247,6 +248,7 @@ def test_the_kernel_names_the_modules_of_its_entry_points() -> None:
     assert defining == set(jit._KERNEL_MODULES)
 
 
+@pytest.mark.slow
 def test_the_hash_of_the_kernel_does_not_depend_on_imports() -> None:
     program = "from sim.core.compiled import jit; print(jit.KERNEL._hash(jit.UnitHasher()))"
     printed = subprocess.check_output([sys.executable, "-c", program], cwd=jit.PACKAGE.parent, text=True)

@@ -21,6 +21,8 @@ from nbclient import NotebookClient
 import sim
 from sim.core._shell import join_command
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).resolve().parents[2]
 DSIM = [sys.executable, "-m", "sim"]
 PATIENCE_S = 900

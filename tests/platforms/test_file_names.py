@@ -27,6 +27,7 @@ def _working_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.slow
 def test_names_that_differ_only_in_case_get_their_own_files(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_paths, "IGNORES_CASE", True)
     Path("twins.yaml").write_text(TWINS)

@@ -18,6 +18,8 @@ import pytest
 from tests.ui.cli.test_examples import ROOT, commands
 from tests.ui.cli.test_readme import first_block
 
+pytestmark = pytest.mark.slow
+
 
 def output_of(*command: str | Path, folder: Path) -> str:
     variables = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}

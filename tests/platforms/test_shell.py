@@ -64,6 +64,7 @@ def test_the_system_shell_passes_every_argument(tmp_path: Path) -> None:
         paste_into(["cmd.exe", "/q"] if sys.platform == "win32" else ["sh"], [call], tmp_path)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", ["Legacy", "Windows"])
 def test_powershell_passes_every_argument(mode: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """`Legacy` is how Windows PowerShell 5.1 passes arguments, and `Windows` is the default since 7.3."""

@@ -9,6 +9,8 @@ import yaml
 import sim
 from sim.scenario._editing.editing import edited_scenario
 
+pytestmark = pytest.mark.quick
+
 SHOP = """\
 services: {api: {instances: 2, steps: [{cpu: 1ms}, {io: 2ms}]}}
 traffic: {users: {to: api, arrivals: poisson(20/s), timeout: 1s, retry: {attempts: 2, backoff: 10ms}}}

@@ -7,6 +7,8 @@ import pytest
 
 import sim
 
+pytestmark = pytest.mark.quick
+
 RELAY = """
 run: {duration: 20s, warmup: 2s, replications: 1, record: all}
 nodes: {office: {zones: [a]}}

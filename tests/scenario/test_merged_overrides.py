@@ -14,6 +14,8 @@ from sim.scenario._editing.overrides import option_values
 from sim.search.linting.suspects import format_set_options
 from sim.ui.cli import app
 
+pytestmark = pytest.mark.quick
+
 SHOP = """\
 scenario: shop
 run: {duration: 2s, replications: 2}

@@ -33,12 +33,14 @@ def request_of(profile: str, changes: dict[str, str]) -> tuple[str, float]:
     return request.outcome, request.latency_s
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("profile", HTTP_CLIENTS)
 def test_how_long_a_profile_waits_for_a_silent_server(profile: str) -> None:
     waited_s = request_of(profile, {"services.files.io": f"{SILENT_S}s"})[1]
     assert waited_s == pytest.approx(SILENT_SERVER_S[profile], abs=0.1)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("profile", CONNECTING_S)
 def test_how_long_a_profile_tries_to_reach_a_dead_host(profile: str) -> None:
     waited_s = request_of(profile, {"failures.x": "{at: 500ms, crash: back-1}"})[1]
@@ -69,6 +71,7 @@ failures: {x: {at: 1s, pause: db-1, for: 8s}}
 """
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("profile", STORE_CLIENTS)
 def test_how_long_a_client_waits_for_a_silent_store(profile: str) -> None:
     kind, call, waited_s = STORE_CLIENTS[profile]
@@ -77,11 +80,13 @@ def test_how_long_a_client_waits_for_a_silent_store(profile: str) -> None:
     assert simulate_request(text, {"services.api.calls.db.timeout": "7s"}).latency_s == pytest.approx(7.0, abs=0.1)
 
 
+@pytest.mark.quick
 def test_a_timeout_leaves_a_read_timeout_of_the_scenario_alone() -> None:
     changes = {"services.files.io": "400s", "traffic.users.timeout": "10min", "traffic.users.read_timeout": "7s"}
     assert request_of("nginx", changes | {"traffic.users.retry": "none"}) == ("timeout", pytest.approx(7.0, abs=0.1))
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("per_try, attempts", [({}, 1), ({"traffic.users.timeout": "10s"}, 2)])
 def test_the_route_timeout_of_envoy_covers_all_attempts(per_try: dict[str, str], attempts: int) -> None:
     changes = {"services.files.io": "20s", "services.files.instances": "2", "traffic.users.retry": "envoy"}

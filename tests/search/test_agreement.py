@@ -94,11 +94,13 @@ def test_a_run_that_works_off_its_backlog_has_not_collapsed():
     assert find_final_failure(run).good_share == 0.0 and not has_collapsed(run)
 
 
+@pytest.mark.slow
 def test_all_commands_see_the_late_collapse():
     verdicts = collapse_verdicts(sim.load(LATE))
     assert verdicts == dict.fromkeys(verdicts, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", range(8))
 def test_all_commands_agree_with_theory_on_collapse(number):
     """Four attempts load the database to at least 160 %, so a stall is fatal. With one attempt its queue drains."""
@@ -107,6 +109,7 @@ def test_all_commands_agree_with_theory_on_collapse(number):
     assert len(verdicts) == 7 and verdicts == dict.fromkeys(verdicts, attempts == 4)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", range(6))
 def test_capacity_is_the_load_of_a_direct_run_at_the_limit(number):
     scenario, claim = design(number), "buyers.p95 < 300ms"
@@ -120,6 +123,7 @@ def test_capacity_is_the_load_of_a_direct_run_at_the_limit(number):
     assert printed == pytest.approx(judged(at, "offered > 0/s").value.value, rel=0.03)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", range(6))
 def test_the_advised_size_holds_and_a_smaller_one_has_no_margin(number):
     scenario, key = design(number).changed({"run.load": "400%"}), "services.db.instances"
@@ -128,6 +132,7 @@ def test_the_advised_size_holds_and_a_smaller_one_has_no_margin(number):
     assert judged(simulate(scenario, {key: str(size - 1)}, 10), "buyers.p95 < 200ms").status != "holds"
 
 
+@pytest.mark.slow
 def test_direct_runs_repeat_the_findings_of_break():
     violations = collapses = 0
     for number in range(6):
@@ -144,6 +149,7 @@ def test_direct_runs_repeat_the_findings_of_break():
     assert violations >= 10 and collapses >= 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number, metric", list(enumerate(["mean", "buyers.mean", "buyers.p95"] * 2)))
 def test_the_largest_effect_of_rank_is_that_of_direct_runs(number, metric):
     scenario = design(number)

@@ -38,6 +38,7 @@ traffic: {users: {to: a, arrivals: poisson(100/s)}}
 dsim = Command("capacity")
 
 
+@pytest.mark.slow
 def test_a_size_that_collapses_now_and_then_is_not_enough(tmp_path: Path) -> None:
     """Two instances pass the three runs of the search, and collapse in about one run of twenty."""
     (file := tmp_path / "lucky.yaml").write_text(LUCKY)
@@ -48,11 +49,13 @@ def test_a_size_that_collapses_now_and_then_is_not_enough(tmp_path: Path) -> Non
     assert "none collapsed, so the risk of a collapse is below 5 % per run" in found["answer"][3]
 
 
+@pytest.mark.slow
 def test_the_last_value_of_a_range_has_to_be_confirmed_too() -> None:
     found = sim.least(sim.load_text(LUCKY, "lucky.yaml"), "errors < 0.1%", "services.db.instances=1..2", workers=1)
     assert found.enough is None and "even 2 is not enough" in found.sentences[0]
 
 
+@pytest.mark.slow
 def test_a_load_at_which_fresh_runs_collapse_is_lowered() -> None:
     found = sim.capacity(sim.load_text(LUCKY, "lucky.yaml"), "errors < 0.1%", workers=1)
     (capacity,) = found
@@ -111,6 +114,7 @@ def misses(scenario: Scenario, claim: str, instances: str) -> bool:
     return not judged.value.value < judged.claim.limit
 
 
+@pytest.mark.slow
 def test_sizes_that_are_called_enough_hold_over_other_runs() -> None:
     """At most 5 of 100 sizes may miss their claim, and fewer than of the sizes that only passed the search."""
     answered = missed = missed_unconfirmed = 0

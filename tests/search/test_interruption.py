@@ -81,6 +81,7 @@ def test_the_interim_answer_is_kept_after_an_interrupt(name, monkeypatch):
     assert matches[-1].lower() in str(found).lower()
 
 
+@pytest.mark.slow
 def test_the_first_range_does_not_change_the_capacity(monkeypatch):
     search = partial(sim.capacity, sim.load_text(SHOP, "shop.yaml"), "p95 < 1s", replications=2, workers=1)
     probed = search()

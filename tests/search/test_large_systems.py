@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 import sim
 from sim.search.linting.suspects import collect_suspicions
 from sim.search.system import LintedSystem
@@ -17,6 +19,7 @@ API = {
 }
 
 
+@pytest.mark.slow
 def test_a_dead_host_is_not_mistaken_for_load_imbalance() -> None:
     scenario = sim.load(CHAT, ["run.duration=40s"])
     cause = sim.why(sim.run(scenario, variants=["consul_down"], replications=1, workers=1))["consul_down"]
@@ -25,6 +28,7 @@ def test_a_dead_host_is_not_mistaken_for_load_imbalance() -> None:
     assert cause.fix.after < 0.1 * cause.fix.before and "normal operation" not in cause.fix.sentence
 
 
+@pytest.mark.slow
 def test_lint_finds_the_reconnect_storm() -> None:
     scenario = sim.load(CHAT)
     titles = [one.title for one in collect_suspicions(LintedSystem(scenario, "peak", "chat.yaml"))]

@@ -101,6 +101,7 @@ def straddled_claim() -> str:
 # advise
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("target", ["api-1", "api-*", "api"])
 def test_advise_keeps_a_second_instance_with_one_long_run_for_each_design(target: str, long_runs: list[Model]) -> None:
     advice = sim.advise(how_many({"failures.dies.crash": target}), FOUR_NINES, INSTANCES, replications=4, workers=1)
@@ -113,6 +114,7 @@ def test_advise_keeps_a_second_instance_with_one_long_run_for_each_design(target
     assert "too few faults to confirm" in advice.sentences[1] and "Confirmed" not in " ".join(advice.sentences)
 
 
+@pytest.mark.slow
 def test_advise_finds_a_setting_that_matters_only_during_faults() -> None:
     """Two of three instances are down for 0.009 % of the time, and then a third attempt saves half the failures."""
     scenario = how_many({"failures.dies.crash": "api-*"})
@@ -126,6 +128,7 @@ def test_advise_never_recommends_an_undecided_design() -> None:
     assert any(text.startswith("Cheaper, but not proven: services.api.instances 3 → 1") for text in advice.sentences)
 
 
+@pytest.mark.slow
 def test_advise_exits_as_undecided_if_no_design_is_proven(tmp_path: Path) -> None:
     (file := tmp_path / "one.yaml").write_text(HOW_MANY.replace("instances: 3", "instances: 1"), encoding="utf-8")
     arguments = [str(file), straddled_claim(), "--vary", "services.api.cores=1..2", "--json", "--workers", "1"]
@@ -134,6 +137,7 @@ def test_advise_exits_as_undecided_if_no_design_is_proven(tmp_path: Path) -> Non
     assert json.loads(result.stdout)["answer"][0].startswith("No design that was tried is proven to meet")
 
 
+@pytest.mark.slow
 def test_a_scheduled_fault_counts_over_the_period_of_the_objective() -> None:
     """Ten seconds are a sixth of a run, but only 0.0004 % of a month."""
     advice = sim.advise(how_many(SCHEDULED), FOUR_NINES, INSTANCES, replications=4, workers=1)
@@ -154,6 +158,7 @@ def test_a_design_whose_long_run_exceeds_the_budget_is_not_listed() -> None:
 # capacity
 
 
+@pytest.mark.slow
 def test_the_fewest_instances_hold_in_the_long_run(long_runs: list[Model]) -> None:
     lines: list[str] = []
     found = sim.least(how_many(), FOUR_NINES, INSTANCES, workers=1, progress=lines.append)
@@ -175,6 +180,7 @@ def test_a_value_that_fails_in_its_runs_gets_no_long_run(long_runs: list[Model])
     assert [judged.status for judged in found.tried[0].judged] == ["undecided", "fails"]
 
 
+@pytest.mark.slow
 def test_the_capacity_is_a_load_that_the_survivor_of_a_crash_can_carry(long_runs: list[Model]) -> None:
     """Each of two instances serves 10/s. One is down for 0.55 % of the time, and then the excess load is shed.
 
@@ -191,6 +197,7 @@ def test_the_capacity_is_a_load_that_the_survivor_of_a_crash_can_carry(long_runs
     assert not any("Confirmed" in text for text in capacity_caveats(found))
 
 
+@pytest.mark.slow
 def test_no_load_makes_a_single_server_available_enough() -> None:
     with pytest.raises(sim.DsimError, match=r"no load meets .* long-run availability 99\.4"):
         sim.capacity(how_many(SINGLE), FOUR_NINES, workers=1)
@@ -258,6 +265,7 @@ def test_questions_about_latency_get_no_long_run(long_runs: list[Model], tmp_pat
         assert sentence.startswith("Availability is not judged")
 
 
+@pytest.mark.slow
 def test_break_judges_its_own_faults_whatever_the_period_of_the_objective(long_runs: list[Model]) -> None:
     found = sim.breaking_points(how_many(SINGLE | SCHEDULED), "availability >= 99%", budget=40, workers=1)
     (judged,) = found.findings[0].claims
@@ -273,6 +281,7 @@ def test_rank_says_that_its_runs_see_too_few_faults(long_runs: list[Model]) -> N
 # sweep
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "changes, expect",
     [({"judge_by": "availability"}, ""), ({}, "errors < 0.01%"), ({"traffic.users.slo": "{availability: 99.9%}"}, "")],
@@ -295,6 +304,7 @@ def test_a_sweep_that_judges_availability_uses_the_long_run(
     assert loaded.to_frame().equals(frame) and sweep_sentences(loaded) == sweep_sentences(sweep)
 
 
+@pytest.mark.slow
 def test_a_plot_of_availability_asks_for_the_long_run(long_runs: list[Model]) -> None:
     sweep = sim.sweep(how_many(), ["services.api.instances=1..2"], replications=2, workers=1)
     assert not long_runs
@@ -315,6 +325,7 @@ def test_a_selection_estimates_the_long_run_only_on_request(
     assert selection.plot("long_run_availability") and instance_counts(long_runs) == [1, 2]
 
 
+@pytest.mark.slow
 def test_the_variants_at_a_point_are_compared_in_the_long_run() -> None:
     sweep = sim.sweep(sim.load_text(ONE_OR_TWO, "one-or-two.yaml"), ["run.load=[50%, 100%]"], replications=2, workers=1)
     comparison = sweep.select().compare("one")[("100%",)]
@@ -324,6 +335,7 @@ def test_the_variants_at_a_point_are_compared_in_the_long_run() -> None:
 # check
 
 
+@pytest.mark.slow
 def test_check_judges_one_and_two_instances(tmp_path: Path) -> None:
     (file := tmp_path / "one-or-two.yaml").write_text(ONE_OR_TWO, encoding="utf-8")
     result = CliRunner().invoke(app, ["check", str(file), "--junit", str(tmp_path / "claims.xml"), "--workers", "1"])
@@ -332,6 +344,7 @@ def test_check_judges_one_and_two_instances(tmp_path: Path) -> None:
     assert 'failures="1"' in (tmp_path / "claims.xml").read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_a_claim_does_not_hold_without_its_faults() -> None:
     changes = SINGLE | {"failures.dies.crash": "api", "traffic.users.retry": "null"}
     assert sim.check(how_many(changes, FOUR_NINES), budget="10runs", workers=1).status == "fails"

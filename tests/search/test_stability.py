@@ -64,6 +64,7 @@ def test_advise_finds_a_design_despite_a_short_warmup():
     assert sim.advise(scenario, "p99 < 6s", "services.*.instances", replications=10, workers=1).best
 
 
+@pytest.mark.slow
 def test_capacity_ends_where_the_lag_of_a_long_run_begins_to_grow():
     found = sim.capacity(HOT, "p99 < 400ms", workers=1)
     assert "the backlog of kafka.trips/receipts" in " ".join(capacity_caveats(found))
@@ -72,6 +73,7 @@ def test_capacity_ends_where_the_lag_of_a_long_run_begins_to_grow():
         assert bool(find_backlog_growth(trial(sim.load(HOT), changes).results, "baseline")) == grows
 
 
+@pytest.mark.slow
 def test_sizing_adds_consumers_until_the_hot_partition_keeps_up():
     scenario, key = sim.load(HOT).changed({"run.load": "133%"}), "services.receipts.instances"
     advised = sim.advise(scenario, "p99 < 400ms", f"{key}=2..6", workers=1).best.changes[key]

@@ -12,6 +12,7 @@ import pytest
 from sim.engine import Simulation, simulate
 from sim.scenario import load_text
 from sim.systems.base import REGISTRIES, STORES
+from tests.marks import slow_except, slow_for
 from tests.systems.contracts import REGISTRY_SUBJECTS, STORE_SUBJECTS, SUBJECTS
 
 FAULTS = {
@@ -55,7 +56,8 @@ def test_it_serves_from_the_start_without_elections_or_changes_of_view(subject):
     assert not [entry for entry in simulate(subject.model()).journal if entry.time_s > 0 and entry.event in changes]
 
 
-@pytest.mark.parametrize("fault, lengths_s", list(product(FAULTS, LENGTHS_S)), ids=str)
+@pytest.mark.parametrize("lengths_s", slow_except(LENGTHS_S, [(0.1, 5), (18, 32)]), ids=str)
+@pytest.mark.parametrize("fault", FAULTS, ids=str)
 @each(SUBJECTS)
 def test_it_heals_after_a_fault_of_any_length(subject, fault, lengths_s):
     """The longest back-off of any client is Consul's, at 180 s. Eureka takes 5 minutes to open after a restart."""
@@ -97,7 +99,7 @@ def test_a_registry_without_a_quorum_freezes_its_views(subject):
 
 
 @pytest.mark.parametrize("zone", "abc")
-@each(STORE_SUBJECTS)
+@each(slow_for(STORE_SUBJECTS, [store for store in STORE_SUBJECTS if store.name in ("etcd", "redis sentinel")]))
 def test_a_replicated_store_survives_the_loss_of_any_zone(subject, zone):
     """TCP's keep-alives take 150 s. An etcd client without pings keeps a connection with unacknowledged data for 925 s.
     Redlock waits for its dead servers, so that some clients time out in the queue."""

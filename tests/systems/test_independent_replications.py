@@ -143,6 +143,7 @@ def test_variants_with_different_registries_share_the_node_of_the_leader() -> No
         assert len({leaders(systems[kind], replication)[kind].removeprefix(kind) for kind in kinds}) == 1
 
 
+@pytest.mark.slow
 def test_the_leader_that_precedes_a_fault_is_any_member() -> None:
     changes = {"registry": "{etcd@3.4: {nodes: control}}", "failures.dies": "{at: 200ms, crash: control-1}"}
     log = sim.run(load_text(SYSTEM, "s.yaml", changes), replications=90, workers=1).control()
@@ -205,6 +206,7 @@ def takeovers_s(changes: Changes, at_s: float, replications: int) -> list[float]
     return (elected.groupby("replication").time_s.min() - at_s).tolist()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "store, lease_s, renewal_s, earliest_s, latest_s",
     [
@@ -256,6 +258,7 @@ def test_the_fault_search_crashes_the_leader_of_a_raft_group(registry: str, targ
     assert model({"registry": registry, "failures.found": f"{{at: 100ms, {fault}}}"}).faults
 
 
+@pytest.mark.slow
 def test_the_time_of_a_commit_is_the_mean_over_the_possible_leaders() -> None:
     def commit_s(keys: str) -> float:
         changes = {"registry": f"{{etcd: {{nodes: control{keys}}}}}", "network.across_zones.latency": "15ms"}

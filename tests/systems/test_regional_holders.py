@@ -71,6 +71,7 @@ def test_the_table_names_the_queue_of_each_consumer(results: sim.Results) -> Non
     assert holder(results, "workers of indexer-2").flow.startswith("jobs-us.index")
 
 
+@pytest.mark.slow
 def test_the_lock_of_each_copy_is_held_by_the_users_of_its_region() -> None:
     step = "{lock: {store: locks, key: order, steps: [{io: 20ms}]}}"
     results = simulate(

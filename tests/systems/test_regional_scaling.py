@@ -82,6 +82,7 @@ def test_a_plain_number_keeps_the_proportion_whatever_the_order_of_the_keys(orde
     assert placed.total() == total and is_in_proportion(placed, {"us": 8, "eu": 1, "ap": 1})
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("hosts", [(), ("services.api.drain=20s",), RESCHEDULED], ids=["plain", "draining", "pods"])
 def test_an_autoscaler_keeps_the_proportion_up_and_down(hosts: tuple[str, ...]) -> None:
     behavior = "{scale_down: {window: 0s, policies: [{type: pods, value: 1, period: 15s}]}}"
@@ -107,6 +108,7 @@ def test_every_autoscaler_is_tested() -> None:
     }
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "kind, overrides",
     [

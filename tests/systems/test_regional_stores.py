@@ -102,6 +102,7 @@ def test_every_kind_of_store_is_tested() -> None:
     assert set(USES) == {name for name, kind in STORES.items() if kind.__module__.startswith("sim.")}
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("kind", USES)
 def test_each_copy_runs_in_its_region_with_all_its_helpers(kind: str) -> None:
     model = model_of(*with_store(kind))
@@ -144,6 +145,7 @@ def test_a_region_works_while_the_other_is_lost(kind: str) -> None:
     assert (measure(results, "errors", "us"), measure(results, "errors", "eu")) == (1.0, 0.0)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("kind", BROKERS)
 def test_consumers_get_the_messages_of_their_region(kind: str) -> None:
     (run,) = simulate(*with_store(kind)).runs
@@ -308,6 +310,7 @@ def test_an_override_changes_all_copies_or_one() -> None:
     assert {one.name: one.instances[0].cores for one in model.services[-2:]} == {"data-us": 2, "data-eu": 8}
 
 
+@pytest.mark.quick
 def test_each_copy_is_paid_for() -> None:
     priced = "stores.data.postgres+={cores: 2, stored: 100GB}", "prices={core: 10/month, storage: {data: 1/GB/month}}"
     one_copy = "stores.data.postgres+={per: null, region: us}"

@@ -198,6 +198,7 @@ def test_each_region_fills_its_own_cache() -> None:
     assert (served(run, "db-1"), served(run, "db-2")) == (10, 10)
 
 
+@pytest.mark.quick
 def test_explain_counts_the_misses_of_each_copy() -> None:
     """A key that is read r times a second from one copy misses once in each TTL + 1 / r."""
     keyed = "services.api.steps.0.cached+={hits: null, ttl: 1s}", "traffic.feed.key=uniform(100)"
@@ -260,6 +261,7 @@ RESTART = "failures={x: {at: 1s, restart: hot-2, for: 1s}}"
 REFILL = "services.api.steps.0.cached.refills_in=4s"
 
 
+@pytest.mark.quick
 def test_only_the_restarted_copy_refills_and_it_does_so_linearly() -> None:
     """A miss takes 1 ms, so the mean latency is the miss ratio. 1,600 requests give a standard error of 0.0125."""
     results = simulate(RESTART, REFILL, "traffic.feed.arrivals=poisson(2000/s)", "stores.db.postgres.cores=16")

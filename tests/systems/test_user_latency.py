@@ -37,6 +37,7 @@ def measure(name: str, *overrides: str, flow: str = "users") -> float:
     return float(sim.run(load(*overrides), workers=1).select(flow=flow).table([name])["value"].item())
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("more", [(), ("network.transport=tcp",), LONG_LIVED], ids=["plain", "tcp", "long-lived"])
 def test_it_equals_an_invented_zone_and_replaces_the_links_of_one(more: tuple[str, ...]) -> None:
     expected = measure("mean", *INVENTED_ZONE, *more)

@@ -6,13 +6,12 @@ import builtins
 import dis
 import inspect
 from collections.abc import Iterator
-from functools import reduce
+from functools import cache, reduce
 from importlib import import_module
 from textwrap import dedent
 from types import CodeType, ModuleType
 
 from tests.tidy.sources import module_name, python_files
-from tests.tiers.meter import shared
 from tests.validation.reference.kernel_mutants import Mutant
 
 
@@ -24,7 +23,7 @@ def mutants_in(value: object) -> Iterator[Mutant]:
             yield from mutants_in(item)
 
 
-@shared
+@cache
 def sources() -> dict[Mutant, str]:
     """Return the source of the function that each mutant changes."""
     modules = [

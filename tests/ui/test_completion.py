@@ -38,6 +38,7 @@ def test_internal_members_of_results_are_hidden(objects: dict[str, object]) -> N
     assert not {"scratch", "with_extras", "outlook", "outlooks"} & set(dir(objects["Results"]))
 
 
+@pytest.mark.slow
 def test_help_opens_with_an_example_of_run_compare_and_select(capsys: pytest.CaptureFixture[str]) -> None:
     first_screen = "\n".join(pydoc.plain(pydoc.render_doc(sim)).splitlines()[:20])
     assert re.search(r"sim\.run\(.*\.compare\(.*\.select\(", first_screen, re.S)

@@ -16,6 +16,7 @@ from sim.ui._site.choices import choices, with_choice
 from sim.ui._site.worker import SiteWorker
 from sim.ui.page.labels import value_label
 from sim.ui.page.session import Line
+from tests.marks import slow_for
 from tests.search.challenges.solutions import REFERENCE
 
 pytestmark = pytest.mark.usefixtures("without_plugins")
@@ -31,7 +32,13 @@ def last_reply(challenge: str, route: str, **body: object) -> Line:
     return asyncio.run(converse())
 
 
-@pytest.mark.parametrize("name", REFERENCE)
+SLOW_CHALLENGES = [
+    "hung-server", "split-the-monolith", "lose-a-zone", "charge-once", "ship-every-order", "thin-link",
+    "place-the-services", "spend-the-budget",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("name", slow_for(REFERENCE, SLOW_CHALLENGES))
 def test_the_form_offers_the_reference_solution_and_only_valid_values(name: str) -> None:
     challenge = sim.challenge(name)
     task, text = challenge.definition, challenge.starting_text
@@ -62,6 +69,7 @@ def test_the_preview_has_the_goal_and_the_cost_but_no_fix() -> None:
     assert result["cause"] is None and "least_outstanding" not in json.dumps(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["slow-server", "call-or-queue"])
 def test_a_replay_has_the_runs_of_the_failed_test(name: str) -> None:
     challenge = sim.challenge(name)

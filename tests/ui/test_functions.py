@@ -52,6 +52,7 @@ def test_the_functions_for_files() -> None:
     assert Path("shop.yaml").read_text("utf-8") == SHOP.replace("1m30s", "90s")
 
 
+@pytest.mark.slow
 def test_the_functions_for_the_page(capsys: pytest.CaptureFixture[str]) -> None:
     assert "dsim report shop.yaml" in sim.report("shop.yaml", workers=1).read_text("utf-8")
     with sim.play("shop.yaml", browser=False) as server:
@@ -71,6 +72,7 @@ def test_budgets_have_three_units() -> None:
             parse_budget(text)
 
 
+@pytest.mark.slow
 def test_check_and_lint_count_runs() -> None:
     checked = sim.check("shop.yaml", budget="8runs", workers=1)
     assert (checked.status, [judgement.runs for judgement in checked.judged]) == ("holds", [4, 4])

@@ -186,6 +186,7 @@ def test_an_image_is_embedded(tmp_path: Path) -> None:
     assert (image["src"], image["alt"]) == ("data:image/svg+xml;base64,PHN2Zy8+", "A plot")
 
 
+@pytest.mark.slow
 def test_each_position_of_a_slider_has_its_own_run_and_figures(tmp_path: Path) -> None:
     slider = 'slider: {label: CPU, variants: {slow: old, fast: new}, caption: "{{mean}}"}'
     steps_of(LESSON.replace("open: api", slider), tmp_path)
@@ -214,6 +215,7 @@ def stored(name: str) -> Line:
     return stored_content(read_entries([f"{name}.md"])[0])[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", BUNDLED)
 def test_a_bundled_lesson_is_confirmed_and_has_the_events_of_each_step(name: str) -> None:
     lesson = stored(name)
@@ -226,6 +228,7 @@ def test_a_bundled_lesson_is_confirmed_and_has_the_events_of_each_step(name: str
         assert log["from_s"] <= view["at"] < view["until"] <= log["until_s"] if view["messages"] else log is None
 
 
+@pytest.mark.slow
 def test_the_roles_are_those_that_the_raft_lesson_names() -> None:
     lesson, leaders = stored("raft"), []
     for step, run in zip(lesson["steps"], lesson["runs"], strict=True):
@@ -245,12 +248,14 @@ def test_the_stated_delay_is_that_of_the_run_shown(name: str, event: str, delay_
     assert round(reaction_s - crash_s) == delay_s and f"about {delay_s} s" in BUNDLED[name].read_text("utf-8")
 
 
+@pytest.mark.slow
 def test_the_chart_of_regions_has_the_latency_of_each_continent() -> None:
     (europe, near_s), (america, far_s) = stored("regions")["runs"][0]["ask"]["course"]["means_s"]
     assert (europe, america) == ("europe", "america")
     assert max(filter(None, near_s)) < 0.015 and min(filter(None, far_s)) > 0.1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("variant, check_timeout_s", [("ttl", 0.0), ("machine_dies", 4.0)])
 def test_the_formula_for_dns_gives_the_mean_time_of_a_stale_view(variant: str, check_timeout_s: float) -> None:
     checks, interval_s, ttl_s, runs = 3, 10.0, 10.0, 40
@@ -263,6 +268,7 @@ def test_the_formula_for_dns_gives_the_mean_time_of_a_stale_view(variant: str, c
     assert f"is {expected_s:g} s" in BUNDLED["discovery"].read_text("utf-8")
 
 
+@pytest.mark.slow
 def test_the_figures_of_an_error_budget_follow_from_the_faults(tmp_path: Path) -> None:
     scenario = SCENARIO.replace("constant(5/s)", "constant(5/s), slo: {availability: 99.9%, per: 30d}")
     faults = """failures:

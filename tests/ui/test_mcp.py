@@ -152,6 +152,7 @@ def test_the_command_explains_what_it_lacks(monkeypatch: pytest.MonkeyPatch) -> 
     assert "pip install" in Command("mcp").refused()
 
 
+@pytest.mark.slow
 @needs_symlinks
 def test_every_tool_answers_the_client_of_the_sdk() -> None:
     import os

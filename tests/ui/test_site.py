@@ -95,6 +95,7 @@ def test_a_scenario_that_crashes_the_page_is_not_published(broken: str, monkeypa
     assert Path("out/index.html").read_text("utf-8") == earlier and not list(Path("out").rglob("shop.json"))
 
 
+@pytest.mark.slow
 def test_an_environment_without_pip_finds_one_or_names_the_remedy(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -154,6 +155,7 @@ def nonzero_words(rows: np.ndarray) -> np.ndarray:
     return positions[words[positions] != 0]
 
 
+@pytest.mark.slow
 def test_dense_tables_have_no_gaps(tmp_path: Path) -> None:
     used = set()
     fleet = {"run": {"duration": "2s"}, "services": {"api": {"instances": 100, "io": "50ms", "fail": "50%"}}}
@@ -206,6 +208,7 @@ def test_a_shared_link_carries_the_challenge(ending: str) -> None:
     assert page == "https://example.org/a/play.html" and unpack_link(packed)["file"]["text"] == CHALLENGE
 
 
+@pytest.mark.slow
 def test_a_folder_of_links_is_graded_by_the_lecturers_own_challenge() -> None:
     good = link({"services.api.instances": "4", "run.load": "900%"})
     handed_in = {
@@ -277,6 +280,7 @@ def test_a_bad_link_is_an_input_error(given: str) -> None:
     assert result.exit_code == 2 and "bug" not in result.output, result.output
 
 
+@pytest.mark.slow
 def test_the_default_site_stores_the_same_as_one_of_named_files(monkeypatch: pytest.MonkeyPatch) -> None:
     """Only the default site is built by worker processes, and skips the other variants."""
     Path("shop.yaml").write_text(SCENARIO + "variants: {small: {}, large: {services: {api: {instances: 2}}}}")

@@ -13,6 +13,8 @@ from sim.core.compiled.jit import INTERPRETED
 from sim.core.distributions import draw_many
 from tests.core.distributions.cases import CASES, KEY
 
+pytestmark = pytest.mark.slow
+
 DRAWS = 300
 PROGRAM = "from tests.core.distributions.test_bits import show; show()"
 

@@ -31,6 +31,8 @@ from sim.core.parameters import Parameterized
 from sim.core.traffic import ARRIVALS
 from tests.core.distributions.cases import CASES, KEY
 
+pytestmark = pytest.mark.quick
+
 EVERYTHING: dict[str, type[Parameterized]] = {
     **DISTRIBUTIONS,
     **{f"{name} arrivals": c for name, c in ARRIVALS.items()},

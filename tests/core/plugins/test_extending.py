@@ -33,6 +33,7 @@ def test_a_feature_is_one_short_file(file: Path) -> None:
     assert f"extending/{file.name}" in (FOLDER.parent / "guide/extending.md").read_text("utf-8")
 
 
+@pytest.mark.slow
 def test_all_example_plugins_work_together() -> None:
     plugins = [option for file in FILES for option in ("--plugin", str(file))]
     result = CachingRunner().invoke(app, ["run", str(FOLDER / "shop.yaml"), *plugins])

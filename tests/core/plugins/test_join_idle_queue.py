@@ -38,6 +38,7 @@ def test_the_plugin_is_short() -> None:
     assert len(PLUGIN.read_text("utf-8").splitlines()) <= 20
 
 
+@pytest.mark.slow
 def test_the_plugin_runs_from_the_command_line() -> None:
     short = ["--set", "run.duration=20s", "--set", "run.warmup=2s", "--replications", "2"]
     result = CachingRunner().invoke(app, ["run", str(SCENARIO), "--plugin", str(PLUGIN), "--json", "--quiet", *short])
@@ -63,6 +64,7 @@ def test_nobody_waits_while_a_server_idles(tmp_path: Path) -> None:
     assert rows["instance"].value_counts(normalize=True).between(0.23, 0.27).all()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "servers, duration_s, mean, error",
     [(10, 600, 2.400, 0.008), (100, 60, 1.0734, 0.001)],

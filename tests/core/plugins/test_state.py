@@ -4,10 +4,14 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 import sim
 from sim.core.plugins import load_plugin
 from sim.engine import Simulation
 from sim.scenario import load_text
+
+pytestmark = pytest.mark.slow
 
 PLUGIN = """
 def handle(request):

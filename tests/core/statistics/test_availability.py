@@ -11,6 +11,8 @@ from scipy import stats
 from sim.core.statistics import availability, upper_bound_without_failures
 from sim.core.statistics.availability import exact_binomial_interval
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.mark.parametrize("trials", [1, 30, 1000, 10**7])
 def test_bound_is_that_of_clopper_and_pearson(trials: int) -> None:

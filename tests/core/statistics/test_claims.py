@@ -5,12 +5,16 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
+import pytest
+
 from sim.engine import Run
 from sim.experiment import Results
 from sim.experiment._budget import Budget
 from sim.experiment.checking import check_scenario
 from sim.scenario import Scenario, load_text
 from tests.core.statistics import mm1
+
+pytestmark = pytest.mark.slow
 
 REQUESTS = 8400
 """A replication, as in a minute at 140/s."""

@@ -29,9 +29,10 @@ class Effort:
 
 FAST = Effort(16, 3000.0, 0.75, 1.0, 0.2)
 SLOW = Effort(400, 20_000.0, 0.92, 0.98, 0.07)
-EFFORTS = [pytest.param(FAST, id="fast"), pytest.param(SLOW, id="slow")]
+EFFORTS = [pytest.param(FAST, id="fast"), pytest.param(SLOW, id="slow", marks=pytest.mark.verification)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_intervals_cover_the_truth(effort: Effort) -> None:
     truth = {"latency_mean_s": mm1.MEAN_S, "throughput_per_s": mm1.RATE_PER_S}
@@ -48,6 +49,7 @@ def test_intervals_cover_the_truth(effort: Effort) -> None:
     assert min(shares.values()) >= effort.least
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_identical_variants_hardly_ever_differ(effort: Effort) -> None:
     """Of the same model with independent draws: one of the primary verdicts is `differs` in at most 7 % (5 % are
@@ -62,7 +64,7 @@ def test_identical_variants_hardly_ever_differ(effort: Effort) -> None:
 
 @pytest.mark.parametrize(
     "experiments, at_least",
-    [pytest.param(3, 0.6, id="fast"), pytest.param(150, 0.8, id="slow")],
+    [pytest.param(3, 0.6, id="fast"), pytest.param(150, 0.8, id="slow", marks=pytest.mark.verification)],
 )
 def test_a_difference_of_5_percent_is_found_with_the_replications_that_are_advised(
     experiments: int, at_least: float

@@ -9,6 +9,8 @@ import pytest
 
 from sim.core.statistics.crossing import ObjectiveExcess, interpolate_crossing_load, max_load_meeting_objectives
 
+pytestmark = pytest.mark.quick
+
 LOADS = np.array([0.80, 0.88, 0.92, 1.0])
 SERVED, LIMIT = 1.0, 50.0
 TRUTH = SERVED - math.log(100.0) / LIMIT

@@ -6,6 +6,8 @@ import pytest
 
 from sim.core.statistics.estimate import Estimate, withheld_estimate
 
+pytestmark = pytest.mark.quick
+
 ESTIMATES = [
     withheld_estimate("too few requests"),
     withheld_estimate("no replication"),

@@ -12,6 +12,8 @@ from sim.core.compiled.histogram import BINS, bin_edges
 from sim.core.statistics.contrast import Contrast
 from sim.core.statistics.paired import quantile_contrast
 
+pytestmark = pytest.mark.quick
+
 REQUESTS = 10_000
 
 

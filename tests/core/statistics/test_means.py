@@ -10,6 +10,8 @@ from scipy import stats
 
 from sim.core.statistics import mean_estimate
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.mark.parametrize("n", [2, 3, 10, 40])
 @pytest.mark.parametrize("confidence", [0.9, 0.95])

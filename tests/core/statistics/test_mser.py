@@ -8,6 +8,8 @@ import pytest
 from sim.core.statistics import mser_cut
 from sim.core.statistics.mser import mser
 
+pytestmark = pytest.mark.quick
+
 
 def check_the_formula() -> None:
     """MSER(d) = 1/(n - d)² · Σ (Z_i - mean)², over what is left."""

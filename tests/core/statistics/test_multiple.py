@@ -9,6 +9,8 @@ import pytest
 
 from sim.core.statistics import Estimate, consistent, holm, mean_contrast, simultaneous_confidence
 
+pytestmark = pytest.mark.quick
+
 
 def check_a_worked_example() -> None:
     """Sorted 0.005, 0.01, 0.03, 0.04: times 4, 3, 2, 1 is 0.02, 0.03, 0.06, 0.04, and no smaller than those before."""

@@ -49,6 +49,7 @@ def check_means_are_those_of_scipy(n: int = 7) -> None:
     assert contrast.correlation == pytest.approx(stats.pearsonr(base, other).statistic, rel=1e-9)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("n", [2, 3, 10, 40])
 def test_means_are_those_of_scipy(n: int) -> None:
     if n > 2:
@@ -60,6 +61,7 @@ def test_means_are_those_of_scipy(n: int) -> None:
         assert mean_contrast(base, other).interval().high == pytest.approx(high, rel=1e-9)
 
 
+@pytest.mark.quick
 def test_welch_with_unequal_spreads() -> None:
     generator = np.random.default_rng(3)
     base, other = generator.normal(0, 1, 6), generator.normal(0, 9, 6)
@@ -80,6 +82,7 @@ def check_pairs_are_kept() -> None:
     assert tail.correlation > 0.9
 
 
+@pytest.mark.quick
 def test_pairs_are_kept() -> None:
     check_pairs_are_kept()
 
@@ -100,11 +103,13 @@ def check_quantiles_are_jackknifed_in_pairs(n: int = 6) -> None:
     assert contrast.interval().high == pytest.approx(high + RESOLUTION * sum(values), rel=1e-9)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("n", [2, 3, 10])
 def test_quantiles_are_jackknifed_in_pairs(n: int) -> None:
     check_quantiles_are_jackknifed_in_pairs(n)
 
 
+@pytest.mark.slow
 def test_the_jackknife_finds_the_spread_of_differences_of_quantiles() -> None:
     """Its standard error against that of many experiments with independent draws."""
     generator = np.random.default_rng(17)
@@ -121,6 +126,7 @@ def test_the_jackknife_finds_the_spread_of_differences_of_quantiles() -> None:
     assert false_alarms <= 12
 
 
+@pytest.mark.quick
 def test_the_same_latencies_differ_by_the_resolution_at_most() -> None:
     base, _ = tails(5)
     contrast = quantile_contrast(base, base, 0.99)
@@ -129,6 +135,7 @@ def test_the_same_latencies_differ_by_the_resolution_at_most() -> None:
     assert contrast.correlation == pytest.approx(1.0)
 
 
+@pytest.mark.quick
 def test_quantiles_that_are_withheld_or_both_infinite_are_not_compared() -> None:
     base, other = tails(4, requests=240)
     assert math.isnan(quantile_contrast(base, other, 0.99).value)
@@ -139,6 +146,7 @@ def test_quantiles_that_are_withheld_or_both_infinite_are_not_compared() -> None
     assert "so many requests failed" in contrast.reason
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("n", [1, 0])
 def test_without_two_replications_there_is_a_reason(n: int) -> None:
     contrast = mean_contrast([1.0] * n, [2.0] * n)
@@ -150,12 +158,14 @@ def test_without_two_replications_there_is_a_reason(n: int) -> None:
     assert tail.value > 0.0 and not tail.interval().has_interval and "at least two" in tail.reason
 
 
+@pytest.mark.quick
 def test_a_replication_without_a_value_withholds_the_difference() -> None:
     contrast = mean_contrast([1.0, math.nan, 2.0], [2.0, 3.0, 4.0])
     assert math.isnan(contrast.value)
     assert contrast.reason == "undefined in 1 of 3 replications"
 
 
+@pytest.mark.quick
 def test_equal_differences_have_no_spread_and_say_so() -> None:
     contrast = mean_contrast([1.1, 2.2, 3.3], [1.2, 2.3, 3.4])
     assert contrast.error == 0.0 and contrast.p_value() == 0.0
@@ -180,20 +190,24 @@ def check_no_failure_is_a_bound() -> None:
     assert "no failure in 10,000 requests" in interval.reason
 
 
+@pytest.mark.quick
 def test_no_failure_is_a_bound() -> None:
     check_no_failure_is_a_bound()
 
 
+@pytest.mark.quick
 def test_no_success_is_a_bound() -> None:
     contrast = shares([1000] * 3, [1000] * 3)
     assert contrast.interval().half_width > 0.0 and "no success" in contrast.reason
 
 
+@pytest.mark.quick
 def test_no_failure_in_one_replication_is_a_bound_too() -> None:
     assert shares([0], [0]).interval().has_interval
     assert not shares([3], [0]).interval().has_interval
 
 
+@pytest.mark.quick
 def test_a_few_failures_give_no_more_certainty_than_the_request_count_allows() -> None:
     """One failure in each of nine replications looks most regular; nine against none has a p-value of 2/2^9."""
     contrast = shares([0] * 10, [1] * 9 + [0])
@@ -205,6 +219,7 @@ def test_a_few_failures_give_no_more_certainty_than_the_request_count_allows() -
     assert contrast.counts is not None and "fewer than 10" in contrast.reason
 
 
+@pytest.mark.quick
 def test_many_failures_have_the_paired_interval() -> None:
     base, other = [10, 30, 20, 40], [5, 24, 13, 33]
     contrast = shares(base, other)
@@ -221,6 +236,7 @@ CONTRASTS = {
 }
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("name", CONTRASTS)
 def test_p_is_where_the_interval_reaches_zero(name: str) -> None:
     contrast = CONTRASTS[name]

@@ -21,6 +21,7 @@ def histogram(latencies_s: np.ndarray) -> np.ndarray:
     return counts.astype(np.uint32)
 
 
+@pytest.mark.quick
 def test_the_pooled_value_is_the_quantile_of_all_requests_together() -> None:
     generator = np.random.default_rng(1)
     samples = [generator.exponential(0.01, n) for n in (1000, 4000, 2500)]
@@ -32,13 +33,14 @@ def test_the_pooled_value_is_the_quantile_of_all_requests_together() -> None:
         assert pooled_quantile([histogram(s) for s in samples], failures, q).value == pytest.approx(exact, rel=1e-3)
 
 
+@pytest.mark.quick
 def test_the_jackknife_of_a_mean_is_its_standard_error() -> None:
     values = np.array([3.0, 1.0, 4.0, 1.0, 5.0, 9.0])
     deleted = np.array([np.delete(values, i).mean() for i in range(6)])
     assert jackknife_error(deleted) == pytest.approx(values.std(ddof=1) / np.sqrt(6), rel=1e-12)
 
 
-@pytest.mark.parametrize("q", [0.5, 0.99])
+@pytest.mark.parametrize("q", [pytest.param(0.5, marks=pytest.mark.quick), pytest.param(0.99, marks=pytest.mark.slow)])
 def test_interval_covers_the_quantile_of_an_exponential(q: float) -> None:
     generator = np.random.default_rng(7)
     truth = -0.01 * math.log(1 - q)
@@ -49,6 +51,7 @@ def test_interval_covers_the_quantile_of_an_exponential(q: float) -> None:
     assert 0.95 - 4 * 0.0154 < covered / 200 < 1.0
 
 
+@pytest.mark.quick
 def test_replications_that_differ_widen_the_interval() -> None:
     generator = np.random.default_rng(3)
     equal = [histogram(generator.exponential(0.01, 2000)) for _ in range(6)]
@@ -57,6 +60,7 @@ def test_replications_that_differ_widen_the_interval() -> None:
     assert wide.half_width / wide.value > 5 * narrow.half_width / narrow.value
 
 
+@pytest.mark.quick
 def test_short_runs_together_give_an_interval_that_covers_the_quantile() -> None:
     generator, truth_s, trials = np.random.default_rng(3), 0.01 * math.log(100), 200
     covered = 0
@@ -66,6 +70,7 @@ def test_short_runs_together_give_an_interval_that_covers_the_quantile() -> None
     assert covered / trials >= 0.95 - 2 * math.sqrt(0.95 * 0.05 / trials)
 
 
+@pytest.mark.quick
 def test_withheld_where_all_replications_have_fewer_than_ten_beyond() -> None:
     enough = histogram(np.full(500, 0.01))
     short = histogram(np.full(499, 0.01))
@@ -76,11 +81,13 @@ def test_withheld_where_all_replications_have_fewer_than_ten_beyond() -> None:
     assert "p99.9 needs at least 10,000" in pooled_quantile([enough], [0], 0.999).reason
 
 
+@pytest.mark.quick
 def test_failures_count_as_observations_beyond() -> None:
     assert pooled_quantile([histogram(np.full(985, 0.01))], [15], 0.9).reason.startswith("one run")
     assert math.isfinite(pooled_quantile([histogram(np.full(985, 0.01))], [15], 0.9).value)
 
 
+@pytest.mark.quick
 def test_a_quantile_among_the_failures_is_infinite() -> None:
     successes = histogram(np.full(980, 0.01))
     estimate = pooled_quantile([successes, successes], [20, 20], 0.99)
@@ -89,6 +96,7 @@ def test_a_quantile_among_the_failures_is_infinite() -> None:
     assert "it is infinite" in estimate.reason
 
 
+@pytest.mark.quick
 def test_a_quantile_that_one_replication_carries_has_no_interval() -> None:
     good, bad = histogram(np.full(10_000, 0.01)), histogram(np.full(9_000, 0.01))
     estimate = pooled_quantile([good, bad], [0, 1_000], 0.94)
@@ -97,6 +105,7 @@ def test_a_quantile_that_one_replication_carries_has_no_interval() -> None:
     assert "may be infinite" in estimate.reason
 
 
+@pytest.mark.quick
 def test_interpolation_stays_within_the_bin_and_is_smooth() -> None:
     generator = np.random.default_rng(11)
     counts = histogram(generator.exponential(0.01, 5000)).astype(np.int64)
@@ -107,6 +116,7 @@ def test_interpolation_stays_within_the_bin_and_is_smooth() -> None:
     assert math.isinf(interpolated_quantile(counts, 0.9, 5000))
 
 
+@pytest.mark.slow
 def test_long_runs_do_not_hide_their_uncertainty_in_a_bin() -> None:
     """The spread between replications is a fraction of a bin here: left-out quantiles all fall in one."""
     generator = np.random.default_rng(13)
@@ -117,6 +127,7 @@ def test_long_runs_do_not_hide_their_uncertainty_in_a_bin() -> None:
     assert covered >= 90
 
 
+@pytest.mark.quick
 def test_equal_latencies_are_known_to_the_resolution() -> None:
     estimate = pooled_quantile([histogram(np.full(1000, 0.02))] * 3, [0] * 3, 0.5)
     assert estimate.low <= 0.02 <= estimate.high
@@ -143,10 +154,12 @@ def check_tails_in_clusters_are_covered() -> None:
     assert max(below, above) / 300 < 0.06
 
 
+@pytest.mark.slow
 def test_tails_in_clusters_are_covered() -> None:
     check_tails_in_clusters_are_covered()
 
 
+@pytest.mark.quick
 def test_the_interval_of_a_share_is_the_binomial_one_of_as_many_independent_requests() -> None:
     """With many replications, each request alone: that of Clopper and Pearson."""
     generator = np.random.default_rng(29)
@@ -157,6 +170,7 @@ def test_the_interval_of_a_share_is_the_binomial_one_of_as_many_independent_requ
     assert high == pytest.approx(exact.high, rel=0.005)
 
 
+@pytest.mark.quick
 def test_the_interval_of_a_tail_reaches_farther_up() -> None:
     """There are fewer requests above a p99 than below it, and they lie farther apart."""
     generator = np.random.default_rng(31)
@@ -164,6 +178,7 @@ def test_the_interval_of_a_tail_reaches_farther_up() -> None:
     assert estimate.high - estimate.value > 1.1 * (estimate.value - estimate.low) > 0.0
 
 
+@pytest.mark.quick
 def test_latencies_that_are_all_alike_are_known_exactly() -> None:
     """All replications agree to rounding (a constant latency): the interval is a bin wide."""
     histograms = []
@@ -176,6 +191,7 @@ def test_latencies_that_are_all_alike_are_known_exactly() -> None:
         assert estimate.half_width < 0.003 * estimate.value
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("bins", [4, 700, BINS])
 def test_ranks_are_found_as_in_the_cumulative_sum_of_all_bins(bins: int) -> None:
     counts = np.bincount([0, bins - 1, *np.random.default_rng(1).integers(bins, size=60)]).astype(np.uint32)
@@ -186,6 +202,7 @@ def test_ranks_are_found_as_in_the_cumulative_sum_of_all_bins(bins: int) -> None
         assert ranks.locate(rank) == (index, cumulative[index])
 
 
+@pytest.mark.quick
 def test_an_estimate_follows_a_change_of_its_histograms() -> None:
     histograms = [histogram(np.full(100, 0.01)) for _ in range(2)]
     before = Latencies(histograms, [0, 0], 0.5).estimate()
@@ -193,6 +210,7 @@ def test_an_estimate_follows_a_change_of_its_histograms() -> None:
     assert before.value < 0.1 < Latencies(histograms, [0, 0], 0.5).estimate().value
 
 
+@pytest.mark.quick
 def test_shared_histograms_have_an_estimate_for_each_question() -> None:
     generator = np.random.default_rng(1)
     first, second, third = (histogram(generator.exponential(0.01, 1000)) for _ in range(3))

@@ -10,6 +10,8 @@ from scipy import stats
 
 from sim.core.statistics import Estimate, burn_rate, exact_rate, nines, ratio_estimate
 
+pytestmark = pytest.mark.quick
+
 
 def test_a_ratio_is_that_of_the_totals() -> None:
     """A replication without any episode counts as none: a mean of means could not say it."""

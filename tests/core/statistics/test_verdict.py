@@ -10,6 +10,8 @@ import pytest
 
 from sim.core.statistics import Contrast, Estimate, decide, mean_contrast, more_replications, share_contrast
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.mark.parametrize(
     "low, high, rejected, verdict",

@@ -13,6 +13,8 @@ from sim.core.compiled.jit import INTERPRETED
 from tests.core.traffic.arrivals import arrival_times
 from tests.core.traffic.cases import CASES, KEY
 
+pytestmark = pytest.mark.slow
+
 ARRIVALS = 400
 PROGRAM = "from tests.core.traffic.test_arrival_bits import show; show()"
 

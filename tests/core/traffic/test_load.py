@@ -26,6 +26,8 @@ from sim.core.traffic._tables.rate_table import RateTable
 from sim.scenario import load_text
 from tests.core.traffic.arrivals import arrival_times
 
+pytestmark = pytest.mark.quick
+
 KEY = np.uint64(7)
 ALL = [
     Poisson(50.0),

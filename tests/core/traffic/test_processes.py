@@ -16,6 +16,8 @@ from sim.core.traffic import ARRIVALS, Closed, ConstantRate, Mmpp, Poisson, Rene
 from tests.core.traffic.arrivals import arrival_times
 from tests.core.traffic.cases import CASES, KEY
 
+pytestmark = pytest.mark.quick
+
 COUNT = 2_000 if INTERPRETED else 200_000
 SIGMAS = 4.5
 

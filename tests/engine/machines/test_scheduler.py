@@ -75,6 +75,7 @@ def test_the_time_at_the_limit_is_measured() -> None:
     assert run.gauge_of["instance", "x-0"].throttled_share == pytest.approx(0.15 / 100)
 
 
+@pytest.mark.slow
 def test_each_request_ends_as_by_the_rule_step_by_step() -> None:
     step_s, work_s = 1e-5, 0.0317
     arrivals = np.cumsum(np.random.default_rng(3).integers(1, 14_000, 40))
@@ -208,6 +209,7 @@ def test_an_autoscaler_measures_against_the_request() -> None:
     assert 3.5 < small < 5.0 and large == 1.0
 
 
+@pytest.mark.slow
 def test_every_mutant_is_caught() -> None:
     command = [sys.executable, "-m", "tests.engine.machines.scheduler_mutants"]
     done = subprocess.run(command, capture_output=True, text=True, env=os.environ | {"NUMBA_DISABLE_JIT": "1"})

@@ -47,6 +47,7 @@ def shop(claim: str = "users.mishaps < 100") -> Scenario:
     return sim.load_text(f"{SHOP}expect: [{claim}]\n", "shop.yaml")
 
 
+@pytest.mark.slow
 def test_a_claim_adds_its_measure_to_all_reports() -> None:
     results = sim.run(shop())
     bad, good = (results.measured(variant)["mishaps"] for variant in ("bad", "good"))
@@ -74,6 +75,7 @@ def test_sweeps_include_the_measure_when_it_is_reported(claim: str, is_told: boo
     assert ("mishaps" in found.to_frame()) == ("mishaps" in sweep_html(found)) == is_told
 
 
+@pytest.mark.slow
 def test_capacity_finds_where_the_measure_reaches_its_limit() -> None:
     (found,) = sim.capacity(shop(), "mishaps < 360", variants=["bad"])
     assert found.load.value == pytest.approx(2.0, rel=0.1)

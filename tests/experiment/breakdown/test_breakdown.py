@@ -196,6 +196,7 @@ def test_a_job_has_its_wait_in_the_queue_in_the_breakdown_and_in_its_spans() -> 
     assert spans.waited_s.mean() == pytest.approx(wait_s, abs=0.002)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("no_replays")
 def test_the_default_output_and_saved_results_need_no_replay(tmp_path: Path) -> None:
     shop().save(tmp_path / "shop")

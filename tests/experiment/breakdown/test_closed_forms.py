@@ -8,6 +8,7 @@ import yaml
 import sim
 from sim.model import _waits
 from tests.experiment.breakdown import plants  # noqa: F401 - registers the process `seat_holder`
+from tests.marks import slow_for
 
 RATE_PER_S, SERVICE_S = 100.0, 0.005
 WORK = "exponential(5ms)"
@@ -64,7 +65,7 @@ def assert_covers(estimate, expected_s: float) -> None:
     assert half_width < 0.3 * expected_s and abs(estimate.value - expected_s) <= 2.0 * half_width + 1e-9
 
 
-@pytest.mark.parametrize("activity", QUEUES)
+@pytest.mark.parametrize("activity", slow_for(QUEUES, ["waiting for a lock"]))
 def test_each_kind_of_wait_is_that_of_an_mm1_queue_and_of_its_counters(activity: str) -> None:
     tree, resource = QUEUES[activity]
     results = simulate(tree)
@@ -91,6 +92,7 @@ def test_the_wait_for_one_of_three_workers_follows_erlang_c() -> None:
     assert_covers(row(simulate({"services": {"api": api}}), _waits.WORKER), 4 / 9 * 0.020)
 
 
+@pytest.mark.slow
 def test_the_wait_for_a_resource_of_a_process_follows_pollaczek_khinchine() -> None:
     """M/D/1 at ρ = 0.4 waits for ρ / (2 (1 − ρ)) service times."""
     api = {"process": {"seat_holder": {"seats": 1}}}
@@ -117,6 +119,7 @@ def test_lost_messages_cost_their_timeouts() -> None:
     assert_covers(found.loc[_waits.NO_RESPONSE], (0.1 * 0.050 + 0.09 * 0.048) / 0.81)
 
 
+@pytest.mark.quick
 def test_a_rare_slow_path_is_weighted_by_its_probability() -> None:
     choices = [{"weight": "99.5%", "steps": [{"io": "1ms"}]}, {"weight": "0.5%", "steps": [{"call": "archive"}]}]
     results = simulate({"services": {"api": {"steps": [{"choose": choices}]}, "archive": {"io": "1s"}}}, 1000.0)

@@ -8,6 +8,7 @@ import yaml
 import sim
 from sim.model import _waits
 from tests.experiment.breakdown.plants import NOT_PLANTED, PLANTS, planted_system
+from tests.marks import slow_for
 
 SYSTEMS = 100
 
@@ -27,12 +28,21 @@ def test_every_activity_has_a_plant() -> None:
     assert {activity for activity, _ in PLANTS.values()} == activities - NOT_PLANTED.keys()
 
 
-@pytest.mark.parametrize("seed", range(len(PLANTS)), ids=list(PLANTS))
-def test_each_plant_is_found_with_its_activity(seed: int) -> None:
+SLOW_PLANTS = [
+    "narrower_link", "throttled_call", "smaller_receive_window", "smaller_initial_window", "lossy_link",
+    "lossy_download", "shorter_accept_queue", "slower_accept", "smaller_database_pool", "fewer_rows",
+    "global_etcd_lock",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("name", slow_for(PLANTS, SLOW_PLANTS))
+def test_each_plant_is_found_with_its_activity(name: str) -> None:
+    seed = list(PLANTS).index(name)
     found, planted = largest_difference(seed)
     assert found == planted
 
 
+@pytest.mark.slow
 def test_the_place_is_found_in_95_of_100_systems() -> None:
     places = {seed: [place for place, _ in largest_difference(seed)] for seed in range(SYSTEMS)}
     missed = {seed: (found, planted) for seed, (found, planted) in places.items() if found != planted}

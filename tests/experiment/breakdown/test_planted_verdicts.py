@@ -86,6 +86,7 @@ def test_the_largest_difference_is_at_the_planted_change(seed: int) -> None:
     assert finding.first_place == finding.planted_place, finding.case
 
 
+@pytest.mark.verification
 def test_of_100_changes_95_are_found_with_few_false_differences() -> None:
     findings = [examine(seed) for seed in range(SYSTEMS)]
     missed = [one for one in findings if one.first_place != one.planted_place]

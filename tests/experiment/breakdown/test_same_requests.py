@@ -78,6 +78,7 @@ def test_a_wider_link_saves_no_computing(measure: str) -> None:
     assert abs(difference_at(rows, "api", _waits.COMPUTING)) < 0.05 * abs(rows.difference("wide", 0).value)
 
 
+@pytest.mark.slow
 def test_in_a_tail_a_step_that_has_not_changed_takes_exactly_as_long() -> None:
     rows = explained(checkout())
     assert rows.cohort.description == "mean of the slowest 1 % of either variant"

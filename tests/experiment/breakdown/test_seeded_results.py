@@ -7,10 +7,13 @@ import pytest
 from sim.engine import Simulation
 from sim.engine.observed.blame import default_tracing
 from tests.kernel.digests import fingerprint, model, names
+from tests.marks import slow_for
 from tests.validation.pairs.paths import FOLLOW_ALL
 
+SLOW_CASES = ["processes:faulty", "stores:etcd", "stores:consul", "stores:redlock"]
 
-@pytest.mark.parametrize("name", [name for name in names() if not name.startswith("policy:")])
+
+@pytest.mark.parametrize("name", slow_for([name for name in names() if not name.startswith("policy:")], SLOW_CASES))
 def test_tracing_changes_no_seeded_result(name: str, tmp_path) -> None:
     system = model(name)
     untraced, sampled, followed = (

@@ -7,6 +7,8 @@ import pytest
 import sim
 from sim.experiment._long_run import effort, study
 
+pytestmark = pytest.mark.slow
+
 EASY_WORK, FULL_WORK = 2e6, 20e6
 SCENARIO = """
 run: {duration: 3s, warmup: 1s}

@@ -56,6 +56,7 @@ def assert_downtime(found, share, tolerance=0.1):
     assert abs(1.0 - good.value - share) <= 1.5 * good.half_width
 
 
+@pytest.mark.quick
 def test_one_server():
     found = budget(ONE_SERVER)
     assert_downtime(found, DOWN, 0.03)
@@ -63,12 +64,14 @@ def test_one_server():
     assert list(found.causes) == [Cause(("dies",))]
 
 
+@pytest.mark.slow
 def test_the_estimate_repeats_with_any_number_of_workers():
     model = model_of(TWO_SERVERS)
     one, two = (Study(model, workers).totals().harm_of() for workers in (1, 2))
     assert (one.value == two.value).all() and (one.high == two.high).all()
 
 
+@pytest.mark.quick
 def test_the_share_of_months_that_miss_the_objective():
     """Each outage of an hour exceeds the budget of 43 min, so a month misses unless it has none."""
     found = budget(ONE_SERVER, "failures.dies.mttr=1h", "traffic.users.slo={availability: 99.9%, per: 30d}")
@@ -82,10 +85,12 @@ def test_without_a_period_the_objective_is_judged_over_the_measured_time():
     assert found.missed_periods.low < DOWN * (1 + 270 / (4 * HOUR_S)) < found.missed_periods.high
 
 
+@pytest.mark.slow
 def test_two_servers_with_a_retry_reach_five_nines():
     assert_downtime(budget(TWO_SERVERS, "failures.dies.mttr=exponential(2.284h)"), 1e-5, 0.15)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("own, providers", [("crash", "crash"), ("errors", "errors"), ("crash", "errors")])
 def test_hard_dependencies_multiply_whatever_their_kind_of_fault(own, providers):
     parts = "a: {io: 5ms}, b: {io: 5ms}, c: {io: 5ms}"
@@ -97,11 +102,13 @@ def test_hard_dependencies_multiply_whatever_their_kind_of_fault(own, providers)
     assert_downtime(budget(ONE_SERVER, services, *faults), 1.0 - 0.9999 * 0.999**2, 0.03)
 
 
+@pytest.mark.slow
 def test_a_common_cause_takes_both_servers_down():
     own, shared = 4 / (720 / 0.9 + 4), 4 / (720 / 0.1 + 4)
     assert_downtime(budget(TWO_SERVERS, "failures.dies.common_cause=10%"), shared + own**2)
 
 
+@pytest.mark.slow
 def test_a_survivor_fails_only_at_the_daily_peak():
     """The run begins at the trough. One server carries 50/s, which the load exceeds around its peak of 72/s."""
     arrivals = "{diurnal: {mean: 40/s, amplitude: 80%, period: 24h, phase: 75%}}"
@@ -111,6 +118,7 @@ def test_a_survivor_fails_only_at_the_daily_peak():
     assert_downtime(found, 2 * DOWN * (1 - DOWN) * shed + DOWN**2, 0.15)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "arrivals",
     [
@@ -124,6 +132,7 @@ def test_a_load_that_varies_within_the_run_repeats(arrivals):
     assert found.causes[Cause(("dies",))].value == pytest.approx(2 * DOWN * 20 / 80, rel=0.15)
 
 
+@pytest.mark.slow
 def test_a_boot_outlasts_the_repair():
     changes = "failures.dies.mttr=1min", "services.api.start={boot: 9min}"
     assert_downtime(budget(ONE_SERVER, *changes), 600 / MONTH_S)
@@ -134,6 +143,7 @@ def test_a_restart_without_downtime_costs_its_boot():
     assert_downtime(budget(ONE_SERVER, *changes, "traffic.users.slo={availability: 99%, per: 1d}"), 20 / DAY_S)
 
 
+@pytest.mark.slow
 def test_kubernetes_replaces_the_pod_of_a_dead_node_minutes_later():
     cluster = "registry={kubernetes: {reschedule: true}}", "nodes={app: {count: 2}}", "services.api.nodes=app"
     once = "failures.dies={crash: app-1, at: 1min}", "run={duration: 20min, warmup: 0s, replications: 2}"
@@ -143,12 +153,14 @@ def test_kubernetes_replaces_the_pod_of_a_dead_node_minutes_later():
     assert_downtime(budget(ONE_SERVER, *cluster, "failures.dies.crash=app-1"), lost_s / (724 * HOUR_S))
 
 
+@pytest.mark.slow
 def test_a_cache_hides_an_outage_until_it_expires():
     web = "services.web={steps: [{call: api, cache: {local: {entries: 1, ttl: 10min}}}]}"
     found = budget(ONE_SERVER, web, "traffic.users.to=web", "traffic.users.key=uniform(1)")
     assert_downtime(found, DOWN * (1 - 300 / (4 * HOUR_S)))
 
 
+@pytest.mark.slow
 def test_the_harm_of_a_backlog_grows_with_the_outage():
     """A server that carries 25/s falls behind by 5/s, and at 50/s it catches up in a quarter of that time.
 
@@ -163,6 +175,7 @@ def test_the_harm_of_a_backlog_grows_with_the_outage():
     assert found.availability.low < 1.0 - 1.25 * 3 / 723 < found.availability.high
 
 
+@pytest.mark.slow
 def test_a_system_that_does_not_recover_widens_the_interval():
     """Retries keep the queue full for ever."""
     server = "services.api={cores: 1, cpu: 30ms, concurrency: {threads: {workers: 1, queue: 100}}}"
@@ -172,12 +185,14 @@ def test_a_system_that_does_not_recover_widens_the_interval():
     assert "still fail long after the repair of “dies”" in found.availability.reason
 
 
+@pytest.mark.slow
 def test_requests_that_wait_for_the_repair_are_not_certified():
     found = budget(ONE_SERVER.replace("crash:", "pause:"), "traffic.users.timeout=none")
     assert found.availability.low < 1.0 - 0.9 * DOWN
     assert "still waiting" in found.availability.reason
 
 
+@pytest.mark.slow
 def test_a_nightly_job_fails_as_often_as_its_server_is_down():
     job = 'traffic.nightly={to: api, arrivals: {cron: "0 3 * * *"}, timeout: 1min}'
     found = budget(ONE_SERVER, job, "failures.dies.mtbf=3d", subject=Subject("source", "nightly"))
@@ -185,6 +200,7 @@ def test_a_nightly_job_fails_as_often_as_its_server_is_down():
     assert 1.0 - found.availability.value == pytest.approx(4 / 76, rel=0.15)
 
 
+@pytest.mark.slow
 def test_a_nightly_job_harms_the_users_although_no_run_reaches_it():
     job = 'traffic.nightly={to: api, arrivals: {cron: {schedule: "0 3 * * *", requests: 3000}}}'
     server = "services.api={cores: 1, cpu: 20ms, concurrency: {threads: {workers: 1}}}"
@@ -192,11 +208,13 @@ def test_a_nightly_job_harms_the_users_although_no_run_reaches_it():
     assert found.causes[Cause()].value == pytest.approx(100 / DAY_S, rel=0.15)
 
 
+@pytest.mark.slow
 def test_jobs_that_wait_for_a_consumer_are_not_lost():
     found = long_run_of_model(model_of(WITH_JOBS), workers=1)
     assert found.budgets[Subject("done", "users")].availability.low > 0.9999
 
 
+@pytest.mark.slow
 def test_jobs_that_a_failing_consumer_gives_up_are_lost():
     found = long_run_of_model(model_of(WITH_JOBS.replace("crash:", "errors:")), workers=1)
     assert found.budgets[Subject("source", "users")].availability.low > 0.9999
@@ -222,6 +240,7 @@ def test_failures_without_a_fault_have_their_own_cause():
     assert sum(share.value for share in found.causes.values()) == pytest.approx(1.0 - found.availability.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "other, overlap_share",
     [("errors: api", 0.0), ("errors: api, share: 50%", 0.0), ("crash: spare", 0.0), ("crash: api-2", 1.0)],
@@ -235,17 +254,20 @@ def test_an_overlap_gets_only_the_harm_that_its_faults_do_not_cause_alone(other,
     assert of_overlaps / (1.0 - found.availability.value) == pytest.approx(overlap_share, abs=0.02)
 
 
+@pytest.mark.slow
 def test_variants_share_the_periods_of_a_fault_however_long_their_timelines_are():
     rare = "failures.dies.mtbf=exponential(300d)"
     more = "services.spare={io: 1ms}", "failures.harmless={crash: spare, mtbf: exponential(100d), mttr: 1min}"
     assert budget(ONE_SERVER, rare).periods == pytest.approx(budget(ONE_SERVER, rare, *more).periods, abs=2e-4)
 
 
+@pytest.mark.quick
 def test_targets_that_fail_together_are_no_overlap():
     found = budget(TWO_SERVERS, "failures.dies={crash: api, at: 1min, for: 1min}")
     assert list(found.causes) == [Cause(("dies",))]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mean_per_s, is_strained", [(5, False), (32, True)])
 def test_failures_on_a_busy_system_get_more_excerpts_near_the_peak(mean_per_s, is_strained):
     load = f"traffic.users.arrivals={{diurnal: {{mean: {mean_per_s}/s, amplitude: 50%, period: 24h}}}}"
@@ -255,6 +277,7 @@ def test_failures_on_a_busy_system_get_more_excerpts_near_the_peak(mean_per_s, i
     assert outage.is_strained == is_strained and (near_peak >= 6 or not is_strained)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ttl_s", [600, 1500])
 def test_an_excerpt_outlasts_a_slow_failover(ttl_s):
     store = f"stores.db={{postgres: {{ttl: {ttl_s}s}}}}", "services.api={steps: [{call: db.write}]}"
@@ -262,6 +285,7 @@ def test_an_excerpt_outlasts_a_slow_failover(ttl_s):
     assert 1.0 - found.availability.value == pytest.approx(ttl_s / MONTH_S, rel=0.15)
 
 
+@pytest.mark.slow
 def test_a_long_job_does_not_widen_the_interval_of_the_users():
     job = "services.billing={io: 1h}", 'traffic.nightly={to: billing, arrivals: {cron: {schedule: "0 2 * * *"}}}'
     study = Study(model_of(ONE_SERVER, *job), workers=1)
@@ -269,12 +293,14 @@ def test_a_long_job_does_not_widen_the_interval_of_the_users():
     assert_downtime(summarize(study).budgets[Subject("source", "users")], DOWN, 0.03)
 
 
+@pytest.mark.slow
 def test_late_requests_are_unavailable_but_no_errors():
     found = budget(ONE_SERVER.replace("crash: api", "slow: api, factor: 0.01"), "traffic.users.slo={latency: 100ms}")
     assert_downtime(found, DOWN, 0.03)
     assert found.errors.value == 0.0
 
 
+@pytest.mark.slow
 def test_a_scheduled_fault_counts_once_in_each_period_and_overlaps_with_random_ones():
     """While api-2 is under maintenance for a third of the month, each outage of api-1 is one of the system."""
     changes = "run.duration=30d", "run.warmup=0s", "failures.dies.crash=api-1"
@@ -295,6 +321,7 @@ def test_a_rollout_counts_once_in_each_period():
     assert found.causes[Cause(("rollouts",))].value == pytest.approx(30 / DAY_S, rel=0.15)
 
 
+@pytest.mark.slow
 def test_closed_users_send_less_while_they_wait():
     """Each user sends every second, but only every four while its requests time out."""
     changes = "traffic.users.arrivals={closed: {users: 20, think: exponential(1s)}}", "traffic.users.timeout=3s"
@@ -307,6 +334,7 @@ def test_long_lived_clients_count_their_disconnected_time():
     assert_downtime(budget(ONE_SERVER, clients, "traffic.users.long_lived={backoff: {initial: 1s, max: 5s}}"), DOWN)
 
 
+@pytest.mark.slow
 def test_ten_times_as_many_instances_need_no_more_simulations():
     """The service has as many outages as before. With ten times as many, their overlaps would have to be simulated."""
 
@@ -319,6 +347,7 @@ def test_ten_times_as_many_instances_need_no_more_simulations():
     assert simulations(80) <= simulations(8)
 
 
+@pytest.mark.slow
 def test_a_whole_system_agrees_with_the_calculation_by_hand():
     """A booking from the west needs the carrier, the link between the regions and the database."""
     scenario = sim.load(Path(__file__).parents[3] / "benchmarks" / "scenarios" / "parcel-month.yaml")
@@ -328,6 +357,7 @@ def test_a_whole_system_agrees_with_the_calculation_by_hand():
     assert (minutes["the carrier is out"], minutes["the link fails"]) == pytest.approx((43, 10), rel=0.1)
 
 
+@pytest.mark.slow
 def test_an_autoscaler_has_grown_into_the_load_of_each_excerpt():
     """Two instances are enough at the trough, where the run begins. A whole day has no failure without the fault."""
     api = "services.api={instances: 2, cores: 1, cpu: 100ms, start: {boot: 40s}}"
@@ -337,6 +367,7 @@ def test_an_autoscaler_has_grown_into_the_load_of_each_excerpt():
     assert found.availability.value > 0.9999
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("target, seed", [("db-*", 1), ("db-2", 1), ("db-2", 2), ("db-2", 3)])
 def test_the_crash_of_a_drawn_leader_is_never_missed(target, seed):
     """One crash a month hits the leader. Its election takes 0.9 to 2 s, of which two attempts outlast up to 0.6 s."""

@@ -46,6 +46,7 @@ def test_the_long_run_is_used_if_the_runs_see_too_few_faults_or_overlaps(changes
     assert results._long_runs.is_needed("baseline", results.runs) == is_needed
 
 
+@pytest.mark.slow
 def test_the_interval_of_the_runs_covers_overlaps_that_they_did_not_see():
     """Single faults occur in five runs of a week, but seldom two at once."""
     changes = "run={duration: 7d, replications: 5}", "traffic.users.arrivals=poisson(1/min)"
@@ -75,6 +76,7 @@ def test_a_claim_rests_on_the_rare_fault_or_is_undecided(claim):
     assert sim.check(scenario.changed(["run.long_run=none"]), budget="10runs", workers=1).status == "undecided"
 
 
+@pytest.mark.slow
 def test_a_claim_compares_two_long_runs():
     variants = "variants: {one: {services.api.instances: 1}, two: {}}\n"
     claim = "expect: [{variant: two, that: errors < 2% of one}]"
@@ -90,12 +92,14 @@ def test_a_verdict_rests_on_the_rare_fault_or_is_undecided(long_run, word):
     assert "availability" in set(comparison.scorecard().metric), "the figure of the runs keeps its row"
 
 
+@pytest.mark.slow
 def test_a_folder_keeps_the_long_run(tmp_path):
     results = run("traffic.users.slo={availability: 99.9%, per: 30d}", directory=tmp_path / "saved")
     assert sim.load_results(tmp_path / "saved")._long_run("baseline") == results._long_run("baseline")
     assert json.loads((tmp_path / "saved" / "manifest.json").read_text("utf-8"))["long_runs"].keys() == {"baseline"}
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "arrivals",
     [

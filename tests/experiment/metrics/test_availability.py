@@ -21,6 +21,8 @@ from sim.scenario import load_text
 from sim.scenario.resolved import model_to_plain_data
 from tests.experiment import fakes
 
+pytestmark = pytest.mark.quick
+
 FAULT = FaultOutline("db dies (db-1)", "db dies", "down", ("instance", "db-1"), (("instance", "db-1"),), False)
 
 

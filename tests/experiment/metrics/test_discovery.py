@@ -14,6 +14,8 @@ from sim.experiment._metrics import discovery
 from tests.experiment import fakes
 from tests.experiment.journals import INSTANCES, journal, run
 
+pytestmark = pytest.mark.quick
+
 FULL = "0 e view a api: api-1 api-2"
 KILL = """
 0 etcd view a api: api-1 api-2

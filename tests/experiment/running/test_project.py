@@ -56,7 +56,10 @@ def latency_s(**where):
 
 @pytest.mark.parametrize(
     "source, place",
-    [*((source, place) for source in SOURCES for place in ("here", "executor")), ("data of a neighbour", "pool")],
+    [
+        *((source, place) for source in SOURCES for place in ("here", "executor")),
+        pytest.param("data of a neighbour", "pool", marks=pytest.mark.slow),
+    ],
 )
 def test_an_edit_takes_effect(user_project, request, source, place):
     where = {"here": {"workers": 1}, "pool": {"workers": 2}}.get(place) or {

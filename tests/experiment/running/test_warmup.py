@@ -175,6 +175,7 @@ def test_the_first_pass_counts_as_progress(workers: int | None) -> None:
     assert [p.done for p in seen] == sorted(p.done for p in seen)
 
 
+@pytest.mark.slow
 def test_the_bias_of_a_start_from_empty_is_removed() -> None:
     """The truth is 10 s. Measured from empty, the interval lies below it; behind MSER-5's cut it holds it."""
     cut, uncut, warmup = filling(seed=1)
@@ -185,6 +186,7 @@ def test_the_bias_of_a_start_from_empty_is_removed() -> None:
     assert uncut == from_empty.estimates("baseline", "users")["latency_mean_s"]
 
 
+@pytest.mark.slow
 def test_the_bias_of_a_start_from_empty_is_removed_again_and_again() -> None:
     """Of 20 experiments those that find a cut cover the truth, at least 85 % of them; at most a fifth say that no
     steady state was shown, since 3000 s are few for a queue that takes 400 s to forget.

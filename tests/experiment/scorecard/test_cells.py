@@ -43,6 +43,7 @@ KINDS = {
 }
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "cells, word",
     [
@@ -68,6 +69,7 @@ def test_the_verdict_is_a_function_of_the_cells(cells: str, word: str) -> None:
     assert verdict_word([KINDS[name] for name in cells.split()]) == word
 
 
+@pytest.mark.quick
 def test_a_decided_verdict_stands_however_its_large_open_cells_turn_out() -> None:
     endings, checked = {"+?": ("+", "="), "-?": ("-", "=")}, 0
     for names in itertools.combinations(["+", "-", "+?", "-?", "=", "void+"], 3):
@@ -78,6 +80,7 @@ def test_a_decided_verdict_stands_however_its_large_open_cells_turn_out() -> Non
     assert checked >= 10
 
 
+@pytest.mark.quick
 def test_an_open_cell_is_named_beside_the_decided_one() -> None:
     before = variant(reading("hits", STEADY), reading("waits", STEADY))
     verdict = judge(before, variant(reading("hits", np.divide(STEADY, 2)), reading("waits", NOISY)))
@@ -85,6 +88,7 @@ def test_an_open_cell_is_named_beside_the_decided_one() -> None:
     assert verdict.leading_cells[1].state_text.startswith("open: about ") and verdict.needs_more_runs
 
 
+@pytest.mark.quick
 def test_harm_to_data_in_one_variant_is_decided_at_once() -> None:
     never, once, twice = (variant(reading("lost", [count, 0, 0], "data")) for count in (0, 1, 2))
     assert [judge(*pair).word for pair in ((never, once), (once, never), (once, twice))] == [
@@ -94,6 +98,7 @@ def test_harm_to_data_in_one_variant_is_decided_at_once() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_the_error_rate_holds_over_all_cells() -> None:
     """Each of 30 independent cells would be false in 5 % of the comparisons, and so some cell in 79 %."""
     generator, trials = np.random.default_rng(1), 200
@@ -105,6 +110,7 @@ def test_the_error_rate_holds_over_all_cells() -> None:
     assert false <= 0.05 * trials + 3 * (0.05 * 0.95 * trials) ** 0.5
 
 
+@pytest.mark.quick
 def test_the_estimated_further_runs_usually_decide_a_cell() -> None:
     generator, decided = np.random.default_rng(2), []
     while len(decided) < 40:
@@ -116,6 +122,7 @@ def test_the_estimated_further_runs_usually_decide_a_cell() -> None:
     assert fmean(decided) >= 0.8 - 3 * (0.8 * 0.2 / 40) ** 0.5
 
 
+@pytest.mark.quick
 def test_the_discoveries_are_those_of_scipy() -> None:
     generator = np.random.default_rng(3)
     for _ in range(20):

@@ -41,6 +41,7 @@ def equal_share(found: list[OverallVerdict]) -> float:
     return share
 
 
+@pytest.mark.slow
 def test_a_doubled_error_rate_is_not_equal_for_want_of_data() -> None:
     found = verdicts(RARE, DOUBLED, 5, seeds=20)
     assert equal_share(found) <= 0.05
@@ -51,6 +52,7 @@ def test_a_doubled_error_rate_is_not_equal_for_want_of_data() -> None:
         assert re.fullmatch(r"no difference seen; failures may differ by up to [\d.]+ points", verdict.text)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "old, new, rate_per_s",
     [
@@ -96,6 +98,7 @@ def test_the_interval_covers_the_true_difference(spread: float) -> None:
     assert covered / SEEDS >= 0.95 - 3 * (0.95 * 0.05 / SEEDS) ** 0.5
 
 
+@pytest.mark.slow
 def test_a_change_of_one_percent_in_a_healthy_system_is_equal() -> None:
     assert equal_share(verdicts("{cpu: exponential(10ms)}", "{cpu: exponential(10.1ms)}", 20, SEEDS)) >= 0.8
 

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from collections import Counter
+from functools import cache
 from itertools import islice
 
 import pytest
 
 from tests.experiment.scorecard.relations import Outcome, check_system, seeds_with_jobs
-from tests.tiers.meter import shared
+from tests.marks import slow_except
 
 SEEDS = list(islice(seeds_with_jobs(), 200))
+FAST_SEEDS = 4, 5, 6, 29, 31, 36, 37, 45, 48, 50, 57, 60
 RATES = {"an obvious winner is decided": 0.1, "a design is no better than itself": 0.05}
 """The relations that may fail by chance, with the share of the systems in which they may."""
 MISSED = pytest.mark.xfail(reason="see Accuracy in docs/reference/scorecard.md")
@@ -18,13 +20,17 @@ CHANGED_BY_UNRELATED_WORK = (323, 346, 348, 494, 687)
 """The systems in which an unrelated system is known to change a cell."""
 
 
-@shared
+@cache
 def outcome_of(seed: int) -> Outcome:
     return check_system(seed)
 
 
 @pytest.mark.parametrize(
-    "seed", [pytest.param(seed, marks=MISSED) if seed in CHANGED_BY_UNRELATED_WORK else seed for seed in SEEDS]
+    "seed",
+    [
+        *slow_except([seed for seed in SEEDS if seed not in CHANGED_BY_UNRELATED_WORK], FAST_SEEDS),
+        *(pytest.param(seed, marks=[MISSED, pytest.mark.slow]) for seed in CHANGED_BY_UNRELATED_WORK),
+    ],
 )
 def test_the_exact_relations_hold(seed: int) -> None:
     outcome = outcome_of(seed)
@@ -42,6 +48,7 @@ def violated_share(relation: str) -> float:
 IS_DECIDED, IS_NO_BETTER = RATES
 
 
+@pytest.mark.verification
 @pytest.mark.parametrize(
     "relation, share",
     [

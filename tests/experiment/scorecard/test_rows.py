@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import cache
 
 import pytest
 
@@ -16,7 +17,6 @@ from sim.ui.report.finding.selection import plan_picture
 from sim.ui.report.finding.title import finding_title
 from sim.ui.report.sweep import sweep_sentences
 from tests.answer.recomputed import printed_text
-from tests.tiers.meter import shared
 
 JOBS = """
 run: {duration: 12s, warmup: 2s, replications: 3}
@@ -35,7 +35,7 @@ traffic: {users: {to: web, arrivals: poisson(100/s)}}
 SLOWER_ALERTS = "services.alerter.io: 150ms"
 
 
-@shared
+@cache
 def run(system: str, change: str = "", more: str = "") -> sim.Results:
     variants = f"variants: {{today: {{}}, other: {{{change}}}}}\n" if change else ""
     return sim.run(sim.load_text(system + variants + more, "s.yaml"), workers=1)
@@ -49,12 +49,14 @@ def differing(found: OverallVerdict) -> set[str]:
     return {cell.flow for cell in found.cells if cell.state != "same"}
 
 
+@pytest.mark.quick
 def test_a_slower_consumer_is_worse_beside_a_slow_one() -> None:
     found = verdict(JOBS, SLOWER_ALERTS)
     assert (found.word, differing(found)) == ("worse", {"bus.alerts → alerter.main"})
     assert re.fullmatch(r"p\d\d for “bus.alerts → alerter.main” rises from 5\d.\d ms to 15\d ms", found.text)
 
 
+@pytest.mark.slow
 def test_every_front_end_shows_that_cell() -> None:
     results = run(JOBS, SLOWER_ALERTS)
     comparison = results.compare()
@@ -84,6 +86,7 @@ def test_a_heavy_report_is_no_gain() -> None:
     assert verdict(BUSY, report, "expect: [p50 < 1s, p99 < 1s]").word == "equal"
 
 
+@pytest.mark.quick
 def test_the_survivors_of_a_failing_flow_are_no_gain() -> None:
     found = verdict(BUSY, "services.web.steps: [{fail: 30%}, {cpu: exponential(9ms)}]")
     assert found.word == "worse" and not found.gains
@@ -97,6 +100,7 @@ def test_a_small_flow_has_the_highest_percentile_that_all_runs_support(rate: flo
     assert found.word == "worse"
 
 
+@pytest.mark.quick
 def test_questions_come_first_but_do_not_hide_other_rows() -> None:
     found = verdict(JOBS, SLOWER_ALERTS, "judge_by: mean\nexpect: [archiver.main.p95 < 1s]")
     assert [(cell.flow, cell.label) for cell in found.cells[:2]] == [
@@ -106,11 +110,13 @@ def test_questions_come_first_but_do_not_hide_other_rows() -> None:
     assert found.word == "worse"
 
 
+@pytest.mark.slow
 def test_write_through_is_no_worse_than_losing_updates() -> None:
     found = sim.run("write_behind", workers=1).compare().overall["write_through"]
     assert found.word == "trade-off" and found.gains[0].text.startswith("lost updates fall")
 
 
+@pytest.mark.quick
 def test_a_cost_has_its_currency() -> None:
     results = run(BUSY, "services.web.instances: 2", "prices: {currency: USD, core: 0.04/h}")
     assert re.search(r"monthly cost rises from \S+ USD to \S+ USD", results.compare().overall["other"].text)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import replace
+from functools import cache
 from itertools import islice
 
 import pytest
@@ -18,7 +19,6 @@ from sim.ui.report._scorecard import interval_grids
 from sim.ui.report.comparison import comparison_html, difference_grids
 from sim.ui.report.forest import _shown_differences, forest
 from tests.experiment.scorecard.relations import DAMAGES, damaged, seeds_with_jobs
-from tests.tiers.meter import shared
 from tests.validation.ordinary.systems import system, text_of
 
 MEANINGS = {
@@ -67,6 +67,7 @@ def check_views(results: sim.Results, comparison: Comparison) -> None:
         assert any(entry.meaning == meaning for entry in looked_up), text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_all_views_agree_on_generated_systems(seed: int) -> None:
     tree = system(seed)
@@ -87,7 +88,7 @@ def test_the_tutorial_has_one_verdict_for_its_median() -> None:
     check_views(results, comparison)
 
 
-@shared
+@cache
 def saas() -> sim.Results:
     scenario = sim.load("saas", {"run.duration": "80s"})
     return sim.run(scenario, variants=["normal", "big_import", "replica_lags"], replications=3, workers=1)
@@ -107,6 +108,7 @@ def test_a_flow_is_named_as_in_a_claim() -> None:
         comparison.of("big_import", "thumbs", "mean")
 
 
+@pytest.mark.slow
 def test_the_forest_plot_shows_the_deciding_measure_under_separate_titles() -> None:
     figure = saas().plot.forest()
     titles = {axes.get_title("left") for axes in figure.axes} - {""}
@@ -116,6 +118,7 @@ def test_the_forest_plot_shows_the_deciding_measure_under_separate_titles() -> N
     assert [box.count_overlaps(boxes) for box in boxes] == [1] * len(titles)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("subject", [{}, {"flow": "slow_worker.thumbnail"}, {"flow": "web.search"}, {"service": "web"}])
 def test_all_views_work_on_a_selection(subject: dict[str, str]) -> None:
     results = saas().only(["normal", "big_import"])
@@ -131,6 +134,7 @@ class Utilization(Measure):
     unit, better = "share", "neither"
 
 
+@pytest.mark.slow
 def test_a_measure_without_a_better_direction_only_differs() -> None:
     shares = {"a": [0.30, 0.31, 0.29], "b": [0.60, 0.61, 0.59]}
     comparison = compare_samples({name: [("db", Utilization(), Averages(own))] for name, own in shares.items()})

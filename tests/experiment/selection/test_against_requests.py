@@ -8,6 +8,7 @@ import pytest
 
 import sim
 from sim.engine.observed._flow_periods import RESOLUTION
+from tests.marks import slow_except
 from tests.validation.pairs.covering import recorded_rows
 from tests.validation.pairs.features import Row, format_row, load_tree, matches, merged, tree_of
 
@@ -71,7 +72,7 @@ def check_periods_add_up(results: sim.Results) -> None:
         assert by_flow.sum()[name].tolist() == flows[name].sum().tolist()
 
 
-@pytest.mark.parametrize("number", range(SYSTEMS))
+@pytest.mark.parametrize("number", slow_except(range(SYSTEMS), [39, 61, 63, 64, 65, 66, 68, 86, 87, 88, 89, 90]))
 def test_selections_agree_with_the_recorded_requests(number: int) -> None:
     row = systems()[number]
     print(format_row(row))

@@ -29,6 +29,7 @@ variants: {slow: {}, quick: {failures.link.mttr: exponential(1h)}}
 """
 
 
+@pytest.mark.quick
 def test_every_variant_and_flow_has_the_measures() -> None:
     table = shop().select(flow=["users", "web.pay"]).table([*MEASURES, "availability"])
     values = table.set_index(["variant", "subject", "measure"]).value
@@ -40,6 +41,7 @@ def test_every_variant_and_flow_has_the_measures() -> None:
     assert values["one", "users", "availability"] == values["calm", "users", "long_run_availability"] == 1.0
 
 
+@pytest.mark.quick
 def test_the_causes_add_up_to_the_downtime() -> None:
     causes = shop().select().downtime_by_cause()
     totals = shop().select().table("downtime").set_index("variant").value
@@ -51,6 +53,7 @@ def test_the_causes_add_up_to_the_downtime() -> None:
     }
 
 
+@pytest.mark.quick
 def test_runs_that_see_their_faults_keep_their_total_and_get_causes() -> None:
     faults = "failures={a: {at: 10s, crash: api-1, for: 5s}, b: {at: 30s, errors: api, for: 15s}}"
     selection = run(SINGLE, "traffic.users.slo={availability: 99%}", faults).select()
@@ -60,6 +63,7 @@ def test_runs_that_see_their_faults_keep_their_total_and_get_causes() -> None:
     assert {"a", "b"} <= set(causes.cause) and causes.cause[0] == "b"
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "keywords, arguments", [({"time": ("20s", "40s")}, {}), ({}, {"every": "10s"}), ({}, {"each": True})]
 )
@@ -68,6 +72,7 @@ def test_a_part_of_the_runs_has_no_budget(keywords: dict[str, Any], arguments: d
         shop().select(**keywords).table("downtime", **arguments)
 
 
+@pytest.mark.quick
 def test_errors_say_what_to_use() -> None:
     with pytest.raises(DsimError, match="select traffic classes"):
         shop().select(service="web").downtime_by_cause()
@@ -77,6 +82,7 @@ def test_errors_say_what_to_use() -> None:
         shop().select().table("downtimes")
 
 
+@pytest.mark.quick
 def test_a_comparison_of_one_flow_has_the_long_run_of_that_flow() -> None:
     selection = shop().select(variant=["one", "two"], flow="web.pay")
     verdict = selection.compare().overall["two"]
@@ -85,11 +91,13 @@ def test_a_comparison_of_one_flow_has_the_long_run_of_that_flow() -> None:
     assert all(pair == pytest.approx(tuple(selection.table("long_run_availability").value)) for pair in cells)
 
 
+@pytest.mark.quick
 def test_a_comparison_of_a_period_has_only_the_runs() -> None:
     verdict = shop().select(variant=["one", "two"], time=("20s", "60s")).compare().overall["two"]
     assert not any(cell.metric.startswith("long_run") for cell in verdict.cells)
 
 
+@pytest.mark.slow
 def test_regions_have_their_own_budgets_and_verdicts() -> None:
     results = run(REGIONS)
     east, west = results.select(variant="slow", region=["east", "west"]).table("downtime").value
@@ -99,12 +107,14 @@ def test_regions_have_their_own_budgets_and_verdicts() -> None:
     assert "users from west" in str(results)
 
 
+@pytest.mark.quick
 def test_a_folder_has_the_same_budgets(tmp_path: Path) -> None:
     shop().save(tmp_path / "shop")
     loaded = sim.load_results(tmp_path / "shop")
     assert loaded.select().downtime_by_cause().equals(shop().select().downtime_by_cause())
 
 
+@pytest.mark.quick
 def test_the_default_plot_has_the_causes() -> None:
     axes = shop().plot().axes[0]
     hosts = next(bars for bars in axes.containers if bars.get_label() == "hosts")
@@ -112,6 +122,7 @@ def test_the_default_plot_has_the_causes() -> None:
     assert hosts[0].get_width() == pytest.approx(HOST_S / 60, rel=PRECISION)
 
 
+@pytest.mark.quick
 def test_the_plot_of_periods_has_a_panel_for_each_variant_with_the_same_scale() -> None:
     figure = shop().select(variant=["one", "two"]).plot_periods()
     assert isinstance(figure, Figure)
@@ -120,6 +131,7 @@ def test_the_plot_of_periods_has_a_panel_for_each_variant_with_the_same_scale() 
     assert one.lines[0].get_ydata()[0] == pytest.approx(43.2)  # type: ignore[index]
 
 
+@pytest.mark.quick
 def test_a_very_wide_interval_leaves_the_bars_visible() -> None:
     long_run = shop()._long_run("one")
     assert long_run
@@ -133,6 +145,7 @@ def test_a_very_wide_interval_leaves_the_bars_visible() -> None:
     assert figure.axes[0].texts[0].get_text().endswith("up to 43,200 min")
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("fault", ["hosts", "psp is out"])
 def test_a_fault_that_the_runs_did_not_meet_is_not_unknown(fault: str) -> None:
     with pytest.raises(DsimError, match=f"the runs did not meet the fault '{fault}'; .*downtime_by_cause"):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import cache
 
 import numpy as np
 import pytest
@@ -15,7 +16,6 @@ from sim.engine.measures import CLAIMED, MEASURES, Measure, MeasureInput, regist
 from sim.engine.observed.flows import call_flows
 from sim.engine.observed.run import Run
 from sim.experiment._verdicts.judging import judge_all_claims
-from tests.tiers.meter import shared
 
 CRASHES = """
 run: {duration: 30s, warmup: 2s, replications: 5}
@@ -63,7 +63,7 @@ expect: [players.availability > 50%, players.errors < 50%, availability > 50%, {
 """
 
 
-@shared
+@cache
 def run(text: str, *overrides: str) -> sim.Results:
     return sim.run(sim.load_text(text, "case.yaml", overrides), workers=1)
 
@@ -75,6 +75,7 @@ def value(results: sim.Results, measure: str, **keywords: object) -> float:
 # One estimator
 
 
+@pytest.mark.slow
 def test_a_closed_loop_with_random_crashes_has_one_error_rate() -> None:
     results = run(CRASHES)
     today, scopes = results.select(variant="today"), [one.scope("source", "users") for one in results.of("today")]
@@ -177,6 +178,7 @@ def test_more_episodes_than_there_is_room_for_are_not_diluted(monkeypatch: pytes
     assert "mostly within the fault" in results.select(fault="down").notes[0]
 
 
+@pytest.mark.quick
 def test_a_sampled_run_has_exact_edges_at_its_faults() -> None:
     results = run(
         """

@@ -62,6 +62,7 @@ def verdicts(selection) -> dict[str, str]:
     return {variant: verdict.word for variant, verdict in selection.compare().overall.items()}
 
 
+@pytest.mark.quick
 def test_a_verdict_covers_only_the_selected_time_and_subject(results, no_simulation) -> None:
     assert verdicts(results.select(fault="worker hangs")) == {"stalls": "worse", "crashes": "equal"}
     assert verdicts(results.select(fault="db dies")) == {"stalls": "equal", "crashes": "worse"}
@@ -71,6 +72,7 @@ def test_a_verdict_covers_only_the_selected_time_and_subject(results, no_simulat
     assert verdicts(results.select(region="*", fault="db dies"))["crashes"] == "worse"
 
 
+@pytest.mark.quick
 def test_a_job_counts_when_its_request_began(results) -> None:
     table = results.select(variant="stalls", flow="worker.thumbnail", fault="worker hangs").table("p50", every=1)
     assert table.from_s.tolist() == [10, 11, 12, 13, 14]
@@ -78,6 +80,7 @@ def test_a_job_counts_when_its_request_began(results) -> None:
     assert table.value.tolist() == pytest.approx([4.6, 3.6, 2.6, 1.6, 0.6], abs=0.25)
 
 
+@pytest.mark.quick
 def test_requests_and_jobs_are_split_by_the_region_of_their_users(results) -> None:
     flows = results.select(variant="calm", flow=["web.page", "worker.thumbnail"])
     table = flows.select(region="*").table(["requests", "mean"])
@@ -86,6 +89,7 @@ def test_requests_and_jobs_are_split_by_the_region_of_their_users(results) -> No
     assert (table.us - table.eu)["mean"].tolist() == pytest.approx([0.080, 0.040], abs=0.002)
 
 
+@pytest.mark.quick
 def test_every_measure_of_claims_has_the_value_that_a_claim_reads(results) -> None:
     names = [name for name, measure in CLAIMED.items() if type(measure).__module__.startswith("sim.engine")]
     table = results.select(variant="crashes").table(names).set_index("measure")
@@ -93,6 +97,7 @@ def test_every_measure_of_claims_has_the_value_that_a_claim_reads(results) -> No
     assert len(known) > 25 and table.value[list(known)].to_dict() == known
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("keyword", ["source", "flow", "call", "service", "instance", "queue", "resource"])
 def test_every_subject_can_be_typed_in_ascii_and_has_its_measures(results, keyword: str) -> None:
     everything = results.select(variant="calm", replication=0, **{keyword: "*"})
@@ -103,12 +108,14 @@ def test_every_subject_can_be_typed_in_ascii_and_has_its_measures(results, keywo
     assert everything.subjects[0] in str(everything) and "<table" in everything._repr_html_()
 
 
+@pytest.mark.quick
 def test_the_times_before_in_and_after_a_fault_add_up(results) -> None:
     parts = [results.select(**{key: "db dies"}).table("requests") for key in ("before", "fault", "after")]
     assert [(part.from_s[0], part.to_s[0]) for part in parts] == [(2, 20), (20, 24), (24, 30)]
     assert sum(part.value for part in parts).tolist() == results.select().table("requests").value.tolist()
 
 
+@pytest.mark.quick
 def test_a_rounded_time_says_so_in_every_view(results) -> None:
     selection, note = results.select(time=("5.2s", 9)), "5.2 s to 9 s was rounded to 5 s to 9 s"
     views = selection, selection.table().note[0], selection.compare(), selection.plot("p50").get_supxlabel()
@@ -118,12 +125,14 @@ def test_a_rounded_time_says_so_in_every_view(results) -> None:
     assert results.select(time="5s..").notes == results.select(before="9s").notes == ()
 
 
+@pytest.mark.quick
 def test_a_percentile_of_short_runs_has_a_value(results) -> None:
     supported, sparse = (results.select(variant="calm", time=(2, end)).table("p99").iloc[0] for end in (6, 3))
     assert supported.low < supported.value < supported.high
     assert sparse.value > 0.08 and np.isnan(sparse.low) and "too few for an interval" in sparse.note
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "keywords, measure, message",
     [
@@ -149,6 +158,7 @@ def test_a_mistake_is_explained(results, keywords: dict, measure: str | None, me
         results.select(**keywords).table(measure)
 
 
+@pytest.mark.quick
 def test_a_percentile_among_the_failures_is_drawn_as_no_reply(results, no_simulation) -> None:
     for figure in (results.select().plot("p99"), results.plot.over_time("p99")):
         axes = figure.axes[0]
@@ -157,12 +167,14 @@ def test_a_percentile_among_the_failures_is_drawn_as_no_reply(results, no_simula
         assert heights[(times_s > 20) & (times_s < 24)].min() == axes.get_yticks()[-1] == heights.max()
 
 
+@pytest.mark.slow
 def test_a_job_is_plotted_by_the_released_methods_too(results, sweep) -> None:
     assert results.plot.over_time("mean", flow="worker.thumbnail").axes[0].lines[1].get_ydata().max() > 4
     line = sweep.plot("worker.thumbnail.mean", kind="lines").axes[0].lines[0]
     assert np.diff(line.get_ydata()) == pytest.approx([200], abs=1)
 
 
+@pytest.mark.slow
 def test_a_sweep_has_the_selection_of_each_point(sweep, no_simulation) -> None:
     jobs = sweep.select(flow="worker.thumbnail", region="eu")
     assert jobs.select(variant="calm").table("p95").value.round(1).tolist() == [0.1, 0.1, 0.3, 0.3]
@@ -173,6 +185,7 @@ def test_a_sweep_has_the_selection_of_each_point(sweep, no_simulation) -> None:
         sweep.select(flow="web.pgae")
 
 
+@pytest.mark.quick
 def test_measured_lists_its_measures_and_refuses_another_span(results) -> None:
     measured = results.measured("crashes")
     assert "p99" in measured and dict(measured)["errors"] == measured.get("errors") and "errors" in repr(measured)
@@ -180,6 +193,7 @@ def test_measured_lists_its_measures_and_refuses_another_span(results) -> None:
         results.measured("crashes", span=(20, 24))
 
 
+@pytest.mark.slow
 def test_a_folder_answers_in_python_and_in_the_terminal(
     results, tmp_path: Path, request: pytest.FixtureRequest
 ) -> None:
@@ -194,6 +208,7 @@ def test_a_folder_answers_in_python_and_in_the_terminal(
         assert "during worker hangs" in dsim(str(folder), "--during", "worker hangs", *options).stdout
 
 
+@pytest.mark.quick
 def test_the_terminal_refuses_a_wrong_period_before_it_simulates(tmp_path: Path, no_simulation) -> None:
     (file := tmp_path / "shop.yaml").write_text(SYSTEM, "utf-8")
     for period, message in (("db died", "did you mean"), ("9s..5s", "after the start")):
@@ -201,6 +216,7 @@ def test_the_terminal_refuses_a_wrong_period_before_it_simulates(tmp_path: Path,
         assert result.exit_code == 2 and message in " ".join(result.stderr.split())
 
 
+@pytest.mark.quick
 def test_an_older_folder_says_which_selections_it_lacks() -> None:
     old = sim.load_results(RELEASED)
     assert old.select().table("throughput").value.tolist() == old.summary().throughput_per_s.tolist()
@@ -216,6 +232,7 @@ def run_one_service(run: dict, arrivals: object, **sections) -> sim.Results:
     return sim.run(tree | {"run": run | {"replications": 1}} | sections, workers=1)
 
 
+@pytest.mark.quick
 def test_the_periods_of_a_sampled_run_are_weighted() -> None:
     failures = {"down": {"crash": "web-1", "at": "30min", "for": "1min"}}
     results = run_one_service({"duration": "1h", "sampling": "always"}, "poisson(200/s)", failures=failures)
@@ -224,6 +241,7 @@ def test_the_periods_of_a_sampled_run_are_weighted() -> None:
     assert results.select(fault="down").table("errors").value.item() > 0.999
 
 
+@pytest.mark.quick
 def test_periods_grow_if_the_kernel_cannot_hold_all_windows(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(periods.CAPACITY, "period_cell", 10)  # two are for the drain, and half of the rest for faults
     results = run_one_service({"duration": "11s", "warmup": "0s"}, "constant(10/s)")
@@ -232,6 +250,7 @@ def test_periods_grow_if_the_kernel_cannot_hold_all_windows(monkeypatch: pytest.
     assert table.value["p50"].tolist() == pytest.approx([0.01] * 4, rel=RESOLUTION)
 
 
+@pytest.mark.quick
 def test_a_call_that_drops_its_slow_requests_is_not_faster() -> None:
     text = """
     run: {duration: 20s, warmup: 1s, replications: 4}
@@ -244,6 +263,7 @@ def test_a_call_that_drops_its_slow_requests_is_not_faster() -> None:
     }
 
 
+@pytest.mark.quick
 def test_new_subjects_replace_earlier_ones_and_periods_narrow(results: sim.Results) -> None:
     selection = results.select(service="web", time=(5, 20)).select(instance="web-1", after=10)
     assert selection.subjects == ["web-1"]
@@ -252,6 +272,7 @@ def test_new_subjects_replace_earlier_ones_and_periods_narrow(results: sim.Resul
         selection.select(after=25)
 
 
+@pytest.mark.quick
 def test_retries_hits_pool_waits_and_thresholds_follow_their_closed_forms() -> None:
     text = """
     run: {duration: 100s, warmup: 5s, replications: 4}
@@ -280,6 +301,7 @@ def test_retries_hits_pool_waits_and_thresholds_follow_their_closed_forms() -> N
     assert part.select(resource="50 workers of flaky").subjects == ["workers of flaky"]
 
 
+@pytest.mark.quick
 def test_a_run_without_failures_does_not_hide_a_steady_gain() -> None:
     failures = {"base": [151, 180, 196, 165], "other": [60, 60, 60, 0]}
     errors = PlainMeasure("errors", "errors", "share", "less")

@@ -65,6 +65,7 @@ def test_json_has_the_range_and_null_for_no_bound() -> None:
     assert answer("sleeping.yaml")["saturation_per_s"] == {"value": None, "low": pytest.approx(40), "high": None}
 
 
+@pytest.mark.slow
 def test_without_unknowns_json_agrees_with_the_bottleneck_line() -> None:
     assert answer("plain.yaml")["saturation_per_s"] == pytest.approx({"value": 40, "low": 40, "high": 40})
     unanalysed = "services.web.slowdown=[{requests: 1, times: 2}]"
@@ -96,6 +97,7 @@ def test_compare_says_that_a_verdict_holds() -> None:
     assert "latencies and all other figures are those of the most plausible values" in text
 
 
+@pytest.mark.slow
 def test_compare_says_how_a_verdict_changes_and_why() -> None:
     change = ["--change", "services.web.cores=2", "--replications", "5", "--margin", "20%"]
     found = as_json("compare", "site.yaml", *change)["comparison"]["across_unknowns"]["changed"]
@@ -104,6 +106,7 @@ def test_compare_says_how_a_verdict_changes_and_why() -> None:
     assert "depends on whether web is CPU-bound" in found["sentence"]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_confirmations")
 def test_capacity_leads_with_the_range() -> None:
     found = as_json("capacity", "site.yaml", "p99 < 1s")
@@ -114,6 +117,7 @@ def test_capacity_leads_with_the_range() -> None:
     assert any("times the recorded load" in note for note in found["notes"])
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_confirmations")
 def test_capacity_without_an_upper_bound_is_an_answer() -> None:
     text = printed("capacity", "sleeping.yaml", "p99 < 1s")
@@ -121,6 +125,7 @@ def test_capacity_without_an_upper_bound_is_an_answer() -> None:
     assert "/s (pessimistic) with p99 < 1s; the data shows no upper bound" in text
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_confirmations")
 def test_capacity_does_not_simulate_huge_loads() -> None:
     scenario = sim.load("sleeping.yaml", ["unknowns.services.web.cpu_share.pessimistic=0.01%"])
@@ -129,6 +134,7 @@ def test_capacity_does_not_simulate_huge_loads() -> None:
     assert "no upper bound" in capacity_sentences(found)[0]
 
 
+@pytest.mark.slow
 def test_capacity_over_a_key_leads_with_the_range() -> None:
     over = ["--over", "services.web.instances=1..6", "--set", "run.load=330%", "--set", "run.duration=20s"]
     found = as_json("capacity", "site.yaml", "p99 < 1s", *over)
@@ -143,6 +149,7 @@ def test_explain_and_lint_begin_with_what_is_unknown(command: list[str]) -> None
     assert "Not known: whether web is CPU-bound, how fast web is and how many cores db has." in text
 
 
+@pytest.mark.slow
 def test_notebooks_begin_with_the_range() -> None:
     variants = "variants: {a: {}, b: {services: {db: {io: 2s}}}, c: {}, d: {}}"
     results = sim.run(site("run.load=80%", more=variants), replications=2, workers=1)

@@ -14,6 +14,8 @@ from sim.experiment._verdicts.judging import ClaimJudgement, judge_all_claims, j
 from sim.scenario._sections.expectations import parse_claims
 from tests.experiment import fakes
 
+pytestmark = pytest.mark.quick
+
 P99_S = 0.01 * np.log(100)
 """Of `users`; `robots` take 20 ms, always."""
 

@@ -58,6 +58,7 @@ SATURATED = Stage(source="closed", users=10, throughput_per_s=50.0, mean_s=0.2)
 OVERLOADED = Stage(source="overloaded", rate_per_s=70.0, duration_s=30.0, throughput_per_s=50.0, mean_s=6.0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("guess, highest", [("2ms", SATURATED), ("90ms", OVERLOADED)])
 def test_a_wrong_cpu_time_is_corrected(guess: str, highest: Stage) -> None:
     result = calibrate(SERVER % guess, "mine.yaml", [open_stage(10), open_stage(30), highest])
@@ -76,6 +77,7 @@ def test_a_right_scenario_keeps_its_values_and_its_faults_are_left_out() -> None
     assert result.text.startswith(text)
 
 
+@pytest.mark.slow
 def test_unknowns_are_fitted_and_narrowed() -> None:
     result = calibrate(UNDECIDED, "fitted.yaml", [open_stage(10), open_stage(30), SATURATED])
     assert math.isinf(result.saturation_before.high)
@@ -85,6 +87,7 @@ def test_unknowns_are_fitted_and_narrowed() -> None:
     assert "one load test" not in result.text
 
 
+@pytest.mark.slow
 def test_low_loads_raise_the_lower_end_and_keep_the_upper_one() -> None:
     stages = [Stage(source="flat", rate_per_s=rate, mean_s=0.02) for rate in (10.0, 70.0)]
     result = calibrate(UNDECIDED, "fitted.yaml", stages)
@@ -106,6 +109,7 @@ traffic:
     assert result.stages[0].after.mean_s == pytest.approx(0.06, rel=0.1)
 
 
+@pytest.mark.slow
 def test_contradicting_stages_give_a_warning() -> None:
     slow = Stage(source="disturbed", rate_per_s=12.0, mean_s=0.9)
     result = calibrate(SERVER % "20ms", "mine.yaml", [open_stage(10), slow, open_stage(30), SATURATED])
@@ -125,12 +129,14 @@ def test_errors_at_every_load_are_not_taken_for_saturation() -> None:
     assert "At low load 10 % of the requests failed" in result.warnings[-1]
 
 
+@pytest.mark.slow
 def test_the_capacity_of_a_real_django_site() -> None:
     result = calibrate(DJANGO, "mine.yaml", read_load_tests([DATA / "django-k6.json.zst", DATA / "django-wrk.txt"]))
     assert result.saturation.value == pytest.approx(35.5, rel=0.1)  # measured separately, with 6 users
     assert result.saturation.low < 35.5 < result.saturation.high
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("start", ["cores: 1, cpu_share: 100%", "cores: 2, cpu_share: 50%"])
 def test_mildly_rising_latency_is_extrapolated_mildly(start: str) -> None:
     """The medians are those of DeathStarBench's hotel application, which has 31.4 ms at 100/s."""

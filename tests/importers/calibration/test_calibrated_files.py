@@ -40,6 +40,7 @@ def fit(*arguments: str) -> Any:
     return CachingRunner().invoke(app, ["fit", *arguments])
 
 
+@pytest.mark.slow
 def test_the_report_and_the_file() -> None:
     result = fit("mine.yaml", "test.csv", "--out", "new.yaml")
     assert result.exit_code == 0, result.output
@@ -67,6 +68,7 @@ def test_one_closed_run_alone_leaves_the_capacity_open() -> None:
     assert saturation["low"] <= 40.0 and saturation["high"] is None
 
 
+@pytest.mark.slow
 def test_named_files_are_found_from_another_folder() -> None:
     Path("out").mkdir()
     Path("times.csv").write_text("time_ms\n4\n5\n6\n")

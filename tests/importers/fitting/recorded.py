@@ -6,6 +6,7 @@ import base64
 from collections import defaultdict
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
+from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from textwrap import dedent
@@ -16,7 +17,6 @@ from pydantic_core import from_json, to_json
 import sim
 from sim.importers.fitting.fit import Fit
 from tests.importers.fitting.systems import traces_of
-from tests.tiers.meter import shared
 
 KINDS = ["", "INTERNAL", "SERVER", "CLIENT", "PRODUCER", "CONSUMER"]
 INTERNAL, SERVER, CLIENT, PRODUCER, CONSUMER = range(1, 6)
@@ -46,7 +46,7 @@ def scenario(text: str, duration: str = "60s") -> sim.Scenario:
     return sim.load_text(f"scenario: s\nrun: {{duration: {duration}, warmup: 2s}}\n{dedent(text)}", "s.yaml")
 
 
-@shared
+@cache
 def simulated(text: str, duration: str = "60s", one_in: int = 1) -> tuple[Span, ...]:
     with TemporaryDirectory() as folder:
         message = from_json(traces_of(scenario(text, duration), Path(folder) / "t.json", one_in).read_bytes())

@@ -36,6 +36,7 @@ def fitted(folder, spans, compose=COMPOSE):
     return sim.fit(folder)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("one_in", [1, 5])
 def test_a_consumer_shares_the_cores(tmp_path, one_in) -> None:
     fit = fitted(tmp_path, recorded(one_in=one_in))
@@ -101,6 +102,7 @@ def test_a_consumer_that_waits_does_not_hide_the_cpu_time(tmp_path, wait, one_in
     assert one_in > 1 or fit.saturation.value == pytest.approx(2 / 0.010, rel=0.15)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key, value", [("timeout", "100ms"), ("limit", "{fixed: {concurrent: 1, queue: 1000}}")])
 def test_a_call_policy_stays_with_its_caller(tmp_path, key, value) -> None:
     text = SYSTEM.replace("mq.mail}]", f"mq.mail}}, {{call: db}}], calls: {{db: {{{key}: {value}}}}}")

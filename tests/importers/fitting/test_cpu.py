@@ -16,6 +16,7 @@ from sim.importers.known import Fact, MeasuredLoad, SystemFacts, SystemPart
 from sim.scenario.analysis import saturation_range
 from tests.importers.fitting.recorded import CLIENT, fit, otlp, scenario, simulated, tree
 from tests.importers.monitoring.written import histogram
+from tests.marks import slow_for
 
 UP = "process_uptime_seconds 100\n"
 
@@ -61,7 +62,7 @@ def capacity(text: str) -> float:
     return saturation_range(scenario(text)).value
 
 
-@pytest.mark.parametrize("name", SYSTEMS)
+@pytest.mark.parametrize("name", slow_for(SYSTEMS, ["two cores", "four cores", "database on two cores"]))
 def test_complete_traces_give_the_capacity(name: str) -> None:
     found, truth = fit(spans_of(SYSTEMS[name])), capacity(SYSTEMS[name])
     assert found.saturation.value == pytest.approx(truth, rel=0.15)
@@ -75,6 +76,7 @@ def test_a_callee_that_only_waits_does_not_share_its_caller_s_core() -> None:
     assert services["web"]["cores"] == "1" and list(services["db"]) == ["steps"] and "io" in services["db"]["steps"][0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name, scheduler", [("two cores", "go"), ("four cores", "linux"), ("four cores", "go"), ("half waits", "linux")]
 )
@@ -84,12 +86,14 @@ def test_time_slices_hide_some_slowdown_but_the_range_holds(name: str, scheduler
     assert saturation.low <= capacity(text) <= saturation.high
 
 
+@pytest.mark.slow
 def test_the_demand_is_estimated_for_the_cores_that_a_manifest_gives(tmp_path) -> None:
     spans = spans_of(SYSTEMS["four cores"].replace("scheduler: none", "scheduler: linux"))
     found = fitted(tmp_path, json.dumps(otlp(spans)), "services: {web: {image: me/web, cpus: 4}}")
     assert found.saturation.value == pytest.approx(200, rel=0.2) and not found.warnings
 
 
+@pytest.mark.slow
 def test_cores_that_were_never_all_busy_are_inside_the_range() -> None:
     text = system(f"cores: 4, {around_query(10, 10)}", SLEEPS, 40)
     saturation = fit(spans_of(text)).saturation

@@ -226,6 +226,7 @@ def test_a_function_with_concurrent_requests_in_one_instance_is_not_a_lambda(tmp
     assert "autoscale" not in tree["services"]["resize"] and "several requests at once" in text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "spans, key",
     [

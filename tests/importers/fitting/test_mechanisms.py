@@ -130,6 +130,7 @@ SLOW = "{io: exponential(50ms)}"
 POOLED = "{steps: [{io: 2ms}, {call: db, limit: {fixed: {concurrent: 3, queue: 999}}}]}"
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("all_agreement_runs")
 def test_threads_are_found_where_they_are_and_not_behind_that() -> None:
     others = f"api: {{concurrency: {{threads: {{workers: 3}}}}, steps: [{{io: 1ms}}, {{call: db}}]}}, db: {SLOW}"
@@ -141,6 +142,7 @@ def test_threads_show_without_the_spans_of_clients() -> None:
     assert "3 threads" in fit(without(spans, lambda span: span.kind != SERVER)).services[0].limit
 
 
+@pytest.mark.slow
 def test_a_pool_of_connections_is_the_caller_s_limit() -> None:
     text = system(
         POOLED.replace("limit: {fixed: {concurrent: 3, queue: 999}}", "transport: {tcp: {max_connections: 3}}"),
@@ -151,6 +153,7 @@ def test_a_pool_of_connections_is_the_caller_s_limit() -> None:
     assert limits(spans) == {"web → db (pool of 3)": ""}
 
 
+@pytest.mark.slow
 def test_a_pool_that_is_held_for_a_loop_of_queries() -> None:
     """In the traces it is only a gap before the first query."""
     text = dedent("""
@@ -205,6 +208,7 @@ def test_cores_show_in_work_that_takes_longer() -> None:
     assert web["cores"] == "2" and parse_duration(web["steps"][0]["cpu"][12:-1]) == pytest.approx(0.035, rel=0.08)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("arrivals", ["poisson(30/s)", "constant(30/s)", "{closed: {users: 5, think: 1us}}"])
 def test_no_limit_is_found_where_there_is_none(arrivals: str) -> None:
     text = system("{steps: [{parallel: {times: 3, of: [{call: db}]}}]}", f"db: {SLOW}").replace(

@@ -22,6 +22,7 @@ def recorded(calls, share):
     return simulated(SYSTEM.replace("CALLS", calls).replace("SHARE", share), "40s", 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("calls", ["{call: db, retry: {attempts: 3}}", "{parallel: {times: 3, of: [{call: db}]}}"])
 @pytest.mark.usefixtures("all_agreement_runs")
 def test_an_outage_is_named_as_the_cause_of_a_wrong_error_rate(tmp_path, calls) -> None:

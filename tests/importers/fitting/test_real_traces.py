@@ -8,6 +8,7 @@ import subprocess
 import sys
 from collections.abc import Callable
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -36,7 +37,6 @@ from tests.importers.fitting.recorded import (
     without,
     zipkin,
 )
-from tests.tiers.meter import shared
 from tests.ui.cli.command import CachingRunner
 
 SHOP = """
@@ -56,7 +56,7 @@ def shop() -> tuple[Span, ...]:
     return simulated(SHOP, "25s")
 
 
-@shared
+@cache
 def clean() -> Fit:
     return fit(shop())
 
@@ -279,6 +279,7 @@ def test_paths_with_values_are_one_endpoint_and_other_paths_are_not() -> None:
     assert set(tree(fit(spans))["services"]["web"]["endpoints"]) == expected
 
 
+@pytest.mark.slow
 def test_one_service_under_two_names() -> None:
     def renamed(name: str) -> list[Span]:
         return [replace(span, service=name) if span.instance == "web-2" else span for span in shop()]
@@ -289,6 +290,7 @@ def test_one_service_under_two_names() -> None:
         fit(shop(), same={"wbe": "stock"})
 
 
+@pytest.mark.slow
 def test_odd_spans_give_a_scenario(tmp_path: Path) -> None:
     """A name that is a number, no instances, spans that are their own ancestors, and too large a fan-out."""
     roots = [request(n, "web", "page", SERVER, n + (n % 3) / 4, 0.1) for n in range(25)]
@@ -316,6 +318,7 @@ def test_services_keep_their_names_where_the_language_has_them() -> None:
     assert set(tree(found)["services"]) == set(names.values())
 
 
+@pytest.mark.slow
 def test_sampled_traces_give_the_rate_of_all_requests() -> None:
     spans = simulated(SHOP, "200s", one_in=10)
     silent = [replace(span, state="") for span in spans]
@@ -378,6 +381,7 @@ def test_bad_input_gives_a_clear_error(content: Any, said: str, tmp_path: Path) 
     assert done.exit_code == 2 and said in done.stderr and not (tmp_path / "s.yaml").exists()
 
 
+@pytest.mark.slow
 def test_the_command_reads_standard_input_and_keeps_a_file_that_is_there(tmp_path: Path) -> None:
     out = tmp_path / "shop.yaml"
     command = [sys.executable, "-m", "sim", "fit", "-", "--out", str(out)]

@@ -63,6 +63,7 @@ def test_calibration_moves_waiting_and_not_a_measured_cpu_time() -> None:
     assert [change.key for change in found.changed] == ["services.web.io_scale"]
 
 
+@pytest.mark.slow
 def test_fast_errors_become_a_fail_step() -> None:
     found = sim.fit(HERE / "fast-errors-mean-saturation.csv")
     assert found.saturation.high == np.inf and found.saturation.low > 200 and "fail: 20%" in found.text

@@ -33,6 +33,7 @@ def test_a_forecast_that_holds(tmp_path) -> None:
     assert [figure["forecast"] for figure in figures] == pytest.approx([50, 0.0139, 0.092], rel=0.1)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("all_agreement_runs")
 def test_a_miss_names_the_value_that_explains_it(tmp_path) -> None:
     files = {"test.csv": "users,throughput,mean_ms\n1,50,20\n8,50,160\n"}
@@ -50,6 +51,7 @@ def test_a_later_recording_shows_that_cpu_time_has_doubled(tmp_path) -> None:
     assert float(json.loads(done.stdout)["refit"]["services.web.cpu_scale"][:-1]) == pytest.approx(200, rel=0.02)
 
 
+@pytest.mark.slow
 def test_traces_confirm_their_own_fit_and_refute_a_faster_one(tmp_path) -> None:
     folder, fitted = Path(__file__).parents[2] / "validation/real/data/database", str(tmp_path / "s.yaml")
     files = [str(folder / name) for name in ("traces.jsonl.zst", "compose.yaml", "metrics.json.gz")]

@@ -14,6 +14,8 @@ from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.loadtests.reading import read_load_test, read_load_tests
 from sim.importers.loadtests.stage import Stage
 
+pytestmark = pytest.mark.quick
+
 DATA = Path(__file__).parent / "data"
 EPOCH_S = 1_772_528_400
 

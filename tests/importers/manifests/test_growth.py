@@ -14,6 +14,8 @@ from benchmarks.manifests import SERVICE, WORKLOAD
 from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.fitting.description import FitOptions, describe_metrics
 
+pytestmark = pytest.mark.slow
+
 STORES = "kv: {image: redis}, db: {image: postgres}"
 
 

@@ -72,6 +72,7 @@ def interpret(text: str) -> set[str]:
     }
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(os.name == "nt" or not shutil.which("bash"), reason="needs Bash")
 @pytest.mark.parametrize("count", [60, 3000])
 def test_bash_takes_one_of_the_paths(tmp_path, count) -> None:

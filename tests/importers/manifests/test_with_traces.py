@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 import yaml
 
 import sim
 from sim.answer import answer
 from tests.importers.manifests.clusters import deployment, service, thing
 from tests.importers.manifests.test_kubernetes import FULL
+
+pytestmark = pytest.mark.slow
 
 SHOP = Path(__file__).parents[3] / "scenarios" / "traces"
 

@@ -107,6 +107,7 @@ def test_an_unusable_format_is_refused(log: Path, layout: str, message: str) -> 
         read_sources([log], log_format=layout)
 
 
+@pytest.mark.slow
 def test_fit_and_verify_take_the_option(log: Path) -> None:
     out = str(log.with_name("shop.yaml"))
     assert not CliRunner().invoke(app, ["fit", str(log), "--log-format", FORMAT, "--out", out]).exit_code

@@ -173,6 +173,7 @@ def mean_s(law) -> float:
     return sample_distribution(law).mean()
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("all_agreement_runs")
 def test_with_sampled_traces_metrics_give_the_rate_and_the_cpu(tmp_path) -> None:
     traces = traces_of(scenario(SHOP), tmp_path / "traces.json", 1)

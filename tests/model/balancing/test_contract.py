@@ -10,6 +10,7 @@ import pytest
 from sim.kernel.state.codes import CANCELLED, ERROR, OK, REFUSED, RESET, SHED, TIMEOUT
 from sim.model.balancing import POLICIES
 from sim.model.balancing.policy import NOBODY
+from tests.marks import slow_for
 from tests.model.balancing.client import Client
 from tests.validation.swarm.swarm import Knobs, failures
 
@@ -76,7 +77,10 @@ def test_equal_servers_get_equal_shares(name: str) -> None:
     assert all(found[endpoint] == pytest.approx(250, abs=5 * 188**0.5) for endpoint in range(4)), found
 
 
-@pytest.mark.parametrize("name", POLICIES)
+SLOW_POLICIES = ["haproxy_random@3.5", "haproxy_leastconn", "maglev", "pick_first", "ring_hash", "weighted_round_robin"]
+
+
+@pytest.mark.parametrize("name", slow_for(POLICIES, SLOW_POLICIES))
 def test_random_systems_keep_every_invariant(name: str) -> None:
     """With crashes, retries or hedges, timeouts, cancelled calls, breakers and budgets: all counters stay right."""
     number = 1 + sorted(POLICIES).index(name)

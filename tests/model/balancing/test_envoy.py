@@ -9,6 +9,8 @@ import pytest
 from tests.model.balancing.client import Client, busy, share
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 
 def check_it_draws_with_replacement() -> None:
     """Of two servers, the busy one is taken if it is drawn twice."""

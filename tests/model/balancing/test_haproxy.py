@@ -11,6 +11,8 @@ from sim.model.balancing.haproxy import full_hash, shares_of_ring
 from tests.model.balancing.client import Client, busy, letters, share
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 
 def test_shares_of_the_ring() -> None:
     """Against a million places and the distance to every point, on a circle of 2^32."""

@@ -11,6 +11,8 @@ from sim.model.balancing.policy import NOBODY
 from tests.model.balancing.client import Client, busy, letters
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 NAMES = "nginx_round_robin", "nginx_least_conn"
 
 

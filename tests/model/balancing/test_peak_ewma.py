@@ -11,6 +11,8 @@ from sim.kernel.state.codes import REFUSED
 from tests.model.balancing.client import Client, share
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 
 def answered(name: str, *latencies: float) -> Client:
     """A client that has had one answer from each server, all at the same time."""

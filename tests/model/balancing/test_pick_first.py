@@ -10,6 +10,8 @@ from sim.kernel.state.codes import ERROR, REFUSED, RESET, TIMEOUT
 from tests.model.balancing.client import Client, letters
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 
 def check_one_server_gets_everything_until_it_breaks() -> None:
     client = Client("pick_first", 3)

@@ -7,6 +7,8 @@ import pytest
 from tests.model.balancing.client import Client, share
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 
 def check_shares() -> None:
     client = Client("random", 3, weights=(1.0, 4.0, 5.0))

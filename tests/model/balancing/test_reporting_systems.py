@@ -41,6 +41,7 @@ def test_idle_reports_are_as_good_as_perfect_knowledge() -> None:
     assert service_times("join_idle_queue_reported") == pytest.approx(1.0734, abs=0.04)
 
 
+@pytest.mark.slow
 def test_idle_reports_are_as_good_as_perfect_knowledge_closely() -> None:
     text = LAW.replace("20s", "200s")
     found = [service_times("join_idle_queue_reported", number, text) for number in range(10)]

@@ -54,6 +54,7 @@ def reported(table: pd.DataFrame, what: int, *columns: str) -> list[Any]:
 ANSWER, REPORT, IDLE = range(3)
 
 
+@pytest.mark.slow
 def test_a_response_reports_the_server_load_at_the_time_it_was_sent() -> None:
     """Three requests, 10 ms apart, at a server that needs 100 ms for each, 5 ms away."""
     table = heard([1.0, 1.01, 1.02])

@@ -57,6 +57,7 @@ def agreed_verdict(history: list[Operation]) -> bool:
     return expected
 
 
+@pytest.mark.slow
 def test_the_search_agrees_with_brute_force() -> None:
     verdicts: set[bool] = set()
 
@@ -69,6 +70,7 @@ def test_the_search_agrees_with_brute_force() -> None:
     assert verdicts == {True, False}  # else the comparison shows nothing
 
 
+@pytest.mark.slow
 def test_the_search_agrees_with_brute_force_on_many_histories() -> None:
     """Other histories each time: a wrong reduction showed once in some thousands. Hypothesis would take far longer to
     generate them than the comparison takes."""

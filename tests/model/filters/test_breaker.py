@@ -14,6 +14,8 @@ from sim.model.filters.breaker import SLOTS, Resilience4j
 from sim.scenario import load_text
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 
 class Breaker:
     """A breaker with its defaults, or other values."""

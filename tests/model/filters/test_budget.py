@@ -17,6 +17,8 @@ from sim.model.filters.budget import RetryBudget
 from sim.scenario import load_text
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 SCENARIO = """
 scenario: s
 run: {duration: 9s, warmup: 0s, drain: 30s, replications: 1}

@@ -13,6 +13,8 @@ from tests.model.filters.stories import WAYS, Told, client_of, plainly, run, sim
 from tests.validation.reference.kernel_mutants import Mutant, planted
 from tests.validation.swarm.lines import CONCURRENT
 
+pytestmark = pytest.mark.quick
+
 Tell = Callable[..., Told]
 SHOP = """
 scenario: s

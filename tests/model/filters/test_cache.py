@@ -19,6 +19,7 @@ from sim.kernel.rpc.caches import link_entry, unlink_entry
 from sim.model.filters.eviction import EVICTIONS
 from sim.scenario import load_text
 from sim.scenario.analysis import explain
+from tests.marks import slow_except
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
 SCENARIO = """
@@ -225,7 +226,7 @@ def hit_ratio(keys: int, exponent: float, entries: int, evict: str) -> float:
     return calls.cached["hits"] / calls.cohort.offered
 
 
-@pytest.mark.parametrize("law", CHE)
+@pytest.mark.parametrize("law", slow_except(CHE, list(CHE)[:5]))
 def test_lru_has_the_hit_ratio_of_ches_formula(law: tuple[int, float, int]) -> None:
     assert hit_ratio(*law, "lru") == pytest.approx(CHE[law], abs=0.002)
 

@@ -15,6 +15,8 @@ from sim.scenario import load_text
 from tests.model.filters.by_hand import ByHand
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 
 def sends(client: ByHand, now: float) -> None:
     client.ask("on_send", now=now, endpoint=0)

@@ -13,6 +13,8 @@ from sim.model.filters.locality import LEVELS, EnvoyPriorityLevels
 from sim.scenario import load_text
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 Level = tuple[int, int]
 """Healthy servers, and all."""
 

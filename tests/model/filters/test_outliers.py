@@ -15,6 +15,8 @@ from sim.model.filters.outliers_grpc import GrpcOutlierDetection
 from tests.model.filters.by_hand import ByHand
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 ALL = list(range(10))
 
 

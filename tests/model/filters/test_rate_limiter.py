@@ -14,6 +14,8 @@ from tests.model.filters.by_hand import ByHand
 from tests.model.filters.stories import WAYS, Told, client_of, plainly, simulated
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 Tell = Callable[..., Told]
 NAME = "resilience4j_rate@2.4"
 TIMES_S = [0.01] * 6

@@ -22,6 +22,8 @@ from sim.scenario import load_text
 from sim.scenario.analysis.latency import _backoff_moments
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 SCENARIO = """
 scenario: s
 run: {duration: 20s, warmup: 0s, drain: 1000s, replications: 1}

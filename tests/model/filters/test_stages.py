@@ -8,6 +8,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from sim.model.filters import FILTERS
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -66,6 +68,7 @@ def test_defaults_can_be_saved_with_results() -> None:
                 json.dumps([rule.default, *rule.words.values()], allow_nan=False)
 
 
+@pytest.mark.slow
 def test_a_filter_that_declares_a_stage_has_a_key(tmp_path: Path) -> None:
     (tmp_path / "fuse.py").write_text(FILTER)
     paths = os.environ | {"PYTHONPATH": f"{ROOT}{os.pathsep}{tmp_path}"}

@@ -20,6 +20,8 @@ from sim.scenario import load_text
 from tests.model.filters.by_hand import ByHand
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 SCENARIO = """
 scenario: s
 run: {duration: 60s, warmup: 0s, record: all, replications: 1}

@@ -13,6 +13,8 @@ from sim.model.filters.subset import DeterministicSubset, RandomSubset
 from tests.model.filters.by_hand import ByHand
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.fixture(autouse=True)
 def _whole_numbers_may_overflow() -> Iterator[None]:

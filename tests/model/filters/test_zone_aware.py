@@ -14,6 +14,8 @@ from sim.scenario import load_text
 from tests.model.filters.by_hand import ByHand
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 
 def shares(home: int, callers: Sequence[float], counts: Sequence[int], dead: int = 0, **values: float) -> list[float]:
     """Which part of a client's calls goes to each zone, or 1 to each if it uses all. The last servers are dead."""

@@ -13,6 +13,8 @@ from sim.model.limits.limit_req import CLIENT, SETS, WAYS, LimitReq
 from sim.model.limits.token_bucket import TokenBucket
 from tests.model.limits.alone import record_of
 
+pytestmark = pytest.mark.quick
+
 
 def test_a_token_bucket_is_full_at_first_and_fills_steadily() -> None:
     """10/s, a burst of 3: `AtomicTokenBucketImpl` takes a request for each whole token."""

@@ -11,6 +11,8 @@ from sim.model.limits.codel import CoDel
 from sim.model.limits.limit import DROP_OLDEST, TAKE
 from sim.scenario import load_text
 
+pytestmark = pytest.mark.quick
+
 TARGET_S, INTERVAL_S = 0.005, 0.1
 
 

@@ -10,6 +10,8 @@ from sim.engine import simulate
 from sim.model.limits import LIMITS
 from sim.scenario import load_text
 
+pytestmark = pytest.mark.quick
+
 STATION = """
 scenario: s
 run: {duration: 20s, warmup: 2s, replications: 1, seed: 3}

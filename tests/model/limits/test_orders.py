@@ -210,6 +210,7 @@ def test_an_overloaded_server_answers_the_newest_in_time() -> None:
     assert answered["[folly_codel, adaptive_lifo]"] > 0.75
 
 
+@pytest.mark.slow
 def test_preemption_mutants_are_caught() -> None:
     done = subprocess.run(
         [sys.executable, "-m", "tests.model.limits.interrupt_mutants"],

@@ -46,6 +46,7 @@ def test_the_most_important_is_next_and_of_equal_ones_the_oldest() -> None:
         free_s = end_s
 
 
+@pytest.mark.slow
 def test_a_long_queue_costs_no_more_than_a_short_one() -> None:
     """Microseconds for each of 200,000 that wait at once: a search through all of them would take milliseconds."""
     served(1000)

@@ -12,6 +12,8 @@ from sim.model import Link
 from sim.model.network import GraphError, from_graph, leaf_spine, read_graph
 from sim.scenario import load_text
 
+pytestmark = pytest.mark.quick
+
 SCENARIO = """\
 scenario: s
 nodes: {app: {count: 2, at: [FIRST, SECOND]}}

@@ -14,6 +14,8 @@ from sim.scenario.analysis import explain
 from sim.scenario.analysis.spread import minimum_share
 from tests.scenario.analysis.simulate import model_from
 
+pytestmark = pytest.mark.quick
+
 UNEQUAL = """
 scenario: unequal
 nodes: {big: {cores: 4}, small: {count: 3, cores: 1}}

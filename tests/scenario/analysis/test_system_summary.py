@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from typing import Any, get_type_hints
 
 import pytest
@@ -10,7 +11,6 @@ import sim
 from sim.scenario.analysis._overload import overload_sentences
 from sim.scenario.analysis._system_summary import CallLimits, SystemSummary
 from sim.scenario.analysis.explanation import Explanation
-from tests.tiers.meter import shared
 
 SHOP = """
 scenario: shop
@@ -54,7 +54,7 @@ def text_of(scenario: sim.Scenario) -> str:
     return " ".join(str(sim.explain(scenario)).partition("Load, calculated")[0].split())
 
 
-@shared
+@cache
 def intended_text() -> str:
     return text_of(shop())
 

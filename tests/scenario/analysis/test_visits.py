@@ -9,6 +9,8 @@ import pytest
 from sim.scenario.analysis import explain
 from tests.scenario.analysis.simulate import model_from, run_for
 
+pytestmark = pytest.mark.quick
+
 
 def circle(weight: str, times: int = 1) -> str:
     return f"""

@@ -149,6 +149,7 @@ def test_loading_keeps_overrides_or_refuses_them(shop) -> None:
         sim.System.load(sim.load(shop, {"services.db.instances": 5}))
 
 
+@pytest.mark.quick
 def test_the_data_files_of_an_include_are_found_from_another_folder(tmp_path: Path) -> None:
     for folder in ("parts", "out"):
         (tmp_path / folder).mkdir()
@@ -181,6 +182,7 @@ def test_a_function_is_a_handler_or_an_endpoint(shop, keys, calls) -> None:
     assert sim.run(shop, workers=1).summary()["latency_mean_s"].item() == pytest.approx(0.35)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "mistake, message",
     [
@@ -207,6 +209,7 @@ def test_errors_name_the_argument(shop, mistake, message: str) -> None:
     assert not any(part in str(caught.value) for part in ("\n", ".yaml", "--"))
 
 
+@pytest.mark.slow
 def test_searches_and_reports_take_python_values(shop, tmp_path: Path) -> None:
     sizes = {"services.db.instances": np.arange(1, 3)}
     shop.expect("p50 < 1s")

@@ -14,6 +14,8 @@ import pytest
 
 from tools.reference import DOCS
 
+pytestmark = pytest.mark.slow
+
 PAGES = ("python", "from-simpy", "own-logic", "stepping", "processes")
 START = """\
 import sim

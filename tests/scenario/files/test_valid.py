@@ -21,6 +21,8 @@ from sim.scenario import Scenario, load_text
 from sim.systems import failures
 from tests.scenario.files.texts import CLAIM, VALID, texts
 
+pytestmark = pytest.mark.quick
+
 SCENARIOS = texts(VALID)
 STEPS = (Call, Choose, Cpu, Fail, Io, Parallel, Repeat)
 

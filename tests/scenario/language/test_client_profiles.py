@@ -10,6 +10,8 @@ from sim.scenario._profiles.catalog import built_in_profile, written_client_keys
 from sim.scenario._sections.profile_names import BUILT_IN
 from sim.scenario.diagnostics import scenario_notes
 
+pytestmark = pytest.mark.quick
+
 SCENARIO = """\
 stores: {redis: {redis: {}}, postgres: {postgres: {}}}
 services:

@@ -155,6 +155,7 @@ def test_strange_escapes_and_directives(text: str) -> None:
     assert refusal_of_text(text).startswith("f.yaml:1: ")
 
 
+@pytest.mark.slow
 def test_many_errors_are_reported_quickly() -> None:
     """Each of 700 services is wrong in its own way."""
     services = "".join(f"  s{n}: {{cpu: {n}, calls: {{nobody{n}: {{timeout: 1s}}}}}}\n" for n in range(1, 701))

@@ -49,6 +49,7 @@ def told(folder: Path, text: str, *changes: str) -> list[str]:
     return [message.replace(f"{folder}{os.sep}", "") for message in caught.value.messages]
 
 
+@pytest.mark.slow
 @given(DOCUMENTS, DOCUMENTS, DOCUMENTS)
 def test_files_are_patches_on_those_they_include(first: Any, second: Any, own: Any) -> None:
     """RFC 7396, one file after the other."""

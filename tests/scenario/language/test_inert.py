@@ -9,6 +9,7 @@ import json
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import cache
 from hashlib import sha256
 from importlib import import_module
 from inspect import isabstract
@@ -56,7 +57,6 @@ from tests.scenario.language.inert_registry_outages import OUTAGE_FILES
 from tests.scenario.language.inert_registry_redis_cache import CACHED, CONTENDED, SHARED, STAMPEDES
 from tests.scenario.language.inert_registry_shards import NOTED
 from tests.scenario.language.inert_transport import TRANSPORT
-from tests.tiers.meter import shared
 
 Ways = Mapping[str, Sequence[str]]
 """How something may be written, by parameter."""
@@ -331,7 +331,7 @@ def digest_of(model: Model) -> bytes:
     return sha256(json.dumps(model_to_plain_data(model)).encode()).digest()
 
 
-@shared
+@cache
 def looked_at(text: str, overrides: Overrides, what: str, folder: Path) -> tuple[bytes, Any]:
     """The model's digest, and what it shows. Kept, since many cases share a scenario as it is."""
     scenario, model = load_case(text, overrides, folder)

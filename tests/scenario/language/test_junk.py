@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator
 from typing import Any
 
+import pytest
 from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
@@ -85,6 +86,7 @@ def test_arbitrary_values_load_or_are_rejected_cleanly(tree: Any) -> None:
     read(json.dumps(tree))
 
 
+@pytest.mark.slow
 @RELAXED
 @given(st.sampled_from([*ScenarioForm.model_fields][1:]), TREES)
 def test_arbitrary_sections_load_or_are_rejected_cleanly(name: str, tree: Any) -> None:

@@ -12,6 +12,7 @@ from sim.core.errors import DsimError
 from sim.scenario.diagnostics import scenario_notes
 from sim.scenario.notes import raise_notes_as_errors
 from sim.ui.page.session import _page_notes
+from tests.marks import slow_except
 
 SCENARIO = """\
 network: {regions: {eu: [a], us: [b], asia: [c]}, matrix: {file: %s, values: round_trip, unit: ms, %s}, %s}
@@ -57,7 +58,8 @@ def as_markdown(table: str) -> str:
     return "\n".join(["# Pings, in May", "", header, "|:--" * (header.count("|") - 1) + "|", *rows, "", "See a | b."])
 
 
-@pytest.mark.parametrize("ends, style", list(product(ENDS, STYLES)))
+@pytest.mark.parametrize("style", slow_except(STYLES, list(STYLES)[::3]))
+@pytest.mark.parametrize("ends", ENDS)
 def test_pairs_with_usual_headers(tmp_path: Path, ends: str, style: str) -> None:
     header, row = STYLES[style]
     for value, write in product(VALUES, (str, as_markdown)):

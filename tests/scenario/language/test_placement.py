@@ -55,11 +55,13 @@ def test_each_service_is_as_even_over_zones_as_nodes_allow(pool: tuple[int, list
             assert spread(zones, set(sizes)) <= 1
 
 
+@pytest.mark.slow
 @given(POOL, COUNTS)
 def test_a_later_service_moves_no_earlier_one(pool: tuple[int, list[str]], counts: list[int]) -> None:
     assert placed(pool, counts[:1]).services[0] == placed(pool, counts).services[0]
 
 
+@pytest.mark.slow
 @given(POOL, st.integers(1, 9))
 def test_single_instances_fill_empty_nodes_first(pool: tuple[int, list[str]], count: int) -> None:
     model = placed(pool, [1] * count)

@@ -8,6 +8,8 @@ from sim.model import CallPolicy
 from sim.model.steps.step import calls_in
 from sim.scenario import Scenario, load_text
 
+pytestmark = pytest.mark.quick
+
 SHOP = """\
 scenario: s
 nodes: {app: {count: 4, zones: [a, b]}}

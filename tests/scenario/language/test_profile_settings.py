@@ -17,6 +17,8 @@ from sim.scenario._profiles.catalog import built_in_profile, written_client_keys
 from sim.scenario._sections.profile_names import BUILT_IN
 from sim.scenario._yaml.reader import parse_yaml_value
 
+pytestmark = pytest.mark.quick
+
 SCENARIO = """\
 services:
   subject: {steps: [{call: web}]}

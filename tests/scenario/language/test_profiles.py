@@ -17,6 +17,8 @@ from sim.scenario._sections.profile_names import BUILT_IN
 from sim.scenario.diagnostics import scenario_notes
 from sim.scenario.resolved import model_to_plain_data
 
+pytestmark = pytest.mark.quick
+
 SCENARIO = """\
 services:
   proxy: {profile: nginx, steps: [{call: web}]}

@@ -9,6 +9,8 @@ import pytest
 from sim.core.errors import DsimError
 from sim.scenario._variants.ranges import MAX_POINTS, read_range, read_ranges
 
+pytestmark = pytest.mark.quick
+
 
 def values(text: Any) -> list[str]:
     (found,) = read_ranges({"key": text})

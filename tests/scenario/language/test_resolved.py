@@ -7,6 +7,7 @@ import inspect
 import json
 import re
 from collections.abc import Iterator
+from functools import cache
 from typing import Any
 
 import numpy as np
@@ -23,10 +24,9 @@ from sim.scenario.resolved import model_to_plain_data, model_to_yaml
 from sim.systems import failures
 from sim.systems.failures import FAULT_FORMS, ClockJump, Together
 from tests.scenario.files.texts import VALID, data_of, texts
-from tests.tiers.meter import shared
 
 
-@shared
+@cache
 def models() -> list[Model]:
     scenarios = [load_text(text, f"{name}.yaml", folder=VALID) for name, text in texts(VALID).items()]
     scenarios += [load(gallery_scenarios()[name]) for name in ("double-charge", "outbox", "saga")]

@@ -72,6 +72,7 @@ def scenario(section: str = "", *, services: str = "{api: {cpu: 5ms}}", users: s
     return f"scenario: s\nservices: {services}\ntraffic: {{users: {{to: api, {users}}}}}\n{section}"
 
 
+@pytest.mark.slow
 def test_the_schema_is_a_valid_json_schema() -> None:
     Draft202012Validator.check_schema(schema())
 
@@ -82,6 +83,7 @@ def test_the_schema_accepts_valid_scenarios(name: str) -> None:
     assert error is None, f"{error.json_path}: {error.message[:300]}" if error else ""
 
 
+@pytest.mark.slow
 def test_the_schema_rejects_most_invalid_scenarios() -> None:
     shown = [name for name, text in REFUSED.items() if shows_by_itself(text)]
     passed = [name for name in shown if not is_refused(REFUSED[name])]

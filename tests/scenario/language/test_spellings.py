@@ -205,6 +205,7 @@ def as_people_write(number: str, rng: np.random.Generator) -> str:
     return str(rng.choice(ways))
 
 
+@pytest.mark.slow
 def test_every_way_to_write_a_quantity_reads_as_the_same_number() -> None:
     """And as nothing else: no other kind of quantity reads it."""
     rng = np.random.default_rng(20)

@@ -44,6 +44,7 @@ def edited(chance: random.Random) -> str:
     return text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("texts", [60, 5_000])
 def test_both_parsers_read_the_same(texts: int, monkeypatch: pytest.MonkeyPatch) -> None:
     chance, quick, libyaml_events = random.Random(5), 0, syntax.libyaml_events

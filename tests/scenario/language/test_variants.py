@@ -14,6 +14,8 @@ from sim.scenario import Scenario, load_text
 from sim.scenario._variants.patch import apply_variant
 from sim.scenario._yaml.reader import read_tree
 
+pytestmark = pytest.mark.quick
+
 SCENARIO = """\
 scenario: s
 nodes:

@@ -14,6 +14,8 @@ from sim.search.capacity.results import Capacity
 from sim.search.stability import NoBacklogGrowthGoal
 from sim.ui.report.capacity import curve_grid
 
+pytestmark = pytest.mark.slow
+
 SERVICE = """\
 scenario: service
 run: {duration: 20s, warmup: 2s, replications: 5}

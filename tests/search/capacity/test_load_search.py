@@ -10,6 +10,8 @@ import pytest
 
 from sim.search.capacity.load_search import ClaimAlwaysHoldsError, ClaimNeverHoldsError, LoadSearch, LoadTrial
 
+pytestmark = pytest.mark.quick
+
 
 def system(excess: Callable[[float], float], *, spread: float = 0.01) -> Callable[[float, int], LoadTrial]:
     """What is allowed is exceeded by so much; replications differ a little, each in the same way at every load."""

@@ -6,6 +6,8 @@ from collections import Counter
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
+
 import sim
 from sim.answer.diagnosis import candidates_of
 from sim.answer.harm import Harm
@@ -14,6 +16,8 @@ from sim.scenario import Scenario
 from sim.search.causes.reruns import Step, overrides
 from tests.scenario.language.test_inert import FORM_CASES, PARAMETERS, folder, load_case, overrides_of  # noqa: F401
 from tests.validation.ordinary.systems import system, text_of
+
+pytestmark = pytest.mark.slow
 
 
 def check_relaxations(scenario: Scenario, counts: Counter[str]) -> None:

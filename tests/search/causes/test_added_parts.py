@@ -39,5 +39,6 @@ def test_an_added_part_gets_an_unused_name(mechanism, key):
     check_name_is_avoided(sim.load_text(json.dumps(system(1, [mechanism])[0]), "planted.yaml"), "baseline", key)
 
 
+@pytest.mark.slow
 def test_the_store_for_fencing_tokens_gets_an_unused_name():
     check_name_is_avoided(sim.load("locks"), "clocks", "stores.fenced_locks")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -10,8 +11,8 @@ import sim
 from sim.answer import answer
 from sim.engine.measures.availability import pooled_availability
 from sim.experiment.bottleneck import stations
+from tests.marks import slow_except
 from tests.search.causes.chain_checks import check_events, check_fixes
-from tests.tiers.meter import shared
 
 CASES = Path(__file__).parent / "cases"
 EXPECTED = {
@@ -159,11 +160,20 @@ def run(name: str) -> sim.Results:
     return sim.run(scenario, variants=[scenario.baseline], workers=1)
 
 
-shared_run = shared(run)
+shared_run = cache(run)
 """Like `run`, for tests that only read the results."""
 
 
-@pytest.mark.parametrize("name", [*EXPECTED, *FURTHER])
+FAST_CASES = [
+    "batch-wait", "cpu-quota", "decoy-fault", "disk", "failed-says-no-instance", "open-breaker", "partition-limit",
+    "server-rate-limit", "short-timeout", "redis-oom", "shared-quota", "blocking-retries", "n-plus-one", "big-value",
+    "redis-keys", "self-call", "distant", "boot-loop", "two-causes", "visibility", "convoy", "same-node", "poison",
+    "node-oom", "deep-chain", "two-faults", "user-timeout", "long-backoff", "core-contention", "costly-health-check",
+    "costly-readiness", "idle-connections-fill-server", "hpa-max", "slow-call-breaker", "global-quorum",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("name", slow_except([*EXPECTED, *FURTHER], FAST_CASES))
 def test_the_cause_is_confirmed_and_nothing_else(name: str) -> None:
     (cause,), (mechanisms, fact) = sim.why(results := run(name)).values(), (EXPECTED | FURTHER)[name]
     assert cause.is_confirmed and cause.share > (0.5 if name in BURSTS else 0.9) and fact in cause.sentence
@@ -200,6 +210,7 @@ def test_a_fact_that_is_declared_a_choice_can_be_the_fix() -> None:
     assert cause.fix.names == ("own choice",) and pooled_availability(fixed.runs, "users") > 0.97
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name, variant, mechanism",
     [

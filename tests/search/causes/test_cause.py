@@ -21,6 +21,7 @@ from sim.search._work import health_check_work
 from sim.search.budget import BudgetSpentError
 from sim.search.causes.reruns import Counterfactual, Reruns
 from sim.search.causes.why import prove_cause
+from tests.marks import slow_for
 from tests.search.causes.injected_causes import KINDS, cause_in, is_named, plant, system, tried
 
 SHOP = """
@@ -50,6 +51,7 @@ def why(*settings: str, **more: str) -> str:
     return sim.why(shop(*settings, **more))["baseline"].sentence
 
 
+@pytest.mark.slow
 def test_a_retry_storm_is_reported_with_its_numbers_and_trigger(tmp_path) -> None:
     threads = "concurrency: {threads: {workers: 2}}, io: 20ms"
     hiccup = "failures: {hiccup: {at: 10s, pause: recommend, for: 1s}}"
@@ -112,6 +114,7 @@ failures: {gone: {at: 10s, crash: mailer-1, for: 30s}}
     )
 
 
+@pytest.mark.slow
 def test_a_host_with_several_services_is_one_cause() -> None:
     cause = answer(sim.run("quickstart", replications=2, workers=1), "microservices").cause
     assert len(cause.culprits) > 2 and re.search("got no response from.*“app-2 dies”", cause.sentence)
@@ -138,6 +141,7 @@ def test_where_all_is_well_nothing_is_blamed() -> None:
     assert cause_in(system(Random(1))) is None
 
 
+@pytest.mark.quick
 def test_without_an_objective_the_slowest_requests_are_followed() -> None:
     tree = system(Random(2))
     tree["traffic"]["users"] = {"to": "gateway", "arrivals": "poisson(20/s)"}
@@ -154,15 +158,21 @@ def test_a_thinned_sample_still_represents_all_requests() -> None:
     assert len(run.traced.halved_s) > 1 and run.blame[0].requests == pytest.approx(50_000, rel=0.03)
 
 
-@pytest.mark.parametrize("seed", range(len(KINDS)), ids=KINDS)
+@pytest.mark.parametrize(
+    "seed",
+    slow_for(range(len(KINDS)), [KINDS.index(kind) for kind in ("threads", "host", "pause", "slowed", "partition")]),
+    ids=KINDS,
+)
 def test_each_kind_of_culprit_is_named(seed: int) -> None:
     assert is_named(*tried(seed)[1:])
 
 
+@pytest.mark.slow
 def test_nine_of_ten_injected_culprits_are_named() -> None:
     assert sum(is_named(*tried(seed)[1:]) for seed in range(1000, 1100)) >= 90
 
 
+@pytest.mark.slow
 def test_an_overload_that_outlasts_its_burst_is_blamed_on_retries() -> None:
     scenario = sim.load("retry-storm", overrides={"run.duration": "2min"})
     results = sim.run(scenario, variants=["two_tries", "four_tries"], replications=4, workers=1)
@@ -222,6 +232,7 @@ def test_no_fix_removes_the_writes_to_a_guarded_resource() -> None:
     assert facts == ["services.ledger.endpoints.write.0.guard.resource"]
 
 
+@pytest.mark.slow
 def test_no_hint_suggests_dropping_a_guarded_write() -> None:
     cause = sim.why(sim.run("locks", variants=["fencing"], workers=1))["fencing"]
     assert cause.no_fix == "None found among the design choices"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import asdict, replace
+from functools import cache
 
 import pytest
 from rich.console import Console
@@ -21,9 +22,9 @@ from sim.search.causes._holders import AT_HOLDER
 from sim.search.causes._proposals import DEFENCES, PROPOSALS
 from sim.ui.report import print_summary, results_html
 from tests.answer.recomputed import check_wording
+from tests.marks import slow_except
 from tests.search.causes.chain_checks import check_events, check_fixes
 from tests.search.causes.test_cases import CASES, run
-from tests.tiers.meter import shared
 
 CRASH = """
 run: {duration: 40s, warmup: 0s, replications: 1}
@@ -33,7 +34,7 @@ failures: {dies: {at: 5s, crash: api-1, for: 25s}}
 """
 
 
-@shared
+@cache
 def explained(name: str) -> tuple[sim.Results, RootCause]:
     ((variant, cause),) = sim.why(results := run(name)).items()
     check_events(results, variant, cause)
@@ -77,6 +78,7 @@ def test_the_chain_and_the_table_are_printed_and_stored() -> None:
     assert "<li>40.0 s: planner-1 hangs" in results_html(results) and RootCause.from_data(asdict(cause)) == cause
 
 
+@pytest.mark.slow
 def test_failures_come_first_and_distance_is_not_on_their_chain() -> None:
     _, cause = explained("why-blames-distance")
     assert re.match("100 % of the failed .* cache .called by cart", cause.observations[0].sentence)
@@ -92,6 +94,7 @@ def test_requests_behind_a_hanging_call_are_told_apart() -> None:
     assert "no free worker in web, behind" in explained("hang-timeout")[1].observations[1].sentence
 
 
+@pytest.mark.slow
 def test_a_stale_value_has_one_example_and_no_fix_disables_the_cache() -> None:
     _, cause = explained("fix-disables-cache-without-price")
     written, stored, *_ = cause.observations[0].links
@@ -105,6 +108,7 @@ def test_timers_stay_legal_and_each_earns_its_place() -> None:
     assert changes == ("stores.pg.postgres.ttl=20s", "stores.pg.postgres.retry_timeout=3s")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name, change, text",
     [
@@ -117,6 +121,7 @@ def test_the_standard_remedy_is_chosen(name: str, change: str, text: str) -> Non
     assert fix.changes[0].endswith(change) and text in fix.sentence and fix.after < 0.05 * fix.before
 
 
+@pytest.mark.slow
 def test_each_part_of_a_combined_fix_is_needed() -> None:
     results, cause = explained("two-causes")
     assert len(cause.fix.changes) == 2
@@ -189,7 +194,12 @@ INCIDENTS = {
 }
 
 
-@pytest.mark.parametrize("name", INCIDENTS)
+FAST_INCIDENTS = [
+    "lost-writes", "retries", "stale-dns", "stampede", "visibility", "drain", "visibility-duplicates", "shared-cache",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("name", slow_except(INCIDENTS, FAST_INCIDENTS))
 def test_models_of_public_incidents(name: str) -> None:
     (_, cause), (why, fix) = explained(f"../incidents/{name}"), INCIDENTS[name]
     assert re.search(why, cause.sentence) and re.search(fix, " ".join(one.options for one in cause.fixes))
@@ -220,6 +230,7 @@ def why_blocks(variants: str) -> list[str]:
     return [block for block in console.export_text().split("\n\n") if "  Why  " in block]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("other", ["pause: api-1", "crash: api-2", "crash: [api-1, api-2]"])
 def test_variants_with_different_chains_do_not_share_one(other: str) -> None:
     faults = (f"{{failures: {{it: {{at: 5s, for: 9s, {fault}}}}}}}" for fault in ("crash: api-1", other))
@@ -249,6 +260,7 @@ failures:
 """
 
 
+@pytest.mark.slow
 def test_harm_to_data_has_its_example_from_a_run_in_which_it_occurs() -> None:
     results = sim.run(sim.load_text(RARE_LOSS, "s.yaml"), workers=1)
     (cause,) = sim.why(results).values()

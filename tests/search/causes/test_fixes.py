@@ -104,12 +104,14 @@ def changes_of(cause: RootCause) -> str:
     return " ".join(change for fix in cause.fixes for change in fix.changes)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("changes", [[], LONG_PAUSE], ids=["short", "long"])
 def test_a_fix_reduces_the_harm_in_its_own_table(changes: list[str]) -> None:
     shares = [float(row[1].rstrip(" %")) for row in cause_of(PAUSED_HOLDER, *changes).fix_table[1:]]
     assert all(share < shares[0] for share in shares[1:])
 
 
+@pytest.mark.slow
 def test_an_import_keeps_its_jobs() -> None:
     assert "repeat.times" not in changes_of(cause_of(IMPORT))
 
@@ -163,6 +165,7 @@ def test_a_change_that_drops_writes_is_rejected() -> None:
     assert not cause.fixes and re.search(r"only \d+ of [\d,]+ writes to db", cause.no_fix)
 
 
+@pytest.mark.slow
 def test_the_holder_of_a_pool_comes_before_a_larger_pool() -> None:
     cause = cause_of(HELD_POOL)
     assert cause.fix.names in [("finer locks",), ("timeout",), ("bulkhead",)]

@@ -12,6 +12,7 @@ from sim.scenario._sections.links import LinkForm
 from sim.scenario._sections.machines import PoolForm
 from sim.scenario._sections.services import ServiceForm
 from sim.systems.stores import STORES
+from tests.marks import slow_except
 from tests.search.causes.planted import MECHANISMS, score, tally
 
 CANNOT_DELAY = {
@@ -69,17 +70,31 @@ def test_every_mechanism_has_a_plant() -> None:
     assert {mechanism.name for mechanism in built_in(mechanisms())} == {*MECHANISMS, *with_code}
 
 
-@pytest.mark.parametrize("kind", MECHANISMS)
+FAST_MECHANISMS = [
+    "admission control", "application errors", "batching", "cache purges", "call bandwidth", "client-side limit",
+    "concurrency limit", "connection churn", "connection limit", "cut-over pause", "dual write", "duplicated load",
+    "expensive health checks", "fan-out", "fault", "geographic distance", "ineffective retries", "long timeout",
+    "message size limit", "missing retry", "network bandwidth", "network latency", "no redundancy",
+    "no safe idempotency key", "no tenant isolation", "out of memory", "packet loss", "partition limit", "placement",
+    "poisonous request", "port exhaustion", "probe restarts", "producer batching", "rate limit", "redelivery",
+    "retry backoff", "scatter-gather", "sequential calls", "service time", "short timeout", "slow route convergence",
+    "slow start", "stale cache entries", "synchronous replication", "thread pool", "uneven shards",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("kind", slow_except(MECHANISMS, FAST_MECHANISMS))
 def test_a_planted_mechanism_is_named(kind: str) -> None:
     found = next(filter(None, (score(seed, [kind]) for seed in range(1, 6))))
     assert found.is_named and not found.is_false and found.fix_holds is not False, found.cause.sentence
 
 
+@pytest.mark.slow
 def test_two_causes_that_hide_each_other_are_both_named() -> None:
     found = score(1, ["mutex contention", "disk"])
     assert {factor.mechanism for factor in found.cause.factors} == {"mutex contention", "disk"} and found.fix_holds
 
 
+@pytest.mark.slow
 def test_accuracy_on_generated_systems() -> None:
     counts = tally(300, 1000)
     assert counts["fixes"] + counts["no fix"] >= 295  # some plants are facts, which no fix may change

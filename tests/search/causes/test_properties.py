@@ -23,6 +23,8 @@ from sim.ui.report.finding.title import finding_title
 from tests.search.causes.chain_checks import check_events, check_fixes
 from tests.search.causes.planted import kinds_of, system
 
+pytestmark = pytest.mark.slow
+
 FACT = re.compile(
     r"^(failures|chaos|run|effects)\b|\.(arrivals|tenants|slo|latency|loss|\w+_scale|\w*cpu)\b|^traffic\.\w+\.key"
 )

@@ -95,6 +95,7 @@ def test_reasons_are_saved(tmp_path: Path) -> None:
     assert answer(loaded, "baseline").lines["Failed"] == answer(results, "baseline").lines["Failed"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", range(16))
 def test_no_combination_of_features_fails_without_a_reason(part: int) -> None:
     """Walk over rows that have every step, store, filter, limit and fault."""
@@ -123,6 +124,7 @@ traffic: {jobs: {to: app, key: uniform(1000000), arrivals: {cron: {schedule: "* 
 """
 
 
+@pytest.mark.slow
 def test_transactions_that_give_up_on_the_pool_are_timeouts() -> None:
     found = answered(text=BURST)
     assert all("waiting for a connection to db" in line for line in (found.why, found.lines["Failed"]))
@@ -154,6 +156,7 @@ traffic:
 """
 
 
+@pytest.mark.slow
 def test_evicted_logins_are_on_the_chain() -> None:
     class Web(sim.Process):
         async def visit(self, key):
@@ -205,6 +208,7 @@ def test_a_consumer_that_is_expelled_from_its_group_is_on_the_chain() -> None:
     assert "app-1 is too slow, and leaves its group (max_poll_interval: 2s)" in found.why
 
 
+@pytest.mark.slow
 def test_a_backlog_names_the_burst_and_not_the_short_jobs_behind_it() -> None:
     results = simulate(
         text="""

@@ -144,6 +144,7 @@ traffic: {users: {to: web, arrivals: poisson(50/s)}}
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["pg", "pg-s3"])
 def test_a_store_that_is_named_like_a_shard_gets_the_same_fix(name: str, tmp_path: Path) -> None:
     path = tmp_path / "reads.yaml"

@@ -13,6 +13,7 @@ from sim.answer.diagnosis import candidates_of
 from sim.answer.harm import Harm
 from sim.core.station_kinds import INSTANCE_CAPACITIES, STATION_KINDS
 from tests.answer.limit_cases import CASES
+from tests.marks import slow_for
 from tests.search.causes.test_planted import built_in
 
 WITHOUT_STATION = {
@@ -41,7 +42,7 @@ def test_no_limit_and_no_station_is_left_out() -> None:
     assert {one.name for one in limits if not one.stations} == set(", ".join(WITHOUT_STATION.values()).split(", "))
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", slow_for(CASES, ["hot row", "distributed lock", "pool held by transactions"]))
 def test_a_saturated_bottleneck_is_a_candidate_cause(name: str) -> None:
     scenario = CASES[name].scenario(2.0, 1000)
     scenario = scenario.changed(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from dataclasses import asdict
+from functools import cache
 
 import pytest
 from rich.console import Console
@@ -18,10 +19,9 @@ from sim.search.causes._rerun_text import changed_keys
 from sim.ui.report._causes import cause_html, print_fixes, print_why
 from tests.search.causes.chain_checks import check_events, check_fixes
 from tests.search.causes.test_cases import CASES
-from tests.tiers.meter import shared
 
 
-@shared
+@cache
 def explained(name: str, *changes: str) -> tuple[sim.Results, RootCause]:
     results = sim.run(sim.load(CASES / f"{name}.yaml", changes), replications=2, workers=1)
     cause = sim.why(results)["baseline"]
@@ -59,6 +59,7 @@ def test_a_change_that_does_not_help_is_reported_as_measured() -> None:
     assert outcome_sentence(own, "baseline").startswith(shorter.after) and shorter.after != shorter.before
 
 
+@pytest.mark.slow
 def test_functions_that_take_all_connections_get_a_cap() -> None:
     _, cause = explained("functions-take-connections")
     assert "→ 0 % services.archiver.autoscale.lambda.max: 200 → 30" in printed(cause)
@@ -78,6 +79,7 @@ def test_a_starved_service_is_not_called_normal() -> None:
     assert not re.search("not saturated|normally|short timeout", text, re.IGNORECASE)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name, changes, fix",
     [
@@ -96,6 +98,7 @@ def test_a_free_change_comes_before_hardware(name: str, changes: list[str], fix:
     assert first.changes[0] == fix and first.scorecard.cost.endswith("as before") and first.after < 0.2 * first.before
 
 
+@pytest.mark.slow
 def test_a_consumer_with_a_backoff_gets_more_attempts() -> None:
     _, cause = explained("attempts-run-out")
     assert "→ 0 services.notifier.consume.jobs.hooks.retry.attempts: 10 → 20" in printed(cause)
@@ -121,6 +124,7 @@ expect: [browse.errors < 1%, order.errors < 1%]
 """
 
 
+@pytest.mark.slow
 def test_a_fix_has_the_verdict_and_the_claims_of_an_ordinary_variant() -> None:
     scenario = sim.load_text(TWO_HARMS, "s.yaml")
     fix = sim.why(sim.run(scenario, workers=1))["baseline"].fix
@@ -143,6 +147,7 @@ def test_a_cause_survives_json_and_an_older_one_still_prints() -> None:
     assert "Confirmed by a rerun: “stall”" in text and cause.fix.options in text
 
 
+@pytest.mark.slow
 def test_a_predicted_harm_is_a_note_of_lint_and_no_alert() -> None:
     scenario = sim.load(CASES / "dead-host-is-removed.yaml")
     found = answer(results := sim.run(scenario, workers=1), "baseline")

@@ -10,6 +10,7 @@ from sim.search.challenges.definition import catalog_files
 from tests.search.challenges.solutions import REFERENCE, WRONG
 
 SEEDS = (None, 11, 12)
+FAST_CHALLENGES = "tame-the-queue", "thin-link"
 WRONG_SOLUTIONS = [(name, mistake) for name, mistakes in WRONG.items() for mistake in mistakes]
 
 
@@ -18,6 +19,7 @@ def test_every_challenge_has_its_solutions():
     assert all(len(mistakes) >= 2 and "add machines" in mistakes for mistakes in WRONG.values())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", REFERENCE)
 def test_the_reference_passes_and_the_start_fails(name):
     challenge = sim.challenge(name)
@@ -29,7 +31,13 @@ def test_the_reference_passes_and_the_start_fails(name):
     assert not challenge.check_prediction(0).is_correct
 
 
-@pytest.mark.parametrize("name, mistake", WRONG_SOLUTIONS)
+@pytest.mark.parametrize(
+    "name, mistake",
+    [
+        pytest.param(name, mistake, marks=() if name in FAST_CHALLENGES else pytest.mark.slow)
+        for name, mistake in WRONG_SOLUTIONS
+    ],
+)
 def test_a_wrong_solution_fails_for_its_reason(name, mistake):
     changes, reason = WRONG[name][mistake]
     grade = sim.challenge(name).grade(changes=changes, seed=SEEDS[1], workers=1)

@@ -44,6 +44,7 @@ def challenge(tmp_path, monkeypatch):
     return sim.challenge("crash.yaml")
 
 
+@pytest.mark.slow
 def test_a_student_starts_fails_repeats_the_test_and_passes(challenge):
     assert "Goal: errors < 1%" in dsim("start", "crash.yaml").stdout
     assert "may hold your solution" in dsim.refused("start", "crash.yaml")

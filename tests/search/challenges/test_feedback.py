@@ -21,6 +21,7 @@ def test_each_test_is_reported_before_the_next_one_runs(monkeypatch: pytest.Monk
     assert all(isinstance(events[events.index(test) + 1], str) for test in grade.tests[1:-1])
 
 
+@pytest.mark.slow
 def test_the_process_of_a_lab_reports_its_tests(tmp_path: Path) -> None:
     (tmp_path / "mine.py").write_text(lab_solution("unique-ids"))
     ended: list[object] = []
@@ -41,6 +42,7 @@ def test_the_terminal_says_why_a_solution_fails_or_works(is_solved: bool, tmp_pa
     assert f"{'passed' if is_solved else 'FAILED'}: api-1 is 5 times slower" in result.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name, mistake, cause",
     [
@@ -55,5 +57,6 @@ def test_the_cause_is_that_of_the_failed_claim(name: str, mistake: str, cause: s
     assert re.search(cause, next(test.cause for test in grade.failed_tests if test.name != "budget"))
 
 
+@pytest.mark.slow
 def test_the_prediction_of_theory_is_not_refused_because_of_noise() -> None:
     assert sim.challenge("ship-every-order").check_prediction(100 * 0.2).is_correct

@@ -68,6 +68,7 @@ def grade(name: str, code: str, seed: int | None = None) -> Grade:
     return _lab_grading.grade_code(lab, code, "mine.py", grading_seed(lab, seed), lambda progress: None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", LABS)
 def test_the_reference_passes_and_the_starter_fails(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     assert grade(name, sim.challenge(name).starting_text).status == "failed"
@@ -75,12 +76,14 @@ def test_the_reference_passes_and_the_starter_fails(name: str, monkeypatch: pyte
     assert grade(name, lab_solution(name)).is_passed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name, right, wrong, reason", MISTAKES, ids=range(len(MISTAKES)))
 def test_a_wrong_solution_fails_for_its_reason(name: str, right: str, wrong: str, reason: str) -> None:
     found = grade(name, lab_solution(name).replace(right, wrong))
     assert any(reason in f"{test.name}: {test.measured}" for test in found.failed_tests), found.sentences
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(101, 105))
 @pytest.mark.parametrize("name", LABS)
 def test_a_secret_seed_changes_no_grade(name: str, seed: int) -> None:
@@ -131,6 +134,7 @@ def test_a_bad_lab_file(right: str, wrong: str, problem: str) -> None:
         sim.challenge("lab.yaml")
 
 
+@pytest.mark.slow
 def test_the_printed_commands_grade_and_repeat_a_failure() -> None:
     output = CliRunner().invoke(app, ["challenge", "start", "unique-ids"]).output
     graded = CliRunner().invoke(app, shlex.split(output.splitlines()[-1])[1:])
@@ -139,6 +143,7 @@ def test_the_printed_commands_grade_and_repeat_a_failure() -> None:
     assert "repeats" in CliRunner().invoke(app, [*shlex.split(command), "--workers", "1"]).output
 
 
+@pytest.mark.slow
 def test_one_solution_cannot_end_or_hang_the_grading_of_a_class(monkeypatch: pytest.MonkeyPatch) -> None:
     link = {"file": {"text": lab_solution("unique-ids"), "changes": []}, "state": {"variant": "", "set": {}}}
     Path("a.py").write_text("import os\nos._exit(3)")
@@ -177,6 +182,7 @@ def test_the_search_probes_counted_code() -> None:
     assert probed == {"on_start", "_register", "_follow", "servers"}
 
 
+@pytest.mark.slow
 def test_the_page_replays_a_counterexample_with_its_prints() -> None:
     lab = sim.challenge("flash-sale")
     code = lab.starting_text.replace("return left", "print('left', left); return left")
@@ -194,6 +200,7 @@ def test_the_editor_completes_every_member_of_a_process() -> None:
     assert members == set(re.findall(r'^  (\w+): "', source, re.MULTILINE))
 
 
+@pytest.mark.slow
 def test_a_failure_can_be_repeated_from_the_handed_in_file_alone() -> None:
     Path("my_unique_ids.py").write_text(sim.challenge("unique-ids").starting_text)
     graded = CliRunner().invoke(app, ["challenge", "grade", "unique-ids", "my_unique_ids.py", "--run-code"])

@@ -104,6 +104,7 @@ def candidate_solutions(definition) -> list[dict[str, str]]:
     return [{key: value} for key, values in choices.items() for value in values] + mixed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", LESSONS)
 def test_no_solution_passes_without_the_lesson(name):
     challenge = sim.challenge(name)
@@ -131,6 +132,7 @@ def test_grading_stops_at_its_memory_limit(monkeypatch):
     assert "of memory" in sim.challenge("slow-server").grade(workers=1).problems[0]
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="memory is measured through /proc")
 def test_memory_is_measured():
     before, block = resident_bytes(), mmap.mmap(-1, 10**8)

@@ -55,11 +55,13 @@ def test_tables_and_plot(advice):
     assert advice.plot().axes[0].get_xlabel() == "cost (per month)"
 
 
+@pytest.mark.slow
 def test_an_executor_gives_the_same_answer(advice):
     with ThreadPoolExecutor(2) as executor:
         assert advise(executor=executor).design_rows() == advice.design_rows()
 
 
+@pytest.mark.slow
 def test_the_command_writes_the_design_and_keeps_comments(tmp_path):
     (tmp_path / "s.yaml").write_text(TANDEM)
     options = ["--vary", INSTANCES, "--replications", "10", "--json", "--set", "run.seed=3"]
@@ -75,6 +77,7 @@ def test_an_impossible_claim_has_no_winner():
     assert found.best is None and found.is_complete and found.sentences[0].startswith("No design")
 
 
+@pytest.mark.slow
 def test_a_small_budget_is_kept_and_admitted():
     found = advise(claim="p99 < 10ms", vary="services.*.instances=1..9000", budget=26)
     assert found.runs <= 26 and not found.is_complete and found.sentences[0].startswith("Cannot tell")
@@ -96,12 +99,14 @@ def test_settings_of_equal_cost_are_chosen_by_their_margin():
     assert found.best.changes == {"traffic.users.retry.attempts": "4"}  # 0.2 ** 2 is too much
 
 
+@pytest.mark.slow
 def test_the_design_holds_with_pessimistic_unknowns():
     found = advise(TANDEM + "unknowns: {services.db.cpu: {pessimistic: exponential(35ms)}}")
     assert found.holds_across_unknowns and found.most_plausible.changes == BEST
     assert int(found.best.changes["services.db.instances"]) in (4, 5)
 
 
+@pytest.mark.slow
 def test_a_design_that_collapses_now_and_then_is_rejected():
     from tests.search.test_confirmation import LUCKY
 
@@ -128,6 +133,7 @@ def test_invalid_input(arguments, message):
         advise(**arguments)
 
 
+@pytest.mark.slow
 def test_provider_fees_do_not_hide_an_instance():
     found = advise(TANDEM.replace("{core: 10/month}", "{core: 10/month, requests: {psp: 1/1k}}"))
     assert found.best.changes == BEST and found.cost_unit == "per month"
@@ -161,6 +167,7 @@ def test_it_explains_that_capacity_does_not_shorten_a_failover():
     assert found.best is None and "until the fault “zone” is detected" in " ".join(found.sentences)
 
 
+@pytest.mark.slow
 def test_after_a_collapse_the_last_confirmation_goes_to_a_safe_design():
     from tests.search.test_confirmation import LUCKY
 

@@ -133,21 +133,25 @@ def test_a_system_that_fails_without_faults_is_the_finding():
     assert [finding.plan for finding in found.findings] == [()] and "Without any fault" in found.sentences[0]
 
 
+@pytest.mark.slow
 def test_the_cure_has_violations_but_no_collapse():
     found = search(CURED, budget=100)
     assert found.findings and not found.collapses and all(one.recovery_s < 60 for one in found.findings)
 
 
+@pytest.mark.slow
 def test_an_executor_gives_the_same_answer(storm):
     with ThreadPoolExecutor(2) as executor:
         assert search(executor=executor).sentences == storm.sentences
 
 
+@pytest.mark.slow
 def test_it_finds_a_pair_where_no_single_fault_causes_a_collapse():
     found = sim.breaking_points("stuck-breaker", replications=3, workers=1)
     assert len(found.collapses[0].plan) == 2 and found.collapses[0].plan[1].follows
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "claim, budget, status", [("errors < 1%", 60, 1), ("errors < 99%", 200, 0), ("errors < 99%", 16, 4)]
 )
@@ -169,11 +173,13 @@ def test_invalid_input(arguments, message):
         search(**arguments)
 
 
+@pytest.mark.slow
 def test_a_lasting_slowdown_is_reported_as_a_lasting_violation():
     found = sim.breaking_points("failover-far-away", "p50 < 100ms", variant="quick", replications=2, workers=1)
     assert "were still violating p50 < 100ms" in found.sentences[0]
 
 
+@pytest.mark.slow
 def test_the_rest_of_the_budget_tests_the_cause():
     found = search(budget=150)
     assert found.findings[0].results.causes and "Rerun with" in found.findings[0].cause and found.runs <= 150

@@ -7,6 +7,8 @@ import pytest
 import sim
 from sim.experiment._running.cluster import dask_executor
 
+pytestmark = pytest.mark.slow
+
 SCENARIO = """\
 run: {duration: 20s, warmup: 2s}
 services: {db: {instances: 3, cores: 1, cpu: exponential(100ms)}}

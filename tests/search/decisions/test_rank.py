@@ -31,6 +31,7 @@ def rank(text=TANDEM, metric="mean", **options):
     return sim.rank(sim.load_text(text, "tandem.yaml"), metric, workers=1, **options)
 
 
+@pytest.mark.slow
 def test_the_order_and_the_effects_are_those_of_theory():
     found = rank(budget=52)
     assert [effect.key for effect in found.effects] == list(ELASTICITIES)
@@ -41,6 +42,7 @@ def test_the_order_and_the_effects_are_those_of_theory():
     assert len(found.plot().axes[0].patches) == len(found.to_frame()) == 4
 
 
+@pytest.mark.slow
 def test_screening_finds_the_few_numbers_that_matter_among_many():
     noise = ", ".join(["{io: 10us}"] * 12)
     found = rank(TANDEM.replace("{io: 5ms}", f"{noise}, {{io: 5ms}}").replace("100s", "20s"), budget=80)
@@ -48,6 +50,7 @@ def test_screening_finds_the_few_numbers_that_matter_among_many():
     assert [effect.key for effect in found.effects[:2]] == list(ELASTICITIES)[:2]
 
 
+@pytest.mark.slow
 def test_the_unknown_that_is_worth_measuring(tmp_path):
     unknowns = "unknowns:\n  services.a.steps.2.io: {pessimistic: 6ms}\n"
     unknowns += "  services.b.cpu: {pessimistic: exponential(10ms), about: the CPU time of b, narrow: a profile}"

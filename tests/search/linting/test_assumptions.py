@@ -37,6 +37,7 @@ def printed(more: str, *options: str) -> str:
     return " ".join(dsim("shop.yaml", *RULES, *options).stdout.split())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "origins, guess",
     [
@@ -52,6 +53,7 @@ def test_a_finding_that_rests_on_a_guess_says_so_and_has_no_precise_figure(origi
     assert "requests fail" in first and "availability" not in first
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "origins, options",
     [
@@ -65,6 +67,7 @@ def test_guesses_about_something_else_leave_a_finding_proven(origins: str, optio
     assert "Not proven" not in text and "availability 100 %" in text
 
 
+@pytest.mark.slow
 def test_json_names_the_assumptions() -> None:
     findings = json.loads(printed("origins: {services.admin: assumed}", "--json"))["findings"]
     rests_on = {finding["subject"]: finding["rests_on"] for finding in findings if finding["is_guess"]}
@@ -78,12 +81,14 @@ def test_a_finding_about_load_names_the_unknowns_of_its_service() -> None:
     assert finding.assumptions.sentence == "Simulated with the most plausible values; not known: how fast api is."
 
 
+@pytest.mark.slow
 def test_single_instances_are_one_line_below_the_other_findings() -> None:
     text = printed("")
     assert text.count("only one instance") == 1
     assert text.index("See it:") < text.index("web and admin have only one instance each")
 
 
+@pytest.mark.slow
 def test_a_slow_machine_gives_the_same_findings(monkeypatch: pytest.MonkeyPatch) -> None:
     budget = f"{1_000_000 / DEFAULT_EVENTS}x"
     fast = printed("", "--budget", budget)

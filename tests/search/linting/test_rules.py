@@ -14,6 +14,7 @@ from sim.search.linting.suspects import collect_suspicions
 from sim.search.linting.trials import baseline_changes
 from sim.search.system import LintedSystem
 from sim.systems.stores.cassandra.consistency import LEVELS, required_responses
+from tests.marks import slow_for
 
 USERS = "traffic: {users: {to: web, arrivals: poisson(20/s), timeout: 5s}}\n"
 FEW_USERS = USERS.replace("20/s", "4/s")
@@ -223,7 +224,14 @@ def test_the_fixed_scenario_does_not_trigger_the_rule(case: str) -> None:
     assert case.split()[0] not in {suspicion.rule for suspicion in suspected(WEAK[case].replace(*CURED[case]))}
 
 
-@pytest.mark.parametrize("case", WEAK)
+SLOW_CASES = [
+    "duplicate_effects", "duplicate_effects of a redelivery", "reconnect_storm", "single_replica",
+    "probes of readiness", "disruption_budget", "pre_stop", "unbounded_clients", "migration_lock", "hot_lock",
+    "hot_lock on a busy day",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("case", slow_for(WEAK, SLOW_CASES))
 def test_a_weakness_is_found_and_its_fix_removes_the_finding(case: str) -> None:
     scenario, rule = sim.load_text(WEAK[case], "my.yaml"), case.split()[0]
     found = lint(scenario, rule)
@@ -246,7 +254,7 @@ def idle_cures(system: LintedSystem, suspicion):
 
 
 @pytest.mark.parametrize("mistake", [idle_trials, idle_cures])
-@pytest.mark.parametrize("case", WEAK)
+@pytest.mark.parametrize("case", slow_for(WEAK, ["retry_collapse", "migration_lock", "hot_lock"]))
 def test_a_rule_with_a_broken_proof_or_fix_makes_no_finding(monkeypatch, case: str, mistake) -> None:
     """So the test above fails for it. It is dropped for its figures, not for an error."""
     rule = RULES[name := case.split()[0]]
@@ -315,6 +323,7 @@ def test_the_reported_line_and_fix_point_to_the_policy_definition(policy: str, l
     assert found.place == f"my.yaml:{line}" and list(found.cures[0].changes) == [f"services.web.{key}"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "incident, rule",
     [

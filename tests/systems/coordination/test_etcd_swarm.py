@@ -59,10 +59,12 @@ def check(seeds: Sequence[int]) -> None:
     assert seen["expired"] > len(seeds) and seen["registered"] and seen["down"]
 
 
+@pytest.mark.slow
 def test_no_invariant_is_violated_under_random_faults() -> None:
     check(FAST)
 
 
+@pytest.mark.slow
 def test_no_invariant_is_violated_in_the_long_fuzz_run() -> None:
     check(SLOW)
 
@@ -106,6 +108,7 @@ def test_pauses_alone_do_no_harm() -> None:
     assert swarm(1, PAUSES).violations == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mutant", MUTANTS)
 def test_etcd_mutants_are_caught(mutant: str, monkeypatch: pytest.MonkeyPatch) -> None:
     break_it, check_name = MUTANTS[mutant]

@@ -8,6 +8,7 @@ import sim
 from sim.ui.report._data_selection import MOST_DATA_EVENTS
 from sim.ui.report._space_time import select_events
 from sim.workloads import Violation, Workload
+from tests.marks import slow_for
 from tests.systems.data.buggy_applications import BUGS, scenario
 from tests.systems.data.programs import STORE_ENDPOINTS
 
@@ -40,7 +41,7 @@ def assert_in_order(parts, texts):
         assert any(part in text for text in remaining), f"no {part} in its place in {texts}"
 
 
-@pytest.mark.parametrize("name", BUGS)
+@pytest.mark.parametrize("name", slow_for(BUGS, ["eviction", "redis failover", "postgres failover", "job table"]))
 def test_a_picture_has_the_cause_and_no_other_keys(name):
     texts = shown_texts(BUGS[name])
     assert_in_order(CAUSES[name], texts)
@@ -124,6 +125,7 @@ def test_a_counter_that_the_check_looks_up_is_shown_but_statistics_are_not():
     assert not [text for text in texts if "noise" in text]
 
 
+@pytest.mark.slow
 def test_idle_transactions_are_summarized_and_the_calls_of_a_worker_are_shown():
     texts = shown_texts(BUGS["job table"])
     assert texts.count("deliver(7)") == 2 and len(texts) < MOST_DATA_EVENTS
@@ -141,6 +143,7 @@ def test_a_command_that_a_call_policy_repeats_is_marked():
     assert sum("a retry" in label for label in labels) == 1
 
 
+@pytest.mark.slow
 def test_a_check_of_expiries_shows_what_it_has_read():
     class Limiter(sim.Process):
         async def pay(self, payment):

@@ -9,6 +9,7 @@ from redis.asyncio import Connection, Redis
 
 from sim.engine.measures.lost_writes import EVENT as LOST_WRITES
 from sim.systems.stores.redis._data import history
+from tests.marks import slow_except
 from tests.systems.data.programs import run_once, simulated
 from tests.systems.data.redis_sequences import TEMPLATES, ask, random_words
 
@@ -63,6 +64,7 @@ def test_a_narrow_link_loses_its_backlog():
     assert lost_pushes(sections, padding=9900) == pytest.approx(3 * RATE / 2, abs=3)
 
 
+@pytest.mark.slow
 def test_a_lossy_link_lags_until_it_has_caught_up():
     """Among 60 writes, one is lost four times with a probability above 99.9 %, and then takes 3 s."""
     assert lost_pushes(system({"loss": "60%"})) >= 2 * RATE - 60
@@ -117,7 +119,7 @@ async def dump(connection):
     return found
 
 
-@pytest.mark.parametrize("seed", range(3 * len(TEMPLATES)))
+@pytest.mark.parametrize("seed", slow_except(range(3 * len(TEMPLATES)), range(len(TEMPLATES))))
 def test_the_new_primary_has_the_data_as_it_was_before_the_lost_writes(seed, monkeypatch):
     async def program(process):
         rng, writer, dumps = np.random.default_rng(seed), Connection(host="cache"), []

@@ -355,6 +355,7 @@ print(simulated(program, {"cache": "redis"}, network={"same_zone": {"latency": "
 """
 
 
+@pytest.mark.slow
 def test_a_run_repeats_in_another_python_process():
     first, second = (
         subprocess.check_output([sys.executable, "-c", REPEATED], env=os.environ | {"PYTHONHASHSEED": seed})

@@ -56,6 +56,7 @@ def violations(run, guarantee):
     return outcome.violations
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "store, to, is_safe",
     [
@@ -78,6 +79,7 @@ def test_linearizability(store, to, is_safe, monkeypatch):
 PATRONI = {"replicas": 2, "ttl": "20s", "loop_wait": "2s", "retry_timeout": "3s", "dcs_nodes": "lock"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "store, duration_s, fault_s, is_safe",
     [
@@ -118,6 +120,7 @@ class Lists(sim.Process):
 LEVELS = "read_committed", "repeatable_read", "serializable"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("level, anomaly", [(0, "G-single"), (1, "G2-item"), (2, "")])
 def test_each_isolation_level_has_only_its_anomalies(level, anomaly):
     scenario = {
@@ -146,6 +149,7 @@ FAST = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rate_per_s", [2, 10])
 def test_the_share_of_lost_updates(rate_per_s):
     async def program(process):
@@ -162,6 +166,7 @@ def test_the_share_of_lost_updates(rate_per_s):
     assert simulated(program, FAST, 2000)[0] == pytest.approx(load / (1 + load), abs=0.025)
 
 
+@pytest.mark.slow
 def test_the_share_of_stale_fills():
     """A fill takes 0.3 s after its read, and a delete 0.1 s after its write. A write at 2/s in between is missed."""
 
@@ -201,6 +206,7 @@ def test_the_throughput_of_a_job_table(skips, jobs_per_s):
     assert simulated(program, FAST, 120)[0] == pytest.approx(jobs_per_s, rel=0.02)
 
 
+@pytest.mark.slow
 def test_a_crash_repeats_half_a_commit_interval_of_records():
     attempts = []
 

@@ -123,6 +123,7 @@ def test_a_cache_policy_on_commands_is_refused():
         simulated(lambda process: process.redis("db").get("a"), {"db": "redis"}, 1, app=app)
 
 
+@pytest.mark.slow
 def test_the_search_finds_a_stale_read_directly_on_a_store():
     traffic = {"users": {"to": "db.get_stale", "arrivals": "poisson(20/s)", "timeout": "1s", "workload": "key_value"}}
     scenario = sim.load({"run": {"duration": "3s"}, "stores": {"db": "etcd"}, "traffic": traffic})
@@ -166,6 +167,7 @@ def test_checks_and_the_event_log_see_the_values_of_a_store(store):
     assert any(event.topic.endswith(".values") for event in events)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["redis", "memcached", "postgres", "cassandra", "etcd"])
 def test_memory_follows_the_live_data(kind):
     async def program(process):

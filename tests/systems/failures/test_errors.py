@@ -10,6 +10,8 @@ import pytest
 import sim
 from sim.core.errors import ScenarioErrors
 
+pytestmark = pytest.mark.quick
+
 REQUESTS = 3000
 """The requests of a run. The faults last for all of it."""
 

@@ -12,6 +12,8 @@ from sim.model import Once
 from sim.systems.failures import FAULT_FORMS, ClockJump
 from tests.systems.failures.recorder import Recorder, acts_of, model_with
 
+pytestmark = pytest.mark.quick
+
 Acts = list[tuple[Any, ...]]
 CLIENTS_AND_A = ("app-1", "db-1", "source:users")
 EVERYWHERE = ("app-1", "app-2", "app-3", "db-1", "source:users")

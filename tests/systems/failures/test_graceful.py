@@ -7,6 +7,8 @@ import pytest
 from sim.engine import Run, simulate
 from sim.scenario import load_text
 
+pytestmark = pytest.mark.quick
+
 FILE = """
 scenario: s
 run: {duration: 40s, warmup: 0s, drain: 5s, window: 1s}

@@ -31,6 +31,7 @@ def schedule(scenario: sim.Scenario) -> object:
     return scenario.resolve(scenario.baseline).faults[0].when
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "written, meant",
     [
@@ -47,6 +48,7 @@ def test_only_a_named_constant_is_periodic(written: str, meant: Exponential | Co
     assert describe_schedule(Renewal(meant, Constant(600.0))).startswith("periodic") == isinstance(meant, Constant)
 
 
+@pytest.mark.quick
 def test_every_kind_of_fault_reads_mtbf_alike() -> None:
     parsers = [form.model_fields["mtbf"] for form in FAULT_FORMS.values() if "mtbf" in form.model_fields]
     crash = FAULT_FORMS["crash"].model_fields["mtbf"]
@@ -64,6 +66,7 @@ def test_the_builder_reads_it_as_files_do(given: str | timedelta, meant: type[Ex
     assert schedule(system.to_scenario()) == Renewal(meant(WEEK_S), Constant(600.0))
 
 
+@pytest.mark.quick
 def test_servers_with_a_plain_mtbf_do_not_fail_together() -> None:
     def states(text: str) -> str:
         return str(sim.states(sim.load_text(text, "s"), years=20, replications=3))

@@ -7,6 +7,8 @@ import pytest
 import sim
 from tests.systems.failures.recorder import model_with
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.mark.parametrize(
     "one, other",

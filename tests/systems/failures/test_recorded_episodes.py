@@ -120,6 +120,7 @@ def test_the_digest_covers_outages_that_are_not_listed(tmp_path: Path) -> None:
     assert written["spans_s_count"] == 50 and "spans_s" not in written
 
 
+@pytest.mark.slow
 def test_a_moved_result_folder_has_its_own_copy_of_the_file(tmp_path: Path) -> None:
     (source := tmp_path / "source").mkdir()
     scenario = load(source, SECONDS, "length: 30d, resample: true")

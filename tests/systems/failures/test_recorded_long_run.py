@@ -37,6 +37,7 @@ def test_independent_targets_need_a_column(tmp_path: Path, content: str, keys: s
     assert abs(1.0 - any_up.value - all_down_share) <= 1.8 * any_up.half_width
 
 
+@pytest.mark.slow
 def test_weekly_maintenance_misses_a_monthly_objective_at_any_timing(tmp_path: Path) -> None:
     (tmp_path / "o.csv").write_text("start,end\n180,185\n")
     scenario = load_text(MAINTENANCE.replace("FILE", (tmp_path / "o.csv").as_posix()), "s.yaml")

@@ -5,8 +5,12 @@ One request is sent per second from 1 s on, round robin across the instances.
 
 from __future__ import annotations
 
+import pytest
+
 from sim.scenario import load_text
 from tests.engine.machines.told import ends
+
+pytestmark = pytest.mark.quick
 
 ZONES = """
 scenario: zones

@@ -129,6 +129,7 @@ variants: {one: {}, four: {services.labels.instances: 4}, twelve: {services.labe
         assert len(logged(simulate(scenario.resolve(variant)), "truth", "down")) == count
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("fault", ["crash: api", "restart: api", "restart: api, graceful: true", "pause: api"])
 def test_a_service_includes_the_instances_that_its_autoscaler_adds(fault: str) -> None:
     scaled = "services.api={nodes: app, cores: 1, cpu: 80ms, autoscale: {kubernetes: {min: 1, max: 5, cpu: 50%}}}"
@@ -138,6 +139,7 @@ def test_a_service_includes_the_instances_that_its_autoscaler_adds(fault: str) -
     assert served[9] > 0 and served[11] == 0 and served[14] > 0
 
 
+@pytest.mark.quick
 def test_the_events_name_only_instances_that_were_running() -> None:
     scaled = "services.api={nodes: app, cores: 1, cpu: 1ms, autoscale: {kubernetes: {min: 2, max: 9, cpu: 50%}}}"
     results = sim.run(load(entry("crash", "api"), scaled, "traffic.users.to=api"), replications=1, workers=1)
@@ -206,6 +208,7 @@ def test_a_follower_in_a_redis_cluster_is_a_replica_of_the_same_shard() -> None:
     assert logged(run, "truth", "down") == ["db-4"]
 
 
+@pytest.mark.quick
 def test_a_second_fault_finds_a_follower_that_is_up() -> None:
     run = simulate(model_with(entry("crash", "{follower: locks}"), "failures.y={at: 11s, crash: {follower: locks}}"))
     assert len(set(logged(run, "truth", "down"))) == 2
@@ -235,6 +238,7 @@ def test_a_leader_that_is_cut_off_is_replaced(fault: str) -> None:
     assert len(set(logged(run, "locks", "elected"))) == 2 and not logged(run, "truth", "down")
 
 
+@pytest.mark.quick
 def test_a_role_in_a_partition_is_the_node_that_has_it(roles: dict[str, str]) -> None:
     leader, followers = (roles[f"{{node: {{{role}: locks}}}}"] for role in ("leader", "followers"))
     by_role = model_with(entry("partition", "[{leader: locks}, {service: locks}]"))

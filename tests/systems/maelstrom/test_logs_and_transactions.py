@@ -230,6 +230,7 @@ def test_register_anomalies_are_real_and_few_are_missed(level):
     assert verdicts[False, False] > max(30, 2 * verdicts[False, True])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workload", ["kafka", "txn-rw-register"])
 def test_a_node_that_refuses_everything_is_undecided(tmp_path, workload):
     source = "for kind in 'txn', 'send', 'poll', 'list_committed_offsets':\n"
@@ -238,6 +239,7 @@ def test_a_node_that_refuses_everything_is_undecided(tmp_path, workload):
     assert result.valid is None and result.operations["failed"] > 200
 
 
+@pytest.mark.slow
 def test_the_seed_that_fails_is_printed_and_repeats(tmp_path):
     source = """
         is_broken = random.random() > 0.8

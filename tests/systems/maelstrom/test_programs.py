@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 import sim
+from tests.marks import slow_for
 from tests.systems.maelstrom.nodes import GOSSIP, write_node
 
 STYLES = {
@@ -81,26 +82,30 @@ MISTAKES = {
     "while True: pass": "endless loop.*\n  node.py:2",
     "handle(input())\nwhile True: send('n1')": "endless loop",
 }
+SLOW_MISTAKES = [source for source, message in MISTAKES.items() if message.startswith(("answered init", "endless"))]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("style", STYLES)
 def test_each_style_of_io_answers_every_request(tmp_path: Path, style: str) -> None:
     result = sim.maelstrom(write_node(tmp_path, STYLES[style]), "echo", node_count=2, time_limit=1, rate=30)
     assert result.valid and result.operations["ok"] > 15 and not result.warnings
 
 
-@pytest.mark.parametrize("source", MISTAKES, ids=range(len(MISTAKES)))
+@pytest.mark.parametrize("source", slow_for(MISTAKES, SLOW_MISTAKES), ids=range(len(MISTAKES)))
 def test_a_mistake_is_named(tmp_path: Path, source: str) -> None:
     with pytest.raises(sim.DsimError, match=MISTAKES[source]):
         sim.maelstrom(write_node(tmp_path, source), "echo")
 
 
+@pytest.mark.slow
 def test_a_node_in_a_package_imports_its_siblings(tmp_path: Path) -> None:
     (package := tmp_path / "solution").mkdir()
     (package / "__init__.py").touch()
     assert sim.maelstrom(write_node(package, "from .library import serve\nserve()"), "echo", time_limit=1).valid
 
 
+@pytest.mark.slow
 def test_what_maelstrom_would_reject_gets_a_warning(tmp_path: Path) -> None:
     source = "import library\nlibrary.print = lambda text, flush: print(text)\n"
     source += "handlers['echo'] = lambda body: {'echo': body['echo'], 'extra': 1}\nserve()"
@@ -121,6 +126,7 @@ def test_a_failed_task_gets_a_warning(tmp_path: Path) -> None:
     assert result.valid and "KeyError: 'lost'" in result.warnings[0]
 
 
+@pytest.mark.slow
 def test_a_seed_repeats_every_message_and_log_line(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     prelude = "import logging, uuid\nlogging.root.addHandler(logging.StreamHandler())\n"
     prelude += "logging.error(('started', uuid.uuid4(), uuid.uuid1(), os.getpid(), time.time(), hash('a')))"

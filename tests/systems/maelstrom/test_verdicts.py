@@ -46,6 +46,7 @@ VERDICTS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", VERDICTS)
 def test_the_exit_status_is_the_verdict(tmp_path: Path, case: str) -> None:
     source, flags, status = VERDICTS[case]
@@ -56,6 +57,7 @@ def test_the_exit_status_is_the_verdict(tmp_path: Path, case: str) -> None:
     assert json.loads(result.stdout)["valid"] is {0: True, 1: False, 4: None}[status]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "topology, latency_ms, distribution, messages, median_ms",
     [

@@ -67,6 +67,7 @@ def error_of(program, *args):
     pytest.fail("the node did not fail")
 
 
+@pytest.mark.slow
 def test_the_example_survives_partitions_and_a_seed_repeats_every_message(build, capfd):
     program, logs = build(EXAMPLE), []
     flags = {"time_limit": 2, "rate": 50, "nemesis": "partition", "nemesis_interval": 1, "log_net_recv": True}

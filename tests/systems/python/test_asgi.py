@@ -195,6 +195,7 @@ def test_a_bare_application_without_a_lifespan_serves_traffic():
     assert sim.run(sim.load(scenario), workers=1).summary()["latency_mean_s"].item() == pytest.approx(0.25, rel=0.02)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("variant, is_safe", [("trust_redis", False), ("ask_ledger", True)])
 def test_the_search_finds_the_bug_of_the_gallery_example_and_passes_its_fix(variant, is_safe):
     result = sim.break_(sim.load("box_office"), variant=variant, faults="failover", budget=150, workers=1)

@@ -17,6 +17,7 @@ from tests.systems.python import programs
 from tests.systems.python.test_processes import failure, lab, node_class, processes, result
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
 @pytest.mark.parametrize("seeds", [range(40), range(40, 600)], ids=str)
 def test_generated_programs_log_the_same_as_on_the_loop_of_asyncio(seeds, monkeypatch):
@@ -215,6 +216,7 @@ async def stubborn(self):
     await anext(self.source)
 
 
+@pytest.mark.slow
 def test_loops_around_a_bare_except_end_quietly_at_a_crash_the_end_and_the_exit():
     program = """if True:
         from tests.systems.python.test_asyncio import *

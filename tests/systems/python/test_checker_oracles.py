@@ -136,7 +136,7 @@ def test_every_check_has_an_oracle():
     assert {(kind.definition, name) for kind in built_in for name in kind.guarantees} == set(ORACLES)
 
 
-@pytest.mark.parametrize("count", [200, 3000])
+@pytest.mark.parametrize("count", [200, pytest.param(3000, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("kind, name", ORACLES)
 def test_a_check_agrees_with_brute_force(kind, name, count):
     verdicts, workload = [], kind()
@@ -165,6 +165,7 @@ def alternating(endpoint, result):
     return history
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "kind, operations",
     [

@@ -25,6 +25,7 @@ def test_a_stale_read_shrinks_to_two_operations_that_replay():
     assert found.command is None
 
 
+@pytest.mark.slow
 def test_only_the_allowed_faults_are_tried():
     scenario = lab(Spreading, UniqueIds)
     result = sim.break_(scenario)
@@ -50,6 +51,7 @@ def test_an_exception_under_a_fault_is_a_finding():
     assert "cannot restart" in found.text and found.events().plot().axes
 
 
+@pytest.mark.slow
 def test_the_printed_command_and_the_saved_file_replay(tmp_path):
     def dsim(*words):
         return subprocess.run([sys.executable, "-m", "sim", *words], capture_output=True, text=True, check=False)
@@ -67,6 +69,7 @@ def test_the_printed_command_and_the_saved_file_replay(tmp_path):
         assert found["text"].removeprefix("unique fails:") in " ".join(dsim(*words).stdout.split())
 
 
+@pytest.mark.slow
 def test_a_command_names_only_the_plugins_of_its_scenario(tmp_path):
     code = "import sim\nclass {}(sim.Process):\n    async def generate(self):\n        return 1\n"
     sources = {
@@ -125,6 +128,7 @@ def test_the_diagram_of_a_violation_shows_its_operations_and_no_others():
     assert len(log.table()) > len(select_events(log))
 
 
+@pytest.mark.slow
 def test_the_diagram_of_a_counterexample_shows_all_its_operations():
     [found] = sim.break_(lab(Spreading(sums=True, copies=0), Counter), "no_lost_writes").findings
     assert [event.text for event in select_events(found.events()) if event.text.endswith(")")] == ["add(1)", "read()"]

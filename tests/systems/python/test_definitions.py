@@ -32,6 +32,7 @@ def chosen(system, **options):
     return (counts := served(sim.run(system, **options))).index(sum(counts))
 
 
+@pytest.mark.slow
 @WORKERS
 def test_a_redefined_handler_and_its_variables_take_effect(workers):
     notebook = Notebook().cell(HANDLER % 0.001)
@@ -45,6 +46,7 @@ def test_a_redefined_handler_and_its_variables_take_effect(workers):
         results.more(1)
 
 
+@pytest.mark.slow
 @WORKERS
 def test_a_redefined_balancer_takes_effect(workers):
     notebook = Notebook().cell(BALANCER % 0)
@@ -54,6 +56,7 @@ def test_a_redefined_balancer_takes_effect(workers):
     assert chosen(system, workers=workers) == 2
 
 
+@pytest.mark.slow
 def test_code_of_a_cell_runs_on_dask():
     from distributed import Client
 
@@ -85,6 +88,7 @@ def test_runs_without_the_code_are_still_stored(without_plugins):
     assert [run().stored, run().stored, run({BALANCE: "mine"}).stored, run({BALANCE: "mine"}).stored] == [0, 2, 0, 0]
 
 
+@pytest.mark.slow
 @WORKERS
 def test_an_edited_plugin_and_its_edited_import_take_effect(tmp_path, monkeypatch, workers):
     monkeypatch.syspath_prepend(tmp_path)
@@ -96,6 +100,7 @@ def test_an_edited_plugin_and_its_edited_import_take_effect(tmp_path, monkeypatc
     del sys.modules["waits"]
 
 
+@pytest.mark.slow
 @WORKERS
 def test_a_compiled_hook_of_a_cell_follows_its_variables(workers):
     notebook = Notebook().cell(COMPILED % "return view[INDEX]")

@@ -39,6 +39,7 @@ def test_verdicts_equal_those_of_brute_force(endpoints):
     assert verdicts == {True, False}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("endpoints", [["read", "write"], ["read", "write", "cas"]])
 def test_verdicts_on_longer_histories_equal_those_of_the_plain_search(endpoints):
     for seed in range(500):

@@ -110,12 +110,14 @@ class RedisLock(sim.Process):
         return start, end
 
 
+@pytest.mark.slow
 def test_liveness_waits_for_the_leases_in_use():
     leased, endless = (lab(RedisLock(lease=lease), Mutex(), cache="redis") for lease in (200, 0))
     assert not sim.break_(leased, faults="crash", budget=40, workers=1).findings
     assert finding(endless, faults="crash", budget=40).guarantee == "live"
 
 
+@pytest.mark.slow
 def test_a_pause_outlasts_the_leases_in_use():
     system = lab(RedisLock, Mutex(), 2, cache="redis")
     assert max(one.for_s for one in finding(system, "mutual_exclusion", faults="pause")._trial.plan.faults) > 200
@@ -148,6 +150,7 @@ def test_an_unsynced_write_can_survive():
     assert "a torn record" in finding(lab(Torn, UniqueIds()), faults="crash", budget=100).text
 
 
+@pytest.mark.slow
 def test_a_failover_loses_writes_unless_the_store_is_exempt():
     class Tally(sim.Process):
         async def add(self, amount):
@@ -162,6 +165,7 @@ def test_a_failover_loses_writes_unless_the_store_is_exempt():
     assert (spared.findings, spared.fault_kinds, spared.is_complete) == ((), [], False)
 
 
+@pytest.mark.slow
 def test_the_scenarios_rollouts_are_tried():
     class Before(sim.Process):
         async def write(self, key, value):
@@ -215,6 +219,7 @@ def test_probes_change_no_result_and_see_each_branch(number, missed):
     assert not Probes(functions, {file: "\n" + text for file, text in sources_of(functions).items()}).blocks
 
 
+@pytest.mark.slow
 def test_the_result_is_the_same_with_any_workers():
     system = lab(Wedges, UniqueIds(), 2)
     with ThreadPoolExecutor(2) as threads:
@@ -223,6 +228,7 @@ def test_the_result_is_the_same_with_any_workers():
             assert len({str(sim.break_(system, faults=faults, budget=40, **place)) for place in places}) == 1
 
 
+@pytest.mark.slow
 def test_a_single_closed_loop_user_gets_no_concurrent_operations():
     class Racy(sim.Process):
         last = 0

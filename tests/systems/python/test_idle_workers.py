@@ -57,6 +57,7 @@ async def fill_cache(process, job, expiry_s):
         await process.memcached("memo").set("price", "1", exptime=expiry_s)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("use_key", [write_result, renew_heartbeat, fill_cache])
 def test_an_unrelated_expiry_does_not_multiply_the_polls_of_a_search(use_key):
     def count_polls(expiry_s):
@@ -76,6 +77,7 @@ def test_an_unrelated_expiry_does_not_multiply_the_polls_of_a_search(use_key):
     assert count_polls(LONG_EXPIRY_S) < 5 * count_polls(IGNORED_EXPIRY_S)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("store", ["cache", "memo"])
 @pytest.mark.parametrize("retry_s", [1, 20])
 def test_the_search_outlasts_the_claim_of_a_dead_worker(store, retry_s):
@@ -99,6 +101,7 @@ def test_the_search_outlasts_the_claim_of_a_dead_worker(store, retry_s):
     assert not result.findings and "settle" in str(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_built_in", [False, True])
 @pytest.mark.parametrize("command", ["blpop", "brpop"])
 def test_a_picture_does_not_grow_with_blocking_pops_that_time_out(command, is_built_in):

@@ -1,12 +1,13 @@
 """Under every key of a service, a process gets the same numbers as the equivalent steps."""
 
+from functools import cache
+
 import pytest
 import yaml
 
 import sim
 from sim.engine import Simulation
 from sim.scenario._sections.services import ServiceForm
-from tests.tiers.meter import shared
 
 LAB = """
 run: {duration: 1s, warmup: 0s, drain: 2s}
@@ -85,7 +86,7 @@ CASES = [
 """Keys of the service and, with a dot, of the scenario."""
 
 
-@shared
+@cache
 def numbers(case, is_process):
     class Work(sim.Process):
         async def main(self):

@@ -2,6 +2,7 @@
 
 import sys
 from dataclasses import dataclass
+from functools import cache
 
 import pytest
 
@@ -12,7 +13,6 @@ from sim.engine.daemons import Daemon
 from sim.systems.registries import REGISTRIES, Registry
 from sim.workloads import KeyValue
 from tests.systems.python.stores import Replicated, lab
-from tests.tiers.meter import shared
 
 SYSTEM = """
 run: {duration: 2s, warmup: 0s, replications: 1}
@@ -100,7 +100,7 @@ SETTINGS = [
 ]
 
 
-@shared
+@cache
 def outcome(code, *settings):
     scenario = sim.load_text(SYSTEM, "s.yaml", CODE[code]()).changed(settings)
     users = simulate(scenario.resolve("baseline")).scope("source", "users")

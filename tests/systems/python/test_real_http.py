@@ -58,6 +58,7 @@ def test_simulated(program, link):
     assert outcomes + reports == EXPECTED[program]
 
 
+@pytest.mark.slow
 @all_programs
 @pytest.mark.skipif(sys.platform != "linux", reason="the model follows the sockets of Linux")
 def test_real(program):

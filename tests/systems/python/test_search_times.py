@@ -108,6 +108,7 @@ def test_a_timeout_is_known_by_its_declaration_and_not_by_its_name():
     assert list(timeouts._timeouts_s(Unusual())) == [9.0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", BROKERS)
 def test_a_message_that_waits_for_its_redelivery_is_not_lost(kind):
     result = sim.break_(pipeline(kind), "no_lost_messages", budget=100, faults="crash", exempt="bus,db", workers=1)
@@ -150,6 +151,7 @@ class StoredDelivery(Workload):
         yield from (f"{one} is missing" for one in history if one.status == "ok" and one.args[0] not in rows)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workload", [Delivery, StoredDelivery])
 def test_the_search_waits_for_the_timers_of_processes_unless_settle_is_given(workload):
     def search(**parameters):
@@ -160,6 +162,7 @@ def test_the_search_waits_for_the_timers_of_processes_unless_settle_is_given(wor
     assert replays(search(settle_s=2).findings[0])
 
 
+@pytest.mark.slow
 def test_waiting_hides_no_stale_entry_that_merely_expires():
     class NeverInvalidates(sim.Process):
         async def write(self, key, value):
@@ -177,6 +180,7 @@ def test_waiting_hides_no_stale_entry_that_merely_expires():
 # Faults
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name, timeout_s",
     [
@@ -210,12 +214,14 @@ def test_only_a_replica_that_the_scenario_never_mentions_limits_outages(db, limi
     assert len(timeouts.outage_limits_s(linted(pipeline("sqs", db=db)))) == limited
 
 
+@pytest.mark.slow
 def test_a_failover_that_was_left_out_is_named_and_can_be_asked_for():
     assert "Outages of db were too short" in str(sim.break_(pipeline("sqs"), budget=5, workers=1))
     [found] = sim.break_(pipeline("sqs"), faults="failover", exempt="bus", budget=500, workers=1).findings
     assert found.guarantee == "no_lost_messages" and replays(found)
 
 
+@pytest.mark.slow
 def test_stores_fail_within_a_time_budget_that_allows_few_runs(monkeypatch):
     monkeypatch.setattr(campaign, "time", SimpleNamespace(perf_counter=count().__next__))  # a second for each run
     result = sim.break_(pipeline("sqs"), faults="crash,failover", exempt="bus", budget="60s", workers=1)
@@ -231,6 +237,7 @@ def test_one_recipient_of_each_broadcast_is_chosen():
     assert chosen == set("bcd") and broadcasts.has_occurred
 
 
+@pytest.mark.slow
 def test_the_search_delays_exactly_one_recipient_of_many_broadcasts_in_a_row(monkeypatch):
     class Rounds(sim.Process):
         async def generate(self):
@@ -296,6 +303,7 @@ def sessions(process=SessionPages, arrivals="poisson(20/s)"):
     return scenario_with(process, SessionVisitors(), stores, arrivals=arrivals, network=network)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_a_plain_race_is_reported_without_a_fault(seed):
     [found] = sim.break_(sessions(), "logout_is_final", budget=500, seed=seed, workers=1).findings
@@ -314,17 +322,20 @@ def shrink_a_held_read(scenario):
     return shrinker.best.plan
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("before_s, logout_s", [(0.0, 0.0), (0.2, 0.0), (0.0, 0.2), (0.2, 0.13)])
 def test_shrinking_hits_a_narrow_window_wherever_it_lies(before_s, logout_s):
     plan = shrink_a_held_read(sessions(SessionPages(before_s=before_s, window_s=0.002, logout_s=logout_s)))
     assert (plan.faults, len(plan.operations)) == ((), 2)
 
 
+@pytest.mark.slow
 def test_shrinking_lets_no_closed_loop_user_race_with_itself_but_shortens_the_fault():
     [fault] = shrink_a_held_read(sessions(arrivals={"closed": {"users": 1, "think": "1s"}})).faults
     assert fault.for_s < 15
 
 
+@pytest.mark.slow
 def test_shrinking_thins_out_unrelated_traffic():
     class Forgetful(sim.Process):
         async def generate(self):

@@ -93,6 +93,7 @@ def test_all_sources_follow_the_time_and_the_seed_of_a_process():
     check(readings(1), readings(1), readings(2))
 
 
+@pytest.mark.slow
 def test_all_sources_follow_the_time_and_the_seed_of_a_maelstrom_node(tmp_path):
     def readings(seed):
         source = "first = read()\nhandle(input())\ntime.sleep(86_400)\nimport pathlib, pickle\n"

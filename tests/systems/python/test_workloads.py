@@ -123,6 +123,7 @@ def test_mistakes_name_their_cause(workload, changes, message):
         run_of(Replicated, workload, changes)
 
 
+@pytest.mark.slow
 def test_violations_are_swept_compared_and_stored(tmp_path):
     metric, key = "linearizability_violations", "services.kv.process.replicated.local_reads"
     scenario = lab(Replicated(local_reads=False), KeyValue(keys=1), expect="linearizable")

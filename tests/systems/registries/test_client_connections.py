@@ -63,6 +63,7 @@ def test_a_restarted_consul_caller_needs_a_quorum_or_stale_reads(consistency, ha
     assert set(results.requests().query("intended_s > 27").outcome == "ok") == {has_list}
 
 
+@pytest.mark.slow
 def test_consul_agents_send_their_state_to_a_new_leader():
     """The measured median was 5.4 s."""
     failures = {"leader": {"at": "20s", "crash": {"leader": "registry"}}, "dies": {"at": "20s", "crash": "api-1"}}
@@ -70,6 +71,7 @@ def test_consul_agents_send_their_state_to_a_new_leader():
     assert dropped_at_s(results, 9).median() - 20 < 9
 
 
+@pytest.mark.slow
 def test_a_report_is_lost_with_its_connection():
     """In 12 of 13 real runs, the caller dropped the instance more than 10 s after the repair."""
     failures = {
@@ -85,6 +87,7 @@ def test_an_agent_that_stops_gracefully_leaves():
     assert dropped_at_s(run({"consul": {"nodes": "control"}}, failures, 35, 4), 4).max() < 20.7
 
 
+@pytest.mark.slow
 def test_keep_alives_wait_for_an_isolated_leader():
     """With leases of 5 s, real etcd dropped 1.2 healthy instances in each run."""
     failures = {"cut": {"at": "20s", "for": "40s", "partition": [{"zone": "a"}, {"zone": ["b", "c"]}]}}
@@ -99,6 +102,7 @@ def test_a_new_lease_has_5_s_for_its_first_keep_alive():
     assert median(gaps) == pytest.approx(2.6, abs=0.65)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version, revokes", [("3.4", True), ("3.5", False)])
 def test_a_resumed_leader_of_etcd_3_4_may_revoke_healthy_leases(version, revokes):
     failures = {"pause": {"at": "20s", "for": "20s", "pause": "etcd-1"}}

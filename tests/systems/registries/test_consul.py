@@ -71,6 +71,7 @@ def test_requiring_more_consecutive_failures_takes_as_many_more_intervals() -> N
     assert seen.min() > 10.0 and seen.max() < 15.0 + SOON_S
 
 
+@pytest.mark.quick
 def test_an_unresponsive_instance_fails_its_check_after_the_timeout() -> None:
     """The process stands still: the check waits for its whole timeout."""
     story = story_of(
@@ -90,6 +91,7 @@ def test_a_recovered_instance_is_listed_after_a_passing_check() -> None:
     assert len(back) == 3 and all(0.0 < at_s - healthy_s < SOON_S for at_s in back)
 
 
+@pytest.mark.quick
 def test_a_gracefully_stopped_instance_leaves_at_once_and_returns_as_critical() -> None:
     story = story_of(THREE, f"{{at: {AT_S}s, restart: api-3, for: 5s, graceful: true}}", duration="3min")
     [gone_s], [back_s] = story.times("deregistered", "api-3"), story.times("registered", "api-3")
@@ -194,6 +196,7 @@ def gossip_finds_dead_hosts(runs: int = 8) -> None:
     assert seen.mean() == pytest.approx(expected, rel=0.05), (seen.mean(), expected, seen.std() / np.sqrt(len(seen)))
 
 
+@pytest.mark.slow
 def test_a_dead_host_is_critical_after_swims_suspicion() -> None:
     gossip_finds_dead_hosts()
 
@@ -217,6 +220,7 @@ def test_an_agent_that_dies_takes_what_runs_on_its_node_with_it() -> None:
 # Servers
 
 
+@pytest.mark.quick
 def test_without_a_quorum_views_freeze_until_it_returns() -> None:
     """The agent tries to tell of its check's failure for 7 s, then again after 15 to 30 s."""
     story = story_of(
@@ -267,6 +271,7 @@ def test_agents_that_report_no_changes_are_caught(monkeypatch: pytest.MonkeyPatc
         check_finds_the_dead(runs=1)
 
 
+@pytest.mark.slow
 def test_a_leader_that_does_not_listen_to_gossip_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ConsulServer, "_propose_node_health", lambda self, agent, status: None)
     with pytest.raises(AssertionError):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 import numpy as np
+import pytest
 
 from sim.core.errors import DsimError
 from tests.systems.registries.story import Story, model_of
@@ -61,5 +62,6 @@ def test_consul_invariants_hold_for_a_few_seeds():
     assert sum(run(seed) for seed in range(2)) >= 1
 
 
+@pytest.mark.slow
 def test_consul_invariants_hold_for_many_seeds():
     assert sum(run(seed) for seed in range(2, 80)) >= 50

@@ -66,6 +66,7 @@ def test_a_resolver_may_cache_beyond_the_ttl() -> None:
     assert 25.0 < lags_s({f"{DNS}.minimum_ttl": "30s"}).max() < 30.1
 
 
+@pytest.mark.slow
 def test_java_asks_every_30_s_whatever_the_time_to_live() -> None:
     """Alone on its resolver it hears fresh answers; what others have asked for may be 20 s old as well."""
     java = "{dns@java-21: {nodes: infra, ttl: 20s, cache: CACHE, health: {haproxy@2.6: {interval: 1s, fall: 2}}}}"

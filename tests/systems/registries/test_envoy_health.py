@@ -12,6 +12,8 @@ from sim.scenario import load_text
 from sim.systems.registries import health_watch
 from sim.systems.registries._envoy_checks import EnvoyHealthChecker
 
+pytestmark = pytest.mark.quick
+
 FILE = """
 scenario: s
 run: {duration: 60s, warmup: 0s, drain: 1s}

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from functools import cache
+
 import pytest
 
 from sim.engine import Run, Simulation
 from sim.scenario import load_text
-from tests.tiers.meter import shared
 
 SCENARIO = """
 scenario: kv
@@ -28,7 +29,7 @@ failures:
 """
 
 
-@shared
+@cache
 def ran() -> tuple[Run, Simulation]:
     scenario = load_text(SCENARIO, "kv.yaml")
     simulation = Simulation(scenario.resolve(scenario.variants[0]))

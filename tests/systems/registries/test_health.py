@@ -9,6 +9,8 @@ from sim.engine import Run, Simulation, simulate
 from sim.scenario import load_text
 from sim.systems.registries import health_watch, probing
 
+pytestmark = pytest.mark.quick
+
 FILE = """
 scenario: s
 run: {duration: 60s, warmup: 0s, drain: 1s}

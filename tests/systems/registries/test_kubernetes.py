@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import cache
 from typing import Any
 
 import numpy as np
@@ -13,7 +14,6 @@ from sim.systems.registries.kubernetes.store import Endpoints, KubernetesStore, 
 from sim.systems.registries.raft_group import RaftResult, Then
 from sim.systems.registries.raft_member import RaftMember
 from tests.systems.registries.story import Story, model_of, stories
-from tests.tiers.meter import shared
 
 AT_S = 30.0
 FIVE = [f"api-{number}" for number in range(1, 6)]
@@ -70,6 +70,7 @@ def test_a_dead_host_is_detected_by_its_lease(version: str, grace_s: float) -> N
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("relist_s", [1.0, 4.0])
 def test_a_container_that_died_is_missing_when_the_kubelet_lists_them(relist_s: float) -> None:
     """`genericPlegRelistPeriod` is 1 s (pkg/kubelet/kubelet.go)."""
@@ -167,6 +168,7 @@ def test_mutant_that_never_reports_again(monkeypatch: pytest.MonkeyPatch) -> Non
     assert Story(model_of(registry(), *faults, duration="160s")).without("api-1", AT_S) == {}
 
 
+@pytest.mark.slow
 def test_kubelets_find_the_servers_that_are_left() -> None:
     """Each tries the next when one has not answered for 10 s, whatever else it was asked meanwhile."""
     registry_of_five = "{kubernetes: {servers: 5, nodes: control}}"
@@ -187,12 +189,13 @@ ZONE_CUT_OFF = (
 )
 
 
-@shared
+@cache
 def cut_off() -> Story:
     """Until all is over, with its Raft group checked."""
     return Story(replace(model_of(registry(FIRST_LEADS), *ZONE_CUT_OFF, duration="290s"), checks=("raft",)))
 
 
+@pytest.mark.slow
 def test_a_partitioned_api_server_serves_its_stale_state() -> None:
     """Outside, the node's lease ends and the other instance's container is missing; a kubelet that had used the API
     server inside reports it with its next status. Inside, a proxy that begins anew, and comes to the API server there,
@@ -231,6 +234,7 @@ def test_one_of_three_api_servers_can_write_nothing() -> None:
             assert len(gone) == 3 and min(gone.values()) > 100.0
 
 
+@pytest.mark.slow
 def test_an_api_server_without_its_peers_sends_kubelets_away_and_keeps_its_watchers() -> None:
     """It had led. Kubelets reach all three, and write at the others; proxies that watch it hear nothing wrong."""
     cut = f"{{at: {AT_S}s, partition: [{{node: control-1}}, [{{node: control-2}}, {{node: control-3}}]], for: 160s}}"

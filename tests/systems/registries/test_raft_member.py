@@ -111,6 +111,7 @@ def test_without_a_quorum_nothing_is_committed_and_the_leader_steps_down() -> No
     assert [(what, outcome) for _, what, outcome in story.told] == [("x", "timeout"), ("r", "timeout")]
 
 
+@pytest.mark.slow
 def test_an_isolated_leader_steps_down_at_any_phase_of_its_quorum_checks() -> None:
     """The check within an election timeout of the cut still knows of answers, the next one does not: uniform in [1, 2)
     election timeouts, whatever the time of the cut."""
@@ -121,6 +122,7 @@ def test_an_isolated_leader_steps_down_at_any_phase_of_its_quorum_checks() -> No
     assert kstest(waits_s, uniform(ELECTION_S, ELECTION_S).cdf).pvalue > 0.001
 
 
+@pytest.mark.slow
 def test_consul_followers_campaign_at_any_phase_of_their_timeout_checks() -> None:
     """They look at random intervals whether a leader was heard. From any moment the next look is E[L²] / 2 E[L] away on
     average, with intervals L uniform in [1, 2) election timeouts: 7/9 of one."""

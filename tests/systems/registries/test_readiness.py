@@ -8,6 +8,8 @@ from sim.engine import Simulation
 from sim.scenario import load_text
 from sim.systems.registries.kubernetes import Kubernetes
 
+pytestmark = pytest.mark.quick
+
 SYSTEM = """
 run: {duration: 60s, warmup: 0s, drain: 1s, window: 60s}
 registry: {kubernetes: {servers: 1}}

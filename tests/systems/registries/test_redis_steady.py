@@ -56,6 +56,7 @@ def detection_times_s(runs: range) -> list[float]:
     return [line.time_s for journal in journals for line in journal if line.event == "subjectively_down"]
 
 
+@pytest.mark.slow
 def test_a_failure_is_detected_at_the_same_times_as_with_every_ping(monkeypatch: pytest.MonkeyPatch) -> None:
     skipped = detection_times_s(range(400))
     monkeypatch.setattr(SentinelGroup, "begin_steady_period_if_possible", lambda self: None)

@@ -6,6 +6,8 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 STORY = """
 import sim
 from sim.engine import Simulation

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from sim.engine import simulate
 from sim.scenario import load_text
+
+pytestmark = pytest.mark.quick
 
 FILE = """
 scenario: s

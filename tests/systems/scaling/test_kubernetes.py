@@ -18,6 +18,8 @@ from sim.systems.scaling.kubernetes import (
 )
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
+pytestmark = pytest.mark.quick
+
 
 def check_the_count() -> None:
     """⌈instances · use / target⌉, but only where the use is more than 10 % away from its target."""

@@ -84,6 +84,7 @@ def test_a_function_cannot_start_with_more_instances_than_its_min() -> None:
         load_text(BURST, "burst.yaml", {"services.fn.instances": "3"})
 
 
+@pytest.mark.slow
 def test_the_answer_names_the_concurrency_limit(tmp_path: Path) -> None:
     (file := tmp_path / "burst.yaml").write_text(BURST.replace("max: 100", "max: 20"))
     output = CachingRunner().invoke(app, ["run", str(file), "--workers", "1", "--replications", "2"]).stdout

@@ -182,6 +182,7 @@ def test_probes_keep_no_instance_running() -> None:
     assert run.scope("source", "users").cohort.outcomes["ok"] == 1
 
 
+@pytest.mark.slow
 def test_a_service_that_never_runs_has_an_answer(tmp_path: Path) -> None:
     (tmp_path / "s.yaml").write_text(CONSUMED.replace("warmup: 0s", "warmup: 7min, replications: 1"))
     result = Command("run")(

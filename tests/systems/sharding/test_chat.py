@@ -10,6 +10,8 @@ import pytest
 import sim
 from sim.experiment._verdicts.judging import judge_all_claims
 
+pytestmark = pytest.mark.slow
+
 FILE = Path(__file__).parents[3] / "benchmarks/scenarios/chat-sharded.yaml"
 SMALL = {"run.load": "2%", "traffic.sockets.arrivals.closed.users": 1000, "stores.db.postgres.shards": 4}
 

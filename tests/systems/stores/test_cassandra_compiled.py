@@ -101,6 +101,7 @@ def test_runs_are_not_sampled() -> None:
     assert "Cassandra" in sampling_obstacle(simulation_of("", READS).model)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("settings", [levels(1, 1), levels(2, 1), f"{levels(2, 2)}, speculative_retry: all"])
 def test_results_under_faults_agree_with_python(settings: str, monkeypatch: pytest.MonkeyPatch) -> None:
     def figures(seed: int) -> list[float]:

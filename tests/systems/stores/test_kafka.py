@@ -151,6 +151,7 @@ def elections_s(faults: str, store: str = "") -> np.ndarray:
     return np.array([times(run, "partition_leader")[0] - 1.0 for run in runs])
 
 
+@pytest.mark.slow
 def test_since_4_0_the_controller_checks_eight_times_per_session() -> None:
     """`QuorumController.maybeFenceStaleBrokerPeriodNs`. The last heartbeat was up to 2 s ago, whatever the session."""
     found_s = elections_s("x: {at: 1s, crash: log-1}", "broker.session.timeout.ms: 24000,")
@@ -444,6 +445,7 @@ def test_an_idle_partition_holds_windows_open() -> None:
     assert held.outcomes["ok"] == 0 and freed.outcomes["ok"] == freed.offered
 
 
+@pytest.mark.slow
 def test_every_kafka_mutant_is_caught() -> None:
     from tests.systems.stores.kafka_mutants import MUTANTS  # it imports this module
 

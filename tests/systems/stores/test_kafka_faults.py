@@ -12,6 +12,7 @@ import yaml
 
 from sim.engine import Simulation
 from sim.scenario import load_text
+from tests.marks import slow_except
 from tests.validation.ordinary.truths import lost_messages
 from tests.validation.swarm.conservation import accounts_of, unbalanced
 
@@ -83,6 +84,6 @@ def troubles(seed: int, folder: Path) -> list[str]:
     return found
 
 
-@pytest.mark.parametrize("seed", range(200))
+@pytest.mark.parametrize("seed", slow_except(range(200), range(50)))
 def test_messages_are_conserved_and_kafka_recovers_after_faults(seed: int, tmp_path: Path) -> None:
     assert troubles(seed, tmp_path) == []

@@ -130,6 +130,7 @@ MUTANTS = {
 }
 
 
+@pytest.mark.slow
 def test_memcached_mutants_are_caught() -> None:
     run_reduced_examples(MUTANTS)
     command, interpreted = [sys.executable, "-m", __name__], os.environ | {"NUMBA_DISABLE_JIT": "1"}

@@ -117,6 +117,7 @@ def pile(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("pile")
 def test_a_broker_of_another_kind_runs_beside_rabbitmq() -> None:
     listed = json.loads(CachingRunner().invoke(app, ["list", "stores", "--json"]).stdout)["stores"]

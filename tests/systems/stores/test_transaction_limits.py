@@ -124,6 +124,7 @@ def test_without_a_pool_a_transaction_step_holds_no_connection() -> None:
     assert ("endpoint", "db.transaction") not in run_of(WAYS["transaction"], "{timeout: 1s}").scope_of
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", ["lock", "transaction"])
 def test_the_analysis_finds_the_limit(way: str) -> None:
     text = str(sim.explain(scenario_of(WAYS[way], POLICIES["fixed"], {"traffic.users.arrivals": "poisson(10/s)"})))

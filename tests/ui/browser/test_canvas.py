@@ -22,7 +22,10 @@ from sim.ui.page.structure import structure
 from tests.ui.browser.canvas import Canvas
 from tests.ui.browser.tab import Server, chromium, opened, try_changes, wait_for_runs, wait_until
 
-pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium"),
+]
 AWKWARD = (Path(__file__).parents[1] / "page" / "awkward.yaml").read_text("utf-8").replace("\n", "\r\n")
 RANDOM_GESTURES = Path(__file__).with_name("random_gestures.js").read_text("utf-8")
 SHARD = re.compile(r"-s\d+\b")

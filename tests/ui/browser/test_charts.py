@@ -73,12 +73,14 @@ def test_a_saved_chart_explains_a_missing_line(tab: Page) -> None:
     assert "p99: too few" in str(saved_image(tab, "Latency").text_content("svg"))
 
 
+@pytest.mark.slow
 def test_a_saved_drawing_marks_crashed_instances(tab: Page) -> None:
     image = saved_image(tab, "Drawing")
     assert image.locator("polygon").count() == tab.locator("#selected polygon").count() + 1  # the cross of mailer-1
     assert image.locator("[spreadMethod=repeat] stop").count() == 4
 
 
+@pytest.mark.slow
 def test_a_saved_drawing_includes_arrows_beyond_the_cards(tab: Page) -> None:
     arc = "M0 0Q100 3000 200 0"
     arrow = tab.locator("#selected .react-flow__edge-path").first

@@ -13,7 +13,10 @@ from playwright.sync_api import expect
 from tests.ui.browser.canvas import Canvas
 from tests.ui.browser.tab import chromium, opened, wait_until
 
-pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium"),
+]
 CLIPPED = """[...document.querySelectorAll(".card .reading, .palette, .palette button, .inspector .key")]
   .filter((one) => one.scrollWidth > one.clientWidth + 1 || one.scrollHeight > one.clientHeight + 2)
   .map((one) => one.innerText)"""

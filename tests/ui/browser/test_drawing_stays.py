@@ -10,6 +10,7 @@ from tests.ui.browser.canvas import Canvas
 from tests.ui.browser.tab import chromium, opened, wait_until
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium"),
     pytest.mark.parametrize("size", [(1366, 800), (390, 844)], ids=["laptop", "phone"]),
 ]

@@ -15,7 +15,10 @@ from tests.ui.browser.canvas import Canvas
 from tests.ui.browser.picture import SCREEN, seek, settle, unreadable
 from tests.ui.browser.tab import Server, chromium, opened, wait_for_runs
 
-pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium"),
+]
 Visit = Callable[..., Page]
 RUN = "run: {duration: 12s, warmup: 0s, window: 1s, replications: 1}"
 PARTITION = """

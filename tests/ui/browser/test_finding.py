@@ -11,7 +11,10 @@ from playwright.sync_api import Browser
 from tests.ui.browser.picture import tile_text
 from tests.ui.browser.tab import chromium, opened, played, wait_until
 
-pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium"),
+]
 PLUGIN = """
 import sim
 

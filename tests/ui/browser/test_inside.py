@@ -30,7 +30,10 @@ from tests.ui.browser.picture import (
 )
 from tests.ui.browser.tab import Server, check_access, chromium, opened, wait_for_runs, wait_until, write_report
 
-pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium"),
+]
 Visit = Callable[..., Page]
 STORIES = {
     "raft": (

@@ -22,7 +22,10 @@ from playwright.sync_api import Browser, Frame, Locator, Page
 from tests.ui.browser.canvas import Canvas
 from tests.ui.browser.tab import PATIENCE_S, chromium, wait_for_runs, wait_until
 
-pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium"),
+]
 CELLS = {
     "diagram": """import sim
 from sim.build import call, cpu, exponential, poisson

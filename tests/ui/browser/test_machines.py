@@ -24,7 +24,10 @@ from tests.ui.browser.canvas import Canvas
 from tests.ui.browser.picture import SCREEN, TWO_FRAMES, UNREADABLE
 from tests.ui.browser.tab import Server, check_access, chromium, opened, wait_for_runs, wait_until, write_report
 
-pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium"),
+]
 
 HIDDEN_TROUBLE = Path(__file__).with_name("hidden_trouble.js").read_text("utf-8")
 WITH_MACHINES = [

@@ -23,7 +23,10 @@ from tests.ui.browser.tab import (
     write_report,
 )
 
-pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium"),
+]
 PAUSE = "page.play(false)"
 """Stops the replay, which keeps a core busy."""
 

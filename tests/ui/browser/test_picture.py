@@ -33,7 +33,10 @@ from tests.ui.browser.picture import (
 from tests.ui.browser.tab import Server, check_access, chromium, opened, try_changes, wait_for_runs, wait_until
 from tests.ui.page.systems import STOREFRONT, tree
 
-pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium"),
+]
 
 SERVICES = ["accounts", "cart", "catalogue", "search", "prices", "recommendations", "orders", "payments", "shipping"]
 RETRY_STORM = """

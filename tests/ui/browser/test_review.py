@@ -24,7 +24,10 @@ from tests.ui.browser.tab import (
     write_report,
 )
 
-pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium"),
+]
 FILE = Path(__file__).parents[1] / "page" / "reviewed.yaml"
 LAPTOP = (1366, 768)
 SECONDS = {"s": 1.0, "ms": 1e-3}

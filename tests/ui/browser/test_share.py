@@ -97,6 +97,7 @@ def height(tab: Page, part: str) -> float:
     return float(tab.locator(part).evaluate("(part) => part.offsetHeight"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "address, is_phone", [("new", False), ("new", True)], indirect=["address"], ids=["False", "True"]
 )
@@ -128,6 +129,7 @@ def test_the_cause_is_shown_announced_and_exported(tab: Page, is_phone: bool) ->
     assert failed.sum() > 10_000  # the area of failed requests has its colour; the key alone has some hundred pixels
 
 
+@pytest.mark.slow
 def test_an_added_slider_fixes_the_problem_and_the_link_shows_it(tab: Page, address: str) -> None:
     press(tab, "Charts")
     before = tab.locator(".drawing").bounding_box()["y"]
@@ -168,6 +170,7 @@ def test_a_link_of_earlier_releases_shows_their_numbers(browser: Browser, addres
     assert {name: series[name] for name in released["series"]} == released["series"]
 
 
+@pytest.mark.slow
 def test_a_link_opens_in_a_dsim_with_another_file_and_in_a_report(tab: Page, server: Server, tmp_path: Path) -> None:
     file, report = server.file, tmp_path / "shop.html"
     write_report(str(file), "--over", "run.load=[50%, 100%]", "--out", str(report))
@@ -213,6 +216,7 @@ def test_a_link_opens_in_a_dsim_with_another_file_and_in_a_report(tab: Page, ser
     )
 
 
+@pytest.mark.slow
 def test_tabs_keep_their_own_changes_and_the_evidence_leaves_the_curves_their_room(tab: Page, address: str) -> None:
     other = tab.context.new_page()
     visit(other, f"{address}#answer")
@@ -231,6 +235,7 @@ def test_tabs_keep_their_own_changes_and_the_evidence_leaves_the_curves_their_ro
         assert height(tab, "#charts") >= 300 and height(tab, "#evidence") >= 300
 
 
+@pytest.mark.slow
 def test_run_until_conclusive_can_be_stopped(tab: Page) -> None:
     """The question hangs, as that of a large system does."""
     tab.evaluate("page.change('', ({ set }) => Object.assign(set, { 'run.replications': '1', 'run.load': '60%' }))")
@@ -245,6 +250,7 @@ def test_run_until_conclusive_can_be_stopped(tab: Page) -> None:
     assert tab.evaluate("[page.isAddingRuns, page.last.runs]") == [False, 1]
 
 
+@pytest.mark.slow
 def test_run_until_conclusive_finishes_and_a_fault_is_saved_to_the_file(tab: Page, server: Server) -> None:
     tab.evaluate("page.change('', ({ set }) => Object.assign(set, { 'run.replications': '1', 'run.load': '50%' }))")
     wait_for_runs(tab, 1)
@@ -262,6 +268,7 @@ def test_run_until_conclusive_finishes_and_a_fault_is_saved_to_the_file(tab: Pag
     assert [fault.cause for fault in load(server.file).resolve("baseline").faults] == ["web-host-1 dies"]
 
 
+@pytest.mark.slow
 def test_the_tab_key_passes_every_control(tab: Page) -> None:
     tab.evaluate("() => { window.reached = []; addEventListener('focusin', ({ target }) => reached.push(target)) }")
     for _ in range(90):

@@ -124,17 +124,20 @@ def next_simulated(tab: Page, condition: str) -> Any:
     return tab.evaluate("(unlisten(), simulated)")
 
 
+@pytest.mark.slow
 def test_the_native_result_is_shown_until_the_browser_has_simulated_the_same(shared_tab: Page, address: str) -> None:
     open_quickstart(tab := shared_tab, address)
     assert "stored result" in tab.text_content("#notices")
     assert SHOWN(tab.evaluate("page.last")) == SHOWN(next_simulated(tab, IS_LIVE))
 
 
+@pytest.mark.slow
 def test_the_lecturers_link_opens_the_challenge(shared_tab: Page, address: str, challenge: Path) -> None:
     link = CliRunner().invoke(app, ["challenge", "share", str(challenge), address]).output.strip()
     assert opened_by(link, shared_tab)["file"]["text"] == challenge.read_text("utf-8")
 
 
+@pytest.mark.slow
 def test_the_question_stands_beside_the_drawing_and_leads_to_both_designs(shared_tab: Page, address: str) -> None:
     open_quickstart(tab := shared_tab, address)
     tab.evaluate("releaseWorker()")
@@ -155,6 +158,7 @@ def student(address: str, browser: Browser) -> Iterator[Page]:
         yield page
 
 
+@pytest.mark.slow
 def test_a_challenge_is_predicted_replayed_solved_and_regraded(student: Page, challenge: Path) -> None:
     tab, file = student, challenge.with_name("solution.yaml")
     tab.fill("#predicted", "2")
@@ -187,6 +191,7 @@ def test_a_challenge_is_predicted_replayed_solved_and_regraded(student: Page, ch
     assert "done" in tab.inner_text("[data-name=own] .progress")
 
 
+@pytest.mark.slow
 def test_the_browser_records_the_event_log(tab: Page) -> None:
     tab.evaluate("page.seek(0)")
     tab.locator("#selected .opener").first.click()
@@ -196,6 +201,7 @@ def test_the_browser_records_the_event_log(tab: Page) -> None:
     tab.evaluate("page.inside.show([]); page.seek(0)")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("store", ["etcd", "kafka", "postgres"])
 def test_a_store_gives_the_native_results(tab: Page, store: str) -> None:
     tree = yaml.safe_load((FOLDER / "stores.yaml").read_text("utf-8"))
@@ -215,6 +221,7 @@ def test_a_link_stays_text_and_runs_no_code(tab: Page, challenge: Path) -> None:
     assert tab.workers[-1].evaluate(later) == "EvalError"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("share", range(SHARES))
 def test_a_share_of_the_site_answers(tab: Page, share: int) -> None:
     given = [*catalog_files(), *gallery_scenarios().values()]
@@ -248,6 +255,7 @@ def values_read_back() -> list:
     return found[:6]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("_discard_worker")
 def test_stores_hold_the_data_of_a_process(tab: Page) -> None:
     """A worker that has run code opens no more links."""
@@ -279,6 +287,7 @@ def reply_from_high_memory() -> None:
     next(one for one in gc.get_objects() if isinstance(one, SiteWorker))._send(-1, replies[-1])
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("_discard_worker")
 def test_the_worker_avoids_the_bugs_of_pyodide(tab: Page) -> None:
     assert in_worker(tab, collect_a_methodcaller)

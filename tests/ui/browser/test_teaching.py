@@ -22,7 +22,10 @@ from tests.search.challenges.solutions import lab_solution
 from tests.ui.browser.site import check_layout, open_cards, press, served
 from tests.ui.browser.tab import check_access, chromium, opened, wait_until
 
-pytestmark = pytest.mark.skipif(not (chromium() and shutil.which("npm")), reason="needs Chromium and npm")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(not (chromium() and shutil.which("npm")), reason="needs Chromium and npm"),
+]
 MARKUP = "<img src=x onerror=alert(1)>"
 PROTOCOLS = [f"watch-{name}" for name in ("raft", "gossip", "lease", "registry", "quorum", "commit")]
 REQUESTS: list[str] = []

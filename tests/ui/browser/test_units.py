@@ -18,7 +18,10 @@ from sim.search.challenges._course_folder import COURSE_FOLDER, NOTEBOOK_FOLDER
 from tests.ui.browser.site import CLIPPED, press, served
 from tests.ui.browser.tab import check_access, chromium, opened, wait_until
 
-pytestmark = pytest.mark.skipif(not (chromium() and shutil.which("npm")), reason="needs Chromium and npm")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(not (chromium() and shutil.which("npm")), reason="needs Chromium and npm"),
+]
 both_sizes = pytest.mark.parametrize("size", [(1366, 800), (390, 844)], ids=["laptop", "phone"])
 Size = tuple[int, int]
 NOTEBOOK = "02-queues-and-the-knee"

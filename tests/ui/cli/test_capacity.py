@@ -35,6 +35,7 @@ FILES = {"shop.yaml": SHOP, "office.yaml": OFFICE}
 dsim = Command("capacity")
 
 
+@pytest.mark.slow
 def test_the_first_line_is_the_answer(folder: Path) -> None:
     result = dsim("shop.yaml", "p99 < 100ms", "--out", "kept", "--replications", "3", "--set", "run.duration=10s")
     assert result.exit_code == 0, result.stderr
@@ -44,12 +45,14 @@ def test_the_first_line_is_the_answer(folder: Path) -> None:
     assert sorted(path.name for path in (folder / "kept").iterdir()) == ["capacity.csv", "capacity.png"]
 
 
+@pytest.mark.slow
 def test_a_claim_that_fails_long_before_saturation() -> None:
     """The CPU time of one request is already close to the limit."""
     text = dsim("office.yaml", "p99 < 60ms", "--replications", "2").stdout
     assert "busiest, but far from saturated: the cores of api-host-1 and" in " ".join(text.split())
 
 
+@pytest.mark.slow
 def test_capacity_json_output() -> None:
     written = json.loads(dsim("shop.yaml", "availability >= 99%", "--variant", "small", "--json").stdout)
     (row,) = written["variants"]
@@ -57,6 +60,7 @@ def test_capacity_json_output() -> None:
     assert {point["holds"] for point in written["curve"]} == {True, False}
 
 
+@pytest.mark.slow
 def test_closed_traffic_is_counted_in_users() -> None:
     """100/s are served; beyond about 100 users, each more waits 10 ms longer."""
     first = dsim("office.yaml", "mean < 500ms").stdout.splitlines()[0]

@@ -47,6 +47,7 @@ def test_the_outcome_comes_first_and_the_fix_can_be_pasted(command: Command, var
     assert cause_of(command("pool.yaml", *options, "--json", "--no-reruns").stdout, variant) is None
 
 
+@pytest.mark.slow
 def test_a_healthy_run_makes_no_reruns_and_a_flag_turns_them_off(marked_reruns) -> None:
     assert "RERUN" not in run("pool.yaml", "--variant", "large", "--why").stdout
     assert "RERUN" not in run("pool.yaml").stdout + compare("pool.yaml", "--out", "saved").stdout
@@ -55,6 +56,7 @@ def test_a_healthy_run_makes_no_reruns_and_a_flag_turns_them_off(marked_reruns) 
     assert not any(word in output for word in ("RERUN", "Confirmed", "Fix"))
 
 
+@pytest.mark.slow
 def test_a_saved_folder_keeps_the_proof() -> None:
     printed = cause_of(run("pool.yaml", "--out", "saved", "--json").stdout, "small")
     loaded = answer(sim.load_results("saved"), "small").cause
@@ -77,6 +79,7 @@ def test_a_suspect_that_does_not_help_is_not_confirmed() -> None:
     assert cause["reruns"] and not cause["is_confirmed"] and not cause["fix"] and "not confirmed" in cause["sentence"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "plugins, change, mechanism",
     [
@@ -92,6 +95,7 @@ def test_a_plugin_can_be_the_cause(plugins: list[str], change: str, mechanism: s
     assert cause["is_confirmed"] and [factor["mechanism"] for factor in cause["factors"]] == [mechanism]
 
 
+@pytest.mark.slow
 def test_lint_reports_a_cause_for_which_it_has_no_rule() -> None:
     text = POOL.replace("io: 30ms", "batch: {size: 99, wait: 300ms, takes: 1ms}").replace("100/s", "10/s")
     first = sim.lint(sim.load_text(text, "batch.yaml"), workers=1).findings[0]

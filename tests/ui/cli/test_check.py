@@ -27,6 +27,7 @@ def check(*arguments: str, **files: str) -> tuple[int, list[str]]:
     return result.exit_code, result.output.splitlines()
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "claim, status, line",
     [
@@ -41,6 +42,7 @@ def test_the_exit_status_reflects_the_verdict(claim: str, status: int, line: str
     assert len(lines) == 1 and lines[0].startswith(line)
 
 
+@pytest.mark.quick
 def test_a_folder_expands_to_its_scenarios_with_claims() -> None:
     files = {"a": "expect: [mean < 1s]\n", "b": "", "c": "expect: [mean > 1s]\n"}
     exit_code, lines = check(".", "--replications", "2", "--junit", "out.xml", **files)
@@ -50,6 +52,7 @@ def test_a_folder_expands_to_its_scenarios_with_claims() -> None:
     assert [(suite.get("name"), suite.get("failures")) for suite in suites] == [("a.yaml", "0"), ("c.yaml", "1")]
 
 
+@pytest.mark.slow
 def test_undecidable_claims_do_not_trigger_more_runs() -> None:
     """The p99 of both is infinite, because so many requests fail."""
     failing = "variants: {a: {services: {api: {fail: 5%}}}, b: {services: {api: {fail: 20%}}}}\n"
@@ -59,6 +62,7 @@ def test_undecidable_claims_do_not_trigger_more_runs() -> None:
     assert result.exit_code == 0
 
 
+@pytest.mark.slow
 def test_a_comparison_that_needs_more_runs_than_allowed_is_undecided() -> None:
     Path("s.yaml").write_text(SCENARIO + "variants: {a: {}, b: {services: {api: {fail: 0.15%}}}}\n")
     result = CachingRunner().invoke(app, ["compare", "s.yaml", "--until-known", "--replications", "2", "--quiet"])
@@ -69,6 +73,7 @@ def test_a_comparison_that_needs_more_runs_than_allowed_is_undecided() -> None:
     assert result.exit_code == 2 and "--until-known" in result.output
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "arguments, sentence",
     [

@@ -82,12 +82,14 @@ def test_another_baseline_and_chosen_variants(stored: tuple[Path, Result]) -> No
     assert row_of(text, "worse", "slow", "rises") and row_of(text, "  p99  ", "worse")
 
 
+@pytest.mark.slow
 def test_the_margin_decides_what_is_equal(stored: tuple[Path, Result]) -> None:
     out = str(stored[0] / "out")
     assert row_of(dsim(out, "--variant", "two").stdout, "better", "two", "p99")
     assert row_of(dsim(out, "--variant", "two", "--margin", "99%").stdout, "equal", "two", "no relevant difference")
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("unrendered_pictures")
 def test_the_document_holds_every_difference(stored: tuple[Path, Result]) -> None:
     out = stored[0] / "out"
@@ -109,6 +111,7 @@ def test_the_document_holds_every_difference(stored: tuple[Path, Result]) -> Non
     assert document["pictures"] == [f"pics/{name}" for name in PICTURES]
 
 
+@pytest.mark.slow
 def test_existing_plots_are_replaced(stored: tuple[Path, Result], tmp_path: Path) -> None:
     (tmp_path / "pics").mkdir()
     (tmp_path / "pics" / "latency.png").write_text("old")

@@ -99,6 +99,7 @@ def test_a_healthy_system_gets_one_line_about_resources_and_no_timeline() -> Non
     assert "When" not in output and "Events" not in output and len(output.splitlines()) <= 14
 
 
+@pytest.mark.slow
 def test_full_has_the_default_output_and_everything_else() -> None:
     brief, full = (compare("slow.yaml", *options).stdout for options in ([], ["--full", "--no-reruns"]))
     assert full.startswith(brief.split("\nWhen")[0]) and full.count("\nWhen") == 1
@@ -122,6 +123,7 @@ def test_an_open_difference_has_its_interval() -> None:
     assert re.search(r"p99 .* ms +open: −?[\d.]+ to [\d.]+ ms", compare("slow.yaml", *change).stdout)
 
 
+@pytest.mark.slow
 def test_many_variants_become_rows() -> None:
     variants = ", ".join(f"n{count}: {{services.api.instances: {count}}}" for count in range(1, 7))
     Path("six.yaml").write_text(FILES["slow.yaml"].partition("variants:")[0] + f"variants: {{{variants}}}")
@@ -166,12 +168,14 @@ def test_a_period_has_its_own_resources() -> None:
     assert "--during" in compare.refused("slow.yaml", "--during", "throttled", "--why")
 
 
+@pytest.mark.slow
 def test_a_period_of_a_folder_is_replayed_only_on_request() -> None:
     run("slow.yaml", "--out", "both")
     brief, full = (compare("both", "--during", "throttled", *options).stdout for options in ([], ["--full"]))
     assert "Why: " not in brief and "--full replays" in brief and "Why: " in full
 
 
+@pytest.mark.slow
 def test_json_markdown_and_notebooks_have_the_tables() -> None:
     data = json.loads(compare("slow.yaml", "--json", "--no-reruns").stdout)["variants"]["one"]
     assert data["resources"][0]["calculated_demand"]["mean"] == pytest.approx(0.4)

@@ -22,10 +22,13 @@ from typer.main import get_group
 import sim
 import sim.experiment
 from sim.ui.cli import app
+from tests.marks import slow_for
 from tests.ui.cli.command import CachingRunner
 
 ROOT = Path(__file__).resolve().parents[3]
-DOCUMENTS = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
+README = ROOT / "README.md"
+MANUAL = sorted((ROOT / "docs").rglob("*.md"))
+DOCUMENTS = [README, *MANUAL]
 QUOTED_MARKDOWN = re.compile(r"^~~~markdown\n.*?^~~~$", re.DOTALL | re.MULTILINE)
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 COMMANDS = get_group(app).commands
@@ -57,7 +60,29 @@ def blocks(document: Path) -> list[tuple[str, str]]:
     return BLOCK.findall(QUOTED_MARKDOWN.sub("", document.read_text("utf-8")))
 
 
-with_blocks = pytest.mark.parametrize("document", list(filter(blocks, DOCUMENTS)), ids=lambda path: path.stem)
+SLOW_GUIDES = [
+    "asgi", "balancing", "breakdown", "capacity", "challenges", "counterexamples", "data", "decisions", "downtime",
+    "essentials", "exploring", "extending", "failures", "job-queues", "load-tests", "maelstrom", "network-graphs",
+    "networks", "notebooks", "own-logic", "processes", "python", "reading-results", "recipes", "redis", "registries",
+    "streams", "sweeps", "traces", "tutorial",
+]  # fmt: skip
+SLOW_REFERENCES = ["availability", "resources", "saved-results", "scorecard", "searches", "statistics"]
+SLOW_PAGES = [*(f"guide/{name}" for name in SLOW_GUIDES), *(f"reference/{name}" for name in SLOW_REFERENCES)]
+SLOW_AS_WRITTEN = [
+    "guide/ci",
+    "guide/from-simpy",
+    "guide/regions",
+    "guide/sharding",
+    "guide/workloads",
+    "reference/recovery",
+]
+"""These pages are slow only if their runs are not shortened."""
+
+
+def with_blocks(slow_pages: list[str], readme: object) -> pytest.MarkDecorator:
+    """Parametrize a test with the case `readme`, and then with each page of the manual that has code blocks."""
+    pages = slow_for(list(filter(blocks, MANUAL)), [ROOT / f"docs/{page}.md" for page in slow_pages])
+    return pytest.mark.parametrize("document", [readme, *pages], ids=lambda path: path.stem)
 
 
 @pytest.fixture(autouse=True)
@@ -68,7 +93,7 @@ def _extending(folder: Path) -> None:
     shutil.copytree(ROOT / "scenarios/django", "scenarios/django")
 
 
-@with_blocks
+@with_blocks(SLOW_PAGES, README)
 @pytest.mark.usefixtures("short_confirmations", "unrendered_pictures")
 def test_every_block_runs(document: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """With two replications and short runs, whatever the document says. Another test runs the blocks as written."""
@@ -86,7 +111,7 @@ def test_every_block_runs(document: Path, monkeypatch: pytest.MonkeyPatch) -> No
     assert list(execute(document, monkeypatch, briefly=True))
 
 
-@with_blocks
+@with_blocks(SLOW_PAGES + SLOW_AS_WRITTEN, pytest.param(README, marks=pytest.mark.quick))
 def test_commands_print_what_documents_show(document: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     for command, shown, printed in execute(document, monkeypatch):
         missing = [line for line in shown if " ".join(line.split()) not in " ".join(printed.split())]

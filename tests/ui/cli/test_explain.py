@@ -113,6 +113,7 @@ def test_explain_rejects_bad_input(folder: Path) -> None:
     assert (folder / "shop.yaml").read_text("utf-8") == SHOP
 
 
+@pytest.mark.slow
 def test_nothing_is_compiled_or_simulated(folder: Path) -> None:
     """Neither the engine nor pandas is loaded, and no compiled code is written."""
     cache = folder / "cache"
@@ -131,6 +132,7 @@ def test_nothing_is_compiled_or_simulated(folder: Path) -> None:
     assert [path for path in cache.rglob("*") if path.is_file()] == []
 
 
+@pytest.mark.slow
 def test_explain_handles_a_closed_output_pipe() -> None:
     reader, writer = os.pipe()
     os.close(reader)

@@ -79,6 +79,7 @@ def test_no_file_is_written_if_one_has_an_error(file: Path) -> None:
     assert file.read_text("utf-8") == WRITTEN
 
 
+@pytest.mark.slow
 def test_the_gallery_uses_the_canonical_spelling() -> None:
     assert "up to date" in dsim("format", "--check", *gallery_scenarios().values())
 

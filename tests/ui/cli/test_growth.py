@@ -21,6 +21,8 @@ from benchmarks.stages import SHAPES, Tree, run_stages
 from sim.core._recent import RecentValues
 from sim.core.statistics import samples
 
+pytestmark = pytest.mark.slow
+
 PACKAGE = str(Path(sim.__file__).parent)
 FEW, MANY = 12, 48
 MOST_GROWTH = 6

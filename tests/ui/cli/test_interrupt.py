@@ -65,6 +65,7 @@ def test_an_interrupt_elsewhere_is_raised_at_once() -> None:
         signal.raise_signal(signal.SIGINT)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "text, workers, by",
     [

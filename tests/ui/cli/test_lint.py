@@ -12,6 +12,7 @@ import pytest
 import sim
 from sim.core._shell import quote_argument
 from sim.search.linting.rule import RULES
+from tests.marks import slow_except
 from tests.search.linting.test_rules import USERS, WEAK
 from tests.ui.cli.command import Command
 
@@ -56,6 +57,7 @@ def shown(command: str, figure: str) -> float:
     return variant["answer"]["all_traffic"]["estimates"][ESTIMATES[figure]]["value"]
 
 
+@pytest.mark.slow
 def test_a_finding_has_its_line_its_proof_and_commands_that_show_it() -> None:
     result = dsim("my shop.yaml", "--seed", "5", "--set", "services.web.cpu=6ms", "--full")
     assert result.exit_code == 1
@@ -66,7 +68,13 @@ def test_a_finding_has_its_line_its_proof_and_commands_that_show_it() -> None:
     assert shown(see, "availability") < 0.8 and shown(see + cure, "availability") > 0.999
 
 
-@pytest.mark.parametrize("case", WEAK)
+FAST_CASES = [
+    "short_timeout", "cache_stampede", "visibility_timeout", "weak_quorum", "blind_retries", "overload", "throttling",
+    "blind_balancing",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("case", slow_except(WEAK, FAST_CASES))
 def test_each_command_shows_the_figure_of_its_finding(case: str) -> None:
     Path("weak.yaml").write_text(WEAK[case])
     (found,) = json.loads(dsim("weak.yaml", "--rule", case.split()[0], "--json", "--budget", "10min").stdout)[
@@ -132,6 +140,7 @@ def test_fit_ends_with_suspicions_and_their_commands() -> None:
     assert first["title"] in sim.fit("compose.yaml")._repr_html_()
 
 
+@pytest.mark.slow
 def test_the_collapse_of_the_real_shop_is_the_first_finding() -> None:
     """Of six real runs at 56 and 60 requests a second, two never came back; stock can do 65."""
     suspected = json.loads(Command("fit")(str(SHOP), "--out", "shop.yaml", "--json").stdout)["suspicions"][0]

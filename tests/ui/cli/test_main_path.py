@@ -11,6 +11,8 @@ import pytest
 
 from tests.ui.cli.main_path import FOLDER, STORED_ENVIRONMENT, WALKTHROUGHS, environment, transcript
 
+pytestmark = pytest.mark.quick
+
 NUMBER = re.compile(r"(\d+\.\d+(?:e[-+]\d+)?)")
 PLATFORM_CHARACTERS = re.compile(r"""[\s'"/\\\u2500-\u257f]""")
 """Spacing, the shell's quotes, path separators and the lines of tables."""

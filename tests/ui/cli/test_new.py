@@ -16,6 +16,7 @@ MODELINE = "# yaml-language-server: $schema=schema.json\n"
 dsim = Command("new")
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("source", ["minimal", "full"])
 def test_a_new_scenario_runs_at_once(folder: Path, source: str) -> None:
     result = dsim("my-shop", "--from", source)
@@ -33,18 +34,21 @@ def test_a_new_scenario_runs_at_once(folder: Path, source: str) -> None:
     assert (results.summary()["answered_share"] > 0.5).all()
 
 
+@pytest.mark.quick
 def test_the_name_may_be_that_of_the_file(folder: Path) -> None:
     (folder / "sub").mkdir()
     assert dsim("sub/shop.yaml").exit_code == 0
     assert sim.load("sub/shop.yaml").name == "shop"
 
 
+@pytest.mark.quick
 def test_nothing_is_overwritten(folder: Path) -> None:
     (folder / "shop.yaml").write_text("precious")
     assert "shop.yaml: already exists; nothing is overwritten, choose another name" in dsim.refused("shop")
     assert (folder / "shop.yaml").read_text("utf-8") == "precious"
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     "name, sentence",
     [
@@ -58,6 +62,7 @@ def test_new_rejects_bad_input(name: str, sentence: str) -> None:
     assert sentence in dsim.refused(name)
 
 
+@pytest.mark.slow
 def test_every_scenario_of_the_gallery_can_be_copied_with_what_it_needs(folder: Path) -> None:
     for name in gallery_scenarios():
         result = dsim(f"my-{name}", "--from", name)
@@ -67,10 +72,12 @@ def test_every_scenario_of_the_gallery_can_be_copied_with_what_it_needs(folder: 
         assert sim.load(file, plugins=folder.glob(f"{name}.py")).name == f"my-{name}"
 
 
+@pytest.mark.quick
 def test_a_copy_with_a_plugin_says_how_to_run_it(folder: Path) -> None:
     assert "dsim run mine.yaml --plugin join_idle_queue.py " in dsim("mine", "--from", "join_idle_queue").stdout
 
 
+@pytest.mark.quick
 def test_nothing_is_written_if_a_required_file_exists_with_other_content(folder: Path) -> None:
     (folder / "zones.yaml").write_text("precious")
     assert "zones.yaml: already exists" in dsim.refused("mine", "--from", "beyond-k-of-n")

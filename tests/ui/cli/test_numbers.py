@@ -9,6 +9,8 @@ import pytest
 from sim.core.numbers import Kind, format_estimate, format_quantity, format_range
 from sim.core.statistics import Estimate, availability
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.mark.parametrize(
     "value, kind, text",

@@ -76,6 +76,7 @@ def test_results_go_through_a_link(folder: Path, there: bool) -> None:
     assert (folder / "real" / "manifest.json").exists()
 
 
+@pytest.mark.slow
 def test_results_on_a_file_system_of_their_own(folder: Path) -> None:
     """Its root cannot be renamed, nor anything from outside into it."""
     (folder / "out").mkdir()

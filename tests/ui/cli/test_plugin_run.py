@@ -50,6 +50,7 @@ def run(*options: str) -> dict[str, Any]:
     return variant
 
 
+@pytest.mark.slow
 def test_policy_and_behaviour_run_in_every_process() -> None:
     one, two = run(*PLUGINS, "--workers", "1"), run(*PLUGINS, "--workers", "2")
     assert one == two
@@ -66,6 +67,7 @@ def test_without_the_plugin_the_names_are_unknown() -> None:
     assert "always_first" in said and "--plugin" in said
 
 
+@pytest.mark.slow
 def test_a_behaviour_that_raises_at_run_time_gets_a_readable_error(tmp_path: Path) -> None:
     (tmp_path / "handle_plugin.py").write_text(BEHAVIOUR.replace("0.001", "1 / 0"))
     for workers in ("1", "2"):

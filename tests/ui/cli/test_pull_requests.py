@@ -40,6 +40,7 @@ def pair(old, new, **chosen):
     return pair_scenarios(sim.load_text(old, "old"), sim.load_text(new, "new"), **chosen)
 
 
+@pytest.mark.slow
 def test_the_first_line_gives_the_loss_and_the_saving():
     for options in ([], ["--markdown"]):
         result = compare("old.yaml", "new.yaml", *options)
@@ -148,6 +149,7 @@ def run_action(temporary: Path, **inputs: str) -> tuple[int, str, dict[str, str]
     return status, summary.read_text("utf-8"), context
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="the action supports Linux and macOS")
 def test_the_action_reports_changed_new_and_deleted_scenarios(folder, monkeypatch):
     origin = folder / "origin"

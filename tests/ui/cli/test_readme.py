@@ -13,6 +13,8 @@ import pytest
 from tests.ui.cli.test_examples import ROOT, blocks
 from tools import start
 
+pytestmark = pytest.mark.quick
+
 README = ROOT / "README.md"
 
 

@@ -79,6 +79,7 @@ def test_invalid_options_are_rejected(options: list[str], sentence: str) -> None
     assert sentence in dsim.refused("small.yaml", *options)
 
 
+@pytest.mark.slow
 def test_results_are_kept_up_to_where_simulated_time_stalls(folder: Path) -> None:
     """Users who do not think are refused at once, and come again at once."""
     users = SMALL.replace("arrivals: poisson(100/s)", "arrivals: {closed: {users: 3, think: 0ms}}")
@@ -90,6 +91,7 @@ def test_results_are_kept_up_to_where_simulated_time_stalls(folder: Path) -> Non
     assert run.scope("source", "users").throughput_per_s > 400
 
 
+@pytest.mark.slow
 def test_chaos(folder: Path) -> None:
     """Its draws use compiled code before the engine is there. In a process of its own, where nothing is imported."""
     (folder / "chaos.yaml").write_text(f"{SMALL}chaos: {{every: exponential(1s), lasting: exponential(1s), seed: 7}}\n")
@@ -242,6 +244,7 @@ def test_an_internal_error_is_reported_as_a_bug(monkeypatch: pytest.MonkeyPatch)
     assert "This is a bug in dsim" in result.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "workers, by",
     [
@@ -271,6 +274,7 @@ def test_an_interrupted_run_leaves_nothing(folder: Path, workers: str, by: signa
     assert entries(folder) == ["endless.yaml", "small.yaml"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [["--quiet", "--json"], []])
 def test_run_handles_a_closed_output_pipe(options: list[str]) -> None:
     reader, writer = os.pipe()

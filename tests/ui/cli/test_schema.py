@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+import pytest
+
 from sim.scenario import schema
 from tests.ui.cli.command import Command
 
@@ -36,6 +38,7 @@ def test_a_plugins_policies_are_known() -> None:
     assert "any_idle" in dsim("--plugin", str(plugin)).stdout
 
 
+@pytest.mark.slow
 def test_schema_rejects_bad_input(folder: Path) -> None:
     sentence = "missing/schema.json: cannot be written: No such file or directory; choose another file"
     assert sentence in dsim.refused("--out", "missing/schema.json")

@@ -35,6 +35,7 @@ def test_one_table() -> None:
     assert "Faults alone over 0.100 years in 20 replications" in result.stdout
 
 
+@pytest.mark.slow
 def test_requests_in_each_state() -> None:
     result = dsim("group.yaml", "--years", "0.005", "--requests")
     available = {cells(line)[0]: cells(line)[-1] for line in result.stdout.splitlines() if line.strip()}
@@ -44,6 +45,7 @@ def test_requests_in_each_state() -> None:
     assert 89 < float(available["all"].split()[0]) < 91
 
 
+@pytest.mark.slow
 def test_states_json_output() -> None:
     written = json.loads(dsim("group.yaml", "--years", "0.005", "--requests", "--json").stdout)
     assert written["instances"] == {"api": 3}

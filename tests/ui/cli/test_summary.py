@@ -17,6 +17,8 @@ from sim.ui.report.evidence import stop_sentences
 from sim.ui.report.faults import fault_sentences
 from tests.experiment import fakes
 
+pytestmark = pytest.mark.quick
+
 SEVERAL = ("base", "other", "third", "a_fourth_with_a_long_name")
 BUSY_DATABASE = """
 run: {duration: 5s, warmup: 1s, replications: 2}

@@ -26,6 +26,7 @@ FILES = {"shop.yaml": blocks("yaml")[0].replace("10s", "2s")}
 dsim = Command("sweep")
 
 
+@pytest.mark.slow
 def test_the_commands_of_the_page_run(folder: Path) -> None:
     commands = [shlex.split(line)[1:] for line in "".join(blocks("bash")).splitlines() if line.startswith("dsim ")]
     local = [command for command in commands if "--cluster" not in command]

@@ -32,6 +32,7 @@ def output(*arguments: str, status: int = 0) -> str:
     return result.output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["run", "compare"])
 @pytest.mark.usefixtures("unrendered_pictures")
 def test_names_are_not_interpreted_as_markup(command: str) -> None:

@@ -36,12 +36,14 @@ def test_the_pytest_plugin_costs_nothing_without_its_option(project: Path) -> No
     assert "1 passed" in run_pytest(project)
 
 
+@pytest.mark.slow
 def test_each_claim_is_a_test(project: Path) -> None:
     said = run_pytest(project, "--dsim", "shop.yaml")
     assert "1 failed, 1 passed" in said
     assert "must be above 1 s" in said and "Traceback" not in said
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "options",
     [
@@ -68,6 +70,7 @@ def test_a_project_can_have_its_own_option_dsim(project: Path) -> None:
     assert "1 passed" in run_pytest(project, "--dsim=fast")
 
 
+@pytest.mark.slow
 def test_a_project_can_require_an_option(project: Path) -> None:
     (project / "conftest.py").write_text("def pytest_addoption(parser): parser.addoption('--env', required=True)\n")
     assert "1 passed" in run_pytest(project, "--env=staging")

@@ -58,6 +58,7 @@ def test_import_costs_nothing() -> None:
     assert loaded_by("import sim") == ("", set())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("flags, needed", [([], {"sim.scenario.analysis"}), (["--quiet"], set())])
 def test_a_run_imports_what_it_needs(flags: list[str], needed: set[str], tmp_path: Path) -> None:
     """Only the warning of an overload, which `--quiet` leaves out, needs the analysis."""
@@ -68,6 +69,7 @@ def test_a_run_imports_what_it_needs(flags: list[str], needed: set[str], tmp_pat
     assert loaded == needed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["compare", "explain"])
 def test_the_quickstart_needs_no_scipy(command: str) -> None:
     """It has a fault, parallel calls and many requests, each of which needs special functions."""
@@ -77,6 +79,7 @@ def test_the_quickstart_needs_no_scipy(command: str) -> None:
     assert not loaded
 
 
+@pytest.mark.slow
 def test_a_comparison_imports_what_it_needs() -> None:
     assert all(map(find_spec, NOT_FOR_COMPARISONS))
     code = "sys.argv = ['dsim', 'compare', 'quickstart']\nfrom sim.ui.cli import main\nmain()"
@@ -85,6 +88,7 @@ def test_a_comparison_imports_what_it_needs() -> None:
     assert not loaded
 
 
+@pytest.mark.slow
 def test_plotting_results_needs_no_graph_library() -> None:
     assert loaded_by("import sim.ui.report.pictures", ("networkx", "matplotlib"))[1] == {"matplotlib"}
 

@@ -52,6 +52,7 @@ def kernel() -> Iterator[KernelManager]:
     manager.shutdown_kernel(now=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
 def test_the_notebook_runs(path: Path, kernel: KernelManager) -> None:
     """Without the names of the notebooks before it, and with few replications."""
@@ -68,6 +69,7 @@ def test_the_notebook_runs(path: Path, kernel: KernelManager) -> None:
     assert pictures > sliders
 
 
+@pytest.mark.slow
 @by_name
 def test_the_notebook_solutions_run(path: Path, kernel: KernelManager) -> None:
     """After the notebook itself, whose names they use. With all replications, so the text's figures must appear."""

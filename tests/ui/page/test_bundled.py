@@ -16,6 +16,7 @@ from sim.ui._site.pool import InProcessPool
 from sim.ui.page._dispatch import to_json
 from sim.ui.page.session import Line, PageSession, TabQuery
 from sim.ui.page.source_file import WatchedFile
+from tests.marks import slow_except, slow_for
 
 
 async def results_by_variant(file: Path, *, is_final: bool = False) -> dict[str, Line]:
@@ -35,14 +36,26 @@ async def results_by_variant(file: Path, *, is_final: bool = False) -> dict[str,
     return results
 
 
-@pytest.mark.parametrize("name", gallery_scenarios())
+FAST_SCENARIOS = [
+    "backup", "cache-stampede", "canary", "concurrency-models", "cpu-throttling", "edge-uplink", "ejection-of-nobody",
+    "highest-load", "idle-race", "leader-placement", "nested-pool", "partial-outage", "pinned-client", "queue-or-call",
+    "range-or-hash", "read-your-writes", "retry-storm", "small-request", "stale-load", "stuck-breaker", "three-nines",
+    "too-many-clients", "watch-commit", "watch-gossip", "watch-lease", "watch-quorum", "watch-raft", "watch-registry",
+    "zones",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("name", slow_except(gallery_scenarios(), FAST_SCENARIOS))
 def test_a_gallery_scenario_opens(name: str) -> None:
     for plugin in plugins_of(file := gallery_scenarios()[name]):
         load_plugin(plugin)
     assert all(json.loads(to_json(result))["answer"] for result in asyncio.run(results_by_variant(file)).values())
 
 
-@pytest.mark.parametrize("name", _bundled_files())
+SLOW_CHALLENGES = ["split-the-monolith", "ship-every-order", "finish-the-saga", "calm-the-reconnects"]
+
+
+@pytest.mark.parametrize("name", slow_for(_bundled_files(), SLOW_CHALLENGES))
 def test_a_challenge_opens(name: str, without_plugins: None) -> None:
     (entry,) = read_entries([name])
     assert json.loads(to_json(stored_content(entry)[0]))["replies"]["start"]["challenge"][
@@ -50,6 +63,7 @@ def test_a_challenge_opens(name: str, without_plugins: None) -> None:
     ]  # stored only if it answers
 
 
+@pytest.mark.slow
 def test_the_page_names_an_open_breaker() -> None:
     results = asyncio.run(results_by_variant(Path(__file__).with_name("open-breaker.yaml"), is_final=True))
     cause = results["baseline"]["cause"]

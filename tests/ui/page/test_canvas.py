@@ -19,6 +19,7 @@ from sim.scenario._yaml.reader import parse_yaml_value
 from sim.scenario.gallery import gallery_scenarios
 from sim.ui.page._canvas import Gesture, draw, save_text
 from sim.ui.page.link import LinkContent
+from tests.marks import slow_for
 
 ROOT = Path(__file__).parents[3]
 AWKWARD = Path(__file__).with_name("awkward.yaml").read_text("utf-8")
@@ -80,6 +81,7 @@ def test_an_edit_changes_only_its_lines(
     assert [line[1:] for line in lines if line[0] == "+"] == added and len(lines) == len(added) + removed
 
 
+@pytest.mark.slow
 def test_random_changes_of_the_data_are_read_back() -> None:
     random, changed = np.random.default_rng(1), 0
     values = [1, "a: b", "2ms", [], {}, [1, {"x": 2}], {"y": {"z": "#"}}]
@@ -147,7 +149,16 @@ def test_saving_keeps_the_encoding_and_refuses_conflicts_and_errors(tmp_path: Pa
     assert file.read_bytes() == content.replace(b"20/s", b"30/s")
 
 
-@pytest.mark.parametrize("original", FILES, ids=lambda path: path.stem)
+SLOW_SCENARIOS = [
+    "all-balancers", "all-reduce", "cache", "cache-stampede", "cdn", "etcd-sizing", "go-micro", "gray-failure",
+    "map-reduce", "metastable", "orders", "outbox", "overload", "quickstart", "rides", "saas", "saga", "snapshare",
+    "stream-lag", "tail-at-scale", "three-nines", "zones",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize(
+    "original", slow_for(FILES, [file for file in FILES if file.stem in SLOW_SCENARIOS]), ids=lambda path: path.stem
+)
 def test_a_bundled_scenario_is_saved_unchanged_after_an_edit_and_its_inverse(original: Path, tmp_path: Path) -> None:
     load(original)  # with its plugin
     file = Path(shutil.copytree(original.parent, tmp_path / "copy")) / original.name

@@ -85,6 +85,7 @@ def ask(cell: dict[str, Any]) -> Iterator[Ask]:
     thread.close()
 
 
+@pytest.mark.slow
 def test_workers_run_every_kind_of_code_also_after_an_edit(ask: Ask) -> None:
     gesture = {"overrides": ["services.edge.instances=3"], "own": True}
     drawn = ask("draw", file=ask("open")["file"], gesture=gesture)
@@ -108,6 +109,7 @@ def test_a_page_keeps_the_code_with_which_it_was_opened(cell: dict[str, Any]) ->
         CodeSnapshot(scenario)
 
 
+@pytest.mark.slow
 def test_a_system_with_code_has_a_diagram_and_a_report(cell: dict[str, Any], tmp_path: Path) -> None:
     assert "image/png" in cell["shop"]._repr_mimebundle_()[0]
     assert "balance: first" in sim.report(sim.run(cell["shop"]), tmp_path / "shop.html").read_text("utf-8")

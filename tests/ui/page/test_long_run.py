@@ -22,6 +22,7 @@ RARE = SINGLE + "variants: {slow: {}, quick: {failures.dies.mttr: exponential(10
 SLOW, QUICK = ({"variant": name, "set": {}, "acts": []} for name in ("slow", "quick"))
 
 
+@pytest.mark.slow
 def test_the_first_answer_is_undecided_and_the_last_has_the_long_run(tmp_path: Path) -> None:
     async def ask(tab: Tab) -> tuple[list[dict[str, Any]], str]:
         query = {"tab": "a", "state": QUICK, "before": SLOW}
@@ -43,6 +44,7 @@ def test_the_first_answer_is_undecided_and_the_last_has_the_long_run(tmp_path: P
     assert "Error budget" in tables
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [WorkerPool, InProcessPool])
 def test_a_worker_estimates_what_this_process_does(kind: type[WorkerPool]) -> None:
     model = load_text(RARE, "rare.yaml").resolve("slow")
@@ -63,6 +65,7 @@ def test_an_estimate_ends_when_nobody_waits_for_it() -> None:
         estimate_for_page(load_text(RARE.replace("4h", "7h"), "rare.yaml").resolve("slow"), lambda: False)
 
 
+@pytest.mark.slow
 def test_a_report_has_the_budgets_of_its_variants_but_not_of_its_sliders() -> None:
     found, html = baked(load_text(RARE, "rare.yaml"), "run.load=[100%,200%]")
     assert "<caption>Error budget</caption>" in html and "less downtime from “dies”" in html

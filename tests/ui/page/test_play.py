@@ -18,7 +18,7 @@ PATIENCE_S = 120
 """For a kernel that has to be compiled first."""
 PROC = Path("/proc")
 
-pytestmark = pytest.mark.skipif(not PROC.is_dir(), reason="processes are read from /proc")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(not PROC.is_dir(), reason="processes are read from /proc")]
 
 
 @pytest.fixture

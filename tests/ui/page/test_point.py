@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
+from functools import cache
 from statistics import fmean
 
 import pytest
@@ -13,7 +14,6 @@ from sim.ui.page.incidents import InstanceOutages
 from sim.ui.page.structure import Cell
 from sim.ui.page.time_series import cell_series, traffic_series
 from sim.ui.page.view_data import SimulatedState, partial_run_json, state_json
-from tests.tiers.meter import shared
 from tests.ui.page.seen import WINDOWS, seen
 
 SHORT = {
@@ -26,7 +26,7 @@ SHORT = {
 }
 
 
-@shared
+@cache
 def short(name: str, variant: str) -> SimulatedState:
     return seen(name, variant, SHORT[name])
 

@@ -61,6 +61,7 @@ def tiny() -> tuple[PrecomputedReport, str]:
     return baked(load_text(TEXT, "tiny.yaml"), "run.load=50%..150%:3", "traffic.users.timeout=[1s, 20ms]")
 
 
+@pytest.mark.slow
 def test_every_slider_position_matches_a_fresh_run(tiny: tuple[PrecomputedReport, str]) -> None:
     precomputed, html = tiny
     states = held(html)["states"]
@@ -78,6 +79,7 @@ def test_every_slider_position_matches_a_fresh_run(tiny: tuple[PrecomputedReport
             assert entry["point"][name] == expected[name], (state, name)
 
 
+@pytest.mark.slow
 def test_the_report_shows_the_effect_of_a_change(tiny: tuple[PrecomputedReport, str]) -> None:
     first, second, *moved = held(tiny[1])["states"]
     assert first["changed"] == {} and second["changed"]["0"]["verdict"] == "better"
@@ -85,6 +87,7 @@ def test_the_report_shows_the_effect_of_a_change(tiny: tuple[PrecomputedReport, 
     assert second["point"]["against_file"]["text"] == second["changed"]["0"]["text"]
 
 
+@pytest.mark.slow
 def test_other_runs_and_single_requests_are_there(tiny: tuple[PrecomputedReport, str]) -> None:
     entry = held(tiny[1])["states"][0]
     shown = {str(entry["point"]["view"]), *entry["others"]}
@@ -94,6 +97,7 @@ def test_other_runs_and_single_requests_are_there(tiny: tuple[PrecomputedReport,
     assert entry["journeys"]["slow"][2]["took_s"] > entry["journeys"]["typical"][2]["took_s"]
 
 
+@pytest.mark.slow
 def test_the_report_is_one_file_that_needs_no_network(tiny: tuple[PrecomputedReport, str]) -> None:
     html = tiny[1]
     assert "default-src 'none'" in html
@@ -106,6 +110,7 @@ def test_the_report_is_one_file_that_needs_no_network(tiny: tuple[PrecomputedRep
     assert "@codemirror" not in html and "@xyflow/react" in html  # the picture, without the editor
 
 
+@pytest.mark.slow
 def test_the_same_scenario_gives_the_same_report(tiny: tuple[PrecomputedReport, str]) -> None:
     again = baked(load_text(TEXT, "tiny.yaml"))
     assert held(again[1])["states"][0]["point"] == held(tiny[1])["states"][0]["point"]

@@ -25,6 +25,7 @@ from sim.ui.page.request_path import animated_messages, request_trace, tracing_f
 from sim.ui.page.structure import build_structure
 from tests.experiment.breakdown.plants import PLANTS, planted_system
 from tests.kernel.fingerprint import everything
+from tests.marks import slow_for
 from tests.ui.page.systems import tree
 
 SHOP = """
@@ -85,7 +86,10 @@ def test_the_parts_of_the_time_add_up(tmp_path_factory: pytest.TempPathFactory) 
         assert sum(request.parts_s.values()) == pytest.approx(request.latency_s, rel=1e-6, abs=1e-9)
 
 
-@pytest.mark.parametrize("name", PLANTS)
+SLOW_PLANTS = ["fewer_rows", "global_etcd_lock", "slower_cold_start", "fewer_licences", "longer_sleep"]
+
+
+@pytest.mark.parametrize("name", slow_for(PLANTS, SLOW_PLANTS))
 def test_the_largest_part_of_a_request_is_that_of_its_waterfall(name: str) -> None:
     """The systems of `PLANTS` have every kind of wait."""
     _, system = planted_system(0, name)
@@ -211,6 +215,7 @@ def test_a_sample_shows_every_machine() -> None:
     assert len(shown) == 4 and min(shown.values()) > 0.8 * max(shown.values())
 
 
+@pytest.mark.slow
 def test_messages_move_equally_densely_where_the_sample_was_halved() -> None:
     model = load_text(tree(200), "tree.yaml").resolve("baseline")
     whole, brief = (

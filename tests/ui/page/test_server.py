@@ -145,6 +145,7 @@ def test_a_request_without_a_path_is_refused(file: Path) -> None:
     assert asyncio.run(options()) == 403
 
 
+@pytest.mark.slow
 def test_the_page_names_no_file_that_the_scenario_does_not_name(file: Path) -> None:
     """Its sentences would tell what stands there."""
     for name, text in (("secret.csv", "word\nhunter2\n"), ("times.csv", "seconds\n0.001\n")):
@@ -296,6 +297,7 @@ def test_a_deleted_file_is_reported_and_waited_for(file: Path) -> None:
     assert page.error == ""
 
 
+@pytest.mark.slow
 def test_the_effect_of_a_file_edit_is_shown(file: Path) -> None:
     async def edit(tab: Tab) -> list[Any]:
         answers = []

@@ -135,6 +135,7 @@ def test_faults_are_written_below_those_of_the_file(file: Path) -> None:
     assert file.read_text("utf-8").startswith(TINY.rstrip()) and "150%" not in file.read_text("utf-8")
 
 
+@pytest.mark.slow
 def test_runs_are_added_only_until_a_comparison_is_conclusive(file: Path) -> None:
     state = {**ONE, "set": {"run.replications": "1", "traffic.users.timeout": "5ms"}}
     lines = visit(file, lambda tab: tab.post("ask", {"state": state, "until_sure": True, "why": True})).lines

@@ -66,6 +66,7 @@ def test_the_line_of_a_common_policy_has_no_unexplained_parameter() -> None:
     assert lines["power_of_two"].startswith("Of two random instances")
 
 
+@pytest.mark.slow
 def test_every_pattern_selects_keys_of_one_meaning() -> None:
     """If this fails after adding a key, narrow the pattern in `modelled.toml`, or else count the key above."""
     counts: dict[str, int] = {}

@@ -50,6 +50,7 @@ def test_columns_are_in_call_order() -> None:
     assert list(dict.fromkeys(row.region for row in found.rows)) == ["eu", "us", ""]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("machines", [60, 10_000])
 def test_many_machines_share_rows(machines: int) -> None:
     model = sim.load("quickstart").resolve("microservices")

@@ -64,6 +64,7 @@ def html(results: Results, tmp_path_factory: pytest.TempPathFactory) -> str:
     return sim.report(results, tmp_path_factory.mktemp("report") / "reviewed.html").read_text("utf-8")
 
 
+@pytest.mark.slow
 def test_the_page_has_the_tables_and_the_breakdown_of_the_terminal(results: Results) -> None:
     found = reply("tables", state_of("with_batch"), state_of("normal"))
     shown = [(table["title"], table["rows"]) for table in found["tables"]]
@@ -72,11 +73,13 @@ def test_the_page_has_the_tables_and_the_breakdown_of_the_terminal(results: Resu
     assert shown[0][1][0][0] == "db: waiting for a core"
 
 
+@pytest.mark.slow
 def test_a_moved_slider_is_compared_with_the_state_before() -> None:
     found = reply("tables", state_of("normal", **{"run.load": "400%"}), state_of("normal"))
     assert found["tables"][0]["headers"][1:] == ["before", "now", "difference"]
 
 
+@pytest.mark.slow
 def test_a_period_has_the_figures_and_the_verdict_of_a_selection(results: Results) -> None:
     found = reply("tables", state_of("with_crash"), state_of("normal"), period=[8, 10])
     selection = results.select(variant=["normal", "with_crash"], time=(8, 10))
@@ -108,6 +111,7 @@ def test_a_part_names_the_flow_that_holds_it_in_a_period(period: list[int], hold
     assert flow == "users → web.search" and float(rate.removesuffix("/s")) == pytest.approx(40, abs=4 * (40 / 9) ** 0.5)
 
 
+@pytest.mark.slow
 def test_the_report_opens_with_the_question_all_verdicts_and_their_breakdowns(results: Results, html: str) -> None:
     summary = html.partition("<body>")[2].partition('<header id="header">')[0]
     assert "<b>batch</b>" not in html and "<batch>" not in html
@@ -119,6 +123,7 @@ def test_the_report_opens_with_the_question_all_verdicts_and_their_breakdowns(re
     assert "with_import" not in cards["with_batch"] and "✓ normal: users.p99" in text
 
 
+@pytest.mark.slow
 def test_the_report_has_the_tables_and_no_diagnosis(html: str) -> None:
     document = html.partition("<body>")[2].partition("<script")[0]
     for wanted in ("<h2>When", "<h2>Resources", "<h2>Requests and jobs", "jobs.slow → worker.thumbnail", "Events"):
@@ -128,6 +133,7 @@ def test_the_report_has_the_tables_and_no_diagnosis(html: str) -> None:
     assert causes[3]["can_be_tested"] and not any(cause["is_tested"] for cause in causes if cause)
 
 
+@pytest.mark.slow
 def test_why_adds_the_causes_to_a_report(tmp_path: Path) -> None:
     storefront, out = Path(__file__).parents[1] / "browser" / "storefront.yaml", tmp_path / "why.html"
     assert CliRunner().invoke(app, ["report", str(storefront), "--why", "--workers=1", f"--out={out}"]).exit_code == 0
@@ -135,6 +141,7 @@ def test_why_adds_the_causes_to_a_report(tmp_path: Path) -> None:
     assert held(html)["states"][0]["point"]["cause"]["is_confirmed"] and "<b>Fix</b>" in html and " --why</pre>" in html
 
 
+@pytest.mark.slow
 def test_the_timeline_has_scheduled_jobs_until_their_queued_work_is_done(html: str) -> None:
     normal, batch, imported, _ = (state["point"]["shaded"] for state in held(html)["states"])
     assert normal == [] and (batch[0]["name"], batch[0]["kind"], batch[0]["from_s"]) == ("batch", "job", 6)

@@ -70,6 +70,7 @@ def model() -> Model:
     return sim.load("quickstart").resolve("microservices")
 
 
+@pytest.mark.slow
 def test_worker_runs_equal_runs_started_any_other_way(server: Server, model: Model) -> None:
     parts: list[Series] = []
     run = server.do(server.workers.first(model, 3, parts.append))
@@ -94,6 +95,7 @@ def test_an_abandoned_request_cancels_its_run(server: Server, model: Model) -> N
     assert server.workers.processes == before
 
 
+@pytest.mark.slow
 def test_a_preview_is_not_queued(server: Server, model: Model) -> None:
     async def look() -> Run:
         long = sim.load_text(LONG, "long").resolve("baseline")
@@ -108,6 +110,7 @@ def test_a_preview_is_not_queued(server: Server, model: Model) -> None:
     assert server.do(look()).variant == "microservices"
 
 
+@pytest.mark.slow
 def test_a_delayed_preview_reports_the_delay(server: Server, model: Model, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("sim.ui.page.workers.BUSY_S", 0.2)
 
@@ -126,6 +129,7 @@ def test_a_delayed_preview_reports_the_delay(server: Server, model: Model, monke
     server.do(look())
 
 
+@pytest.mark.slow
 def test_a_process_that_was_killed_is_replaced(server: Server, model: Model) -> None:
     async def kill() -> Run:
         begun = asyncio.Event()
@@ -140,6 +144,7 @@ def test_a_process_that_was_killed_is_replaced(server: Server, model: Model) -> 
     assert not set(before) & set(server.workers.processes)
 
 
+@pytest.mark.slow
 def test_an_unresponsive_process_is_replaced(server: Server, model: Model) -> None:
     async def stop() -> Run:
         long = sim.load_text(LONG, "long").resolve("baseline")
@@ -162,6 +167,7 @@ def test_ctrl_c_reaches_the_server_alone(server: Server) -> None:
     assert os.getsid(0) not in sessions
 
 
+@pytest.mark.slow
 def test_nothing_is_left_of_a_server_that_was_killed() -> None:
     server = subprocess.Popen([sys.executable, "-c", SERVER], stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     assert server.stdout

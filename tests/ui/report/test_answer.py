@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -19,7 +20,6 @@ from sim.ui.report.answer import answer
 from sim.ui.report.finding.selection import PicturePlan, plan_picture
 from sim.ui.report.finding.title import finding_title
 from tests.experiment import fakes
-from tests.tiers.meter import shared
 from tests.ui.report.test_overview import loads, title
 
 OLD_FOLDERS = sorted((Path(__file__).parents[2] / "compatibility/results").iterdir())
@@ -66,7 +66,7 @@ variants:
 }
 
 
-@shared
+@cache
 def simulated(name: str) -> Results:
     return sim.run(sim.load_text(SHOP + ADDITIONS[name], name), workers=1)
 
@@ -104,6 +104,7 @@ def test_an_outage_is_a_timeline_with_its_fault() -> None:
     assert text.startswith("Failed requests fall from ") and "with “retries”" in text
 
 
+@pytest.mark.slow
 def test_a_backlog_is_a_timeline_of_lag() -> None:
     plan, _ = plan_and_title(simulated("queue"))
     assert plan.timeline is not None
@@ -197,6 +198,7 @@ def test_a_variant_name_is_never_read_as_part_of_the_title(name: str) -> None:
     assert plan_and_title(results)[1].startswith(f"An invariant is violated in variant “{name}”")
 
 
+@pytest.mark.slow
 def test_a_picture_names_only_compared_metrics_and_gives_a_fault_its_row() -> None:
     figure = answer(sim.run("watch-commit", workers=1))
     assert title(figure) == "The variants show no relevant difference in 3 runs each"

@@ -122,6 +122,7 @@ def test_names_of_metrics(metric: str, name: str) -> None:
     assert MEASURES[metric].label == name
 
 
+@pytest.mark.slow
 def test_many_variants_have_their_verdicts_in_the_table() -> None:
     many = results((*VARIANTS, *(f"v{n}" for n in range(6))), failed=60)
     assert re.search(r"worse +and_the_last_one", printed(many, 140))
@@ -129,6 +130,7 @@ def test_many_variants_have_their_verdicts_in_the_table() -> None:
     assert re.search(r"and_the_last_one +worse +306/s", table)
 
 
+@pytest.mark.slow
 def test_many_variants_have_a_column_of_the_writes_that_a_database_lost() -> None:
     found = results()
     assert "lost writes" not in printed(found, 140, full=True)

@@ -74,6 +74,7 @@ def test_store_leaders_are_reported_without_discovery_data_for_static_lists() ->
     assert sentences == []
 
 
+@pytest.mark.slow
 def test_discovery_appears_in_summary_notebook_comparison_and_document(made: Results) -> None:
     assert "Service discovery" in printed(made) and "Locks, per replication" in printed(made)
     buffer = io.StringIO()

@@ -35,6 +35,7 @@ def results():
     return sim.run(sim.load_text(SYSTEM, "jobs.yaml", {"run.record": "all"}), workers=1)
 
 
+@pytest.mark.slow
 def test_saved_results_open_and_can_be_saved_again(results, tmp_path):
     results.save(str(tmp_path / "first"))
     sim.load_results(tmp_path / "first").save(tmp_path / "second")
@@ -76,6 +77,7 @@ def drawn(results, measure, **subject):
     return results.plot.over_time(measure, **subject, ax=Figure().subplots()).lines[0].get_ydata()
 
 
+@pytest.mark.slow
 def test_the_mean_over_time_is_the_value_in_the_tables(results):
     flows, resources = results.flows().loc["calm"], results.resources().loc["calm"].groupby("resource").held.sum()
     assert len(flows) == len(resources) == 4
@@ -93,6 +95,7 @@ def test_the_plot_shows_the_wait_of_the_jobs_that_arrive_as_a_fault_begins(resul
     assert {text.get_text() for text in axes.texts} == {"worker hangs, in paused", "web dies, in crashed"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["channels", "outbox", "hot-row", "nested-pool", "llm_serving", "locks"])
 def test_every_flow_and_resource_of_a_scenario_has_a_plot(name):
     scenario = sim.load(name)

@@ -12,6 +12,8 @@ from sim.ui.report import style
 from sim.ui.report.forest import forest
 from tests.ui.report.made import comparison, difference, withheld
 
+pytestmark = pytest.mark.quick
+
 THREE = comparison(
     difference("throughput_per_s", -2.0, 6.0, "equal"),
     difference("latency_p99_s", -0.04, -0.02, "differs"),

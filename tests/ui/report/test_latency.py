@@ -109,6 +109,7 @@ def test_more_variants_than_colours_differ_in_their_dashes() -> None:
     assert len({(look["color"], str(look["linestyle"])) for look in looks.values()}) == 15
 
 
+@pytest.mark.slow
 def test_plotting_has_no_side_effects() -> None:
     before = dict(mpl.rcParams)
     figure = latency_ccdf(results())

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from functools import cache
 from itertools import combinations
 
 import numpy as np
@@ -20,7 +21,6 @@ from sim.ui.report._picture.faults import declared_faults, targets_of
 from sim.ui.report._picture.notes import notes_of
 from sim.ui.report._picture.readings import readings_json
 from sim.ui.report.pictures import write_pictures
-from tests.tiers.meter import shared
 
 PHOTOS = """
 scenario: photos
@@ -41,7 +41,7 @@ CUT = {"failures.cut": "{at: 10s, for: 25s, partition: [{zone: c}, {zone: [a, b]
 ONE_ZONE = "run: {duration: 5s, warmup: 1s, replications: 1}\ntraffic: {users: {to: api, arrivals: poisson(9/s)}}\n"
 
 
-@shared
+@cache
 def simulate(**changes: str) -> sim.Results:
     return sim.run(sim.load_text(PHOTOS, "photos.yaml", changes), workers=1)
 
@@ -195,6 +195,7 @@ def test_a_folder_has_the_same_picture(tmp_path):
     assert texts(sim.load_results(tmp_path / "run").plot.system()) == texts(results.plot.system())
 
 
+@pytest.mark.slow
 def test_the_saved_plots_have_each_variants_system(tmp_path):
     text = ONE_ZONE + "services: {api: {io: 1ms}}\nvariants: {one: {}, two: {services.api.instances: 2}}"
     results = sim.run(sim.load_text(text, "s.yaml"), workers=1)

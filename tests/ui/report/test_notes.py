@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
+
 import sim
 from sim.answer.claims import claim_lines
 from sim.ui.report import document
@@ -24,6 +26,7 @@ expect: [{that: availability < 99.9%, after: 5s}]
 """
 
 
+@pytest.mark.slow
 def test_expectations_are_judged_on_the_runs_at_hand(tmp_path: Path) -> None:
     results = sim.run(sim.load_text(SCENARIO, "told.yaml"), directory=tmp_path / "out")
     for variant_results in (results, sim.load_results(tmp_path / "out")):

@@ -107,6 +107,7 @@ def many(slowness: float) -> Results:
     return Results({name: fakes.outlined(name) for name in names}, runs, wall_s=0.1)
 
 
+@pytest.mark.slow
 def test_a_bar_that_is_far_too_long_is_broken() -> None:
     """Else nobody would see how the others differ."""
     for slowness, is_broken in ((3.0, False), (500.0, True)):

@@ -76,6 +76,7 @@ def test_an_empty_plot_says_why() -> None:
     assert text.get_text().split() == sweep.points[0].estimates["users"]["latency_p99_s"].reason.split() != []
 
 
+@pytest.mark.slow
 def test_two_keys_give_a_heat_map_of_the_table() -> None:
     sweep = sim.sweep(SHOP, {"services.db.instances": [10, 0, 2], "services.db.cpu": ["2ms", "1ms"]}, workers=1)
     table = sweep.to_frame().pivot(index="services.db.cpu", columns="services.db.instances", values="latency_p99_s")
@@ -106,11 +107,13 @@ def test_two_results_share_one_axes(results: sim.Results) -> None:
     assert axes.get_xlim()[0] < 0.002 and axes.get_xlim()[1] > 0.006
 
 
+@pytest.mark.slow
 def test_one_variant_without_a_chart_or_a_timeline_gets_bars() -> None:
     scenario = sim.load("conflicts")
     assert sim.run(scenario, variants=[scenario.baseline], replications=1).plot().axes[0].patches
 
 
+@pytest.mark.slow
 def test_panels_take_one_axes_each(results: sim.Results) -> None:
     assert all(axes.has_data() for axes in results.plot.time_series(ax=Figure().subplots(2, 2)).flat)
     with pytest.raises(sim.DsimError, match="give 4 axes"):
@@ -134,6 +137,7 @@ def test_traffic_with_the_name_of_a_service_stays_apart() -> None:
     assert len(results.plot.latency_ccdf(ax=Figure().subplots()).lines) == 2
 
 
+@pytest.mark.slow
 def test_results_and_dicts_become_reports(tmp_path: Path) -> None:
     results = sim.run(SHOP, workers=1)  # not the shared ones: a report checks that loaded code has not changed since
     assert "<title>shop" in sim.report(results, tmp_path / "results.html").read_text("utf-8")
@@ -157,6 +161,7 @@ def test_advice_is_given_in_python(message: str, expected: str) -> None:
     assert in_python_terms(message) == expected
 
 
+@pytest.mark.slow
 def test_the_fix_that_a_notebook_shows_runs_as_python() -> None:
     scenario = sim.load(SHOP, {"failures.down": {"crash": "db-1", "at": "3s"}})
     before = sim.run(scenario, workers=1)

@@ -36,6 +36,7 @@ def test_a_single_long_request_is_drawn_at_its_duration() -> None:
     assert [label.get_text() for label in latencies.get_yticklabels()] == ["15 s", "20 s"]
 
 
+@pytest.mark.slow
 def test_the_differences_have_every_decided_median(results: sim.Results) -> None:
     cells = results.compare().scorecard().query("metric == 'latency_p50_s' and flow == 'users'")
     assert dict(zip(cells["variant"], cells["state"], strict=True)) == {"slow": "worse", "safe": "better"}
@@ -43,6 +44,7 @@ def test_the_differences_have_every_decided_median(results: sim.Results) -> None
     assert {line.get_label() for line in panel.lines} >= {"slow", "safe"}
 
 
+@pytest.mark.slow
 def test_each_timeline_of_the_answer_has_its_scale(results: sim.Results) -> None:
     timeline = next(axes for axes in results.plot.answer().axes if axes.get_xlabel().startswith("simulated time"))
     (scale,) = timeline.child_axes

@@ -76,6 +76,7 @@ def test_every_plot_is_classified(results: sim.Results) -> None:
     assert {*vars(results.plot), *of_selections} <= {*WITH_PANELS, *SHARED_PANELS, *ONE_VARIANT}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", WITH_PANELS)
 def test_variants_share_a_scale_that_fits_them_all(results: sim.Results, name: str) -> None:
     figure = WITH_PANELS[name](results)

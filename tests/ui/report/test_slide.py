@@ -74,11 +74,13 @@ def test_users_text_stays_text(slide: str) -> None:
     assert text_of(slide).startswith('A <b>shop</b> Is "<script>x</script>" $1 or $2?')
 
 
+@pytest.mark.slow
 def test_a_comparison_and_loaded_results_show_the_same_slide(results: Results, slide: str, tmp_path: Path) -> None:
     results.save(tmp_path / "saved")
     assert slide_of(results.compare()) == slide == slide_of(sim.load_results(tmp_path / "saved"))
 
 
+@pytest.mark.slow
 def test_the_output_is_small_and_keeps_its_styles_and_tables(results: Results) -> None:
     html = results._repr_html_()
     sheet = (Path(sim.__file__).parent / "ui/report/_slide/slide.css").read_text("utf-8")
@@ -90,6 +92,7 @@ def test_a_single_variant_shows_its_outcome_and_bars(results: Results) -> None:
     assert re.search(r"\d+ % of the requests fail", text) and "where requests fail" in text and "baseline" not in text
 
 
+@pytest.mark.slow
 def test_of_many_variants_the_largest_differences_are_shown() -> None:
     variants = "".join(f"  v{number}: {{services.api.cpu: {number}ms}}\n" for number in (5, 1, 2, 3, 4, 6, 7, 8, 9, 10))
     many = run(f"{SHOP}variants:\n{variants}".replace("12s", "4s"))
@@ -98,6 +101,7 @@ def test_of_many_variants_the_largest_differences_are_shown() -> None:
     assert set(re.findall(r'<b class="label c\d">(\w+)', slide)) == {"v5", "v1", "v2", "v9", "v10"}
 
 
+@pytest.mark.slow
 def test_rare_faults_show_the_error_budget() -> None:
     rare = "failures: {bug: {errors: api, mtbf: exponential(30d), mttr: exponential(2h)}}"
     slide = slide_of(run(SHOP.replace("timeout: 1s", "slo: {availability: 99.9%, per: 30d}") + rare))
@@ -129,6 +133,7 @@ def test_a_wide_interval_limits_the_decimals_of_a_breakdown() -> None:
     assert scale.text(difference, has_interval=True) == "-7.1 ±9.2 %"
 
 
+@pytest.mark.slow
 def test_variants_without_common_traffic_have_a_slide() -> None:
     own = "{to: api, arrivals: poisson(30/s)}"
     text = SHOP.partition("traffic:")[0] + f"variants: {{a: {{traffic.web: {own}}}, b: {{traffic.app: {own}}}}}"

@@ -73,6 +73,7 @@ traffic: {users: {to: api, arrivals: poisson(50/s), timeout: 1s}}
     return sweep_sentences(sim.sweep(sim.load_text(text, "s.yaml", prices), over, workers=1))
 
 
+@pytest.mark.slow
 def test_a_sweep_of_settings_begins_with_its_best_point() -> None:
     best, equal, worse, *_ = grid({"traffic.users.timeout": ["5ms", "1s", "5s"]})
     assert (best, equal) == ("Best: timeout 1s.", "  As good: 5s.")

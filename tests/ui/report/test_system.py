@@ -35,6 +35,7 @@ def test_the_culprit_and_the_path_to_it_are_marked() -> None:
     assert rates[-5:] == pytest.approx([80, 80, 80, 80, 160], rel=0.03)  # recommend is tried twice
 
 
+@pytest.mark.slow
 def test_a_large_system_is_collapsed_except_for_the_path_to_its_culprit() -> None:
     scenario = sim.load_text(tree(40, slow=30, duration_s=5), "f.yaml")
     results = sim.run(scenario, workers=1)

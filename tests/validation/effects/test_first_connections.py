@@ -61,6 +61,7 @@ def test_connections_start_as_a_weighted_balancer_would_place_them(balance: str)
     assert broken(changes) == pytest.approx(renewed, abs=4 * 2**0.5 * binom.std(10_000, 0.5))
 
 
+@pytest.mark.slow
 def test_reconnects_that_overload_nothing_are_no_storm() -> None:
     (cause,) = sim.why(sim.run(load_text(SYSTEM, "s.yaml"), workers=1)).values()
     assert "eu dies" in cause.sentence and "reconnect storm" not in [factor.mechanism for factor in cause.factors]

@@ -206,6 +206,7 @@ def test_clients_that_reconnect_to_a_dead_host_are_all_back_after_its_return(tra
     assert not scenario.notes
 
 
+@pytest.mark.slow
 def test_a_hanging_attempt_to_connect_is_no_queued_work() -> None:
     tree = system({"crash": "app-1"}, {"heartbeat": "1s"}, nodes="app", instances=2)
     tree["services"]["api"]["endpoints"]["send"] = [{"publish": "bus.jobs"}]

@@ -10,10 +10,11 @@ import pytest
 
 from sim.answer._why.violations import timeline_sentence
 from sim.engine.observed._effects import effect_totals, mean_count
+from tests.marks import slow_for
 from tests.validation.effects.designs import SAFE, UNSAFE, under_random_faults
 
 
-@pytest.mark.parametrize("count", [2, 1000])
+@pytest.mark.parametrize("count", [2, pytest.param(1000, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("name", SAFE)
 def test_a_safe_design_never_violates_its_rules(name: str, count: int) -> None:
     effects = faults = pending = 0
@@ -25,12 +26,13 @@ def test_a_safe_design_never_violates_its_rules(name: str, count: int) -> None:
     assert effects >= 30 * count and faults >= 5 * count and not pending
 
 
-@pytest.mark.parametrize("name", UNSAFE)
+@pytest.mark.parametrize("name", slow_for(UNSAFE, ["asynchronous replica", "synchronous replica"]))
 def test_an_unsafe_design_is_caught(name: str) -> None:
     design, kind = UNSAFE[name]
     assert any(mean_count([under_random_faults(design, seed)], kind) for seed in range(1000))
 
 
+@pytest.mark.slow
 def test_compiled_and_interpreted_runs_agree() -> None:
     script = (
         "from tests.validation.effects.designs import *\n"

@@ -73,6 +73,7 @@ def assert_each_item_is_done_once(run, items: int) -> None:
     assert mean_count([run]) == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("outer", SPLITS)
 def test_a_log_or_a_key_changes_no_count_of_completed_work(outer: str) -> None:
     for inner, order in itertools.product(SPLITS, ORDERS):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from pathlib import Path
 
 import numpy as np
@@ -11,7 +12,6 @@ from sim.core.statistics import Estimate, mean_estimate
 from sim.engine.observed.run import Run
 from sim.experiment import Results
 from sim.scenario import Scenario, load
-from tests.tiers.meter import shared
 
 FOLDER = Path(__file__).parents[3] / "scenarios"
 NAMES = sorted(
@@ -22,13 +22,13 @@ NAMES = sorted(
 """With the folder, where it is one of `scenarios/`'s: `availability/zones`."""
 
 
-@shared
+@cache
 def loaded(path: Path) -> Scenario:
     """Return the scenario in a file, loaded once for all tests that only read it."""
     return load(path)
 
 
-@shared
+@cache
 def results(name: str, replications: int, *overrides: str, variants: tuple[str, ...] | None = None) -> Results:
     """The scenario `name` with `key=value` overrides, run once for all tests that read it."""
     return sim.run(sim.load(FOLDER / f"{name}.yaml", overrides), variants=variants, replications=replications)

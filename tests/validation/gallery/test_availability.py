@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import cache
 
 import numpy as np
 import pytest
@@ -14,7 +15,6 @@ from sim.engine.observed.outline import FaultOutline
 from sim.engine.observed.run import Run
 from sim.experiment.state_runs import WeightedStates
 from sim.experiment.states import States
-from tests.tiers.meter import shared
 from tests.validation.gallery.gallery import FOLDER, available, results
 
 HOSTS, NEEDED = 6, 3
@@ -45,12 +45,12 @@ def closed_form(zones: int, host: float = HOST, zone: float = ZONE) -> np.ndarra
     return found
 
 
-@shared
+@cache
 def states(file: str, variant: str) -> States:
     return sim.failure_states(sim.load(FOLDER / f"{file}.yaml"), variant)
 
 
-@shared
+@cache
 def weighted(file: str, variant: str) -> WeightedStates:
     return sim.weigh(states(file, variant), replications=3)
 
@@ -115,22 +115,26 @@ def test_the_texts_quote_the_formula(variant: str, formula_min: float) -> None:
     assert float(f"{MONTH_MIN * closed_form(len(ZONES[variant]))[:NEEDED].sum():.1g}") == formula_min
 
 
+@pytest.mark.slow
 def test_two_hosts_still_serve_most_requests() -> None:
     of_state = answered("availability/zones", "two_zones")
     assert all(of_state[up] > 0.98 for up in (3, 4, 5, 6))
     assert 0.5 < of_state[2] < 0.9
 
 
+@pytest.mark.slow
 def test_with_three_zones_most_requests_fail_while_enough_hosts_are_up() -> None:
     """A shortage of hosts can at most fail all of its requests."""
     failed = 1 - weighted("availability/zones", "three_zones").availability["users"].value
     assert 2 * closed_form(3)[:NEEDED].sum() < failed < 1.5 / MONTH_MIN
 
 
+@pytest.mark.slow
 def test_in_one_zone_all_or_nothing_is_up() -> None:
     assert agrees(weighted("availability/zones", "one_zone").availability["users"], closed_form(1)[NEEDED:].sum(), 2.0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("variant", ZONES)
 def test_requests_answered_are_those_of_each_state(variant: str) -> None:
     """Directly, and from the closed form's probabilities with what is answered in each state."""
@@ -145,6 +149,7 @@ def test_requests_answered_are_those_of_each_state(variant: str) -> None:
 # Where it does not ----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("variant, tries", [("one_try", 1), ("three_tries", 3)])
 def test_random_balancing_loses_the_requests_sent_to_dead_hosts(variant: str, tries: int) -> None:
     """1 - (dead / 6)^tries, while there are hosts enough."""
@@ -163,12 +168,14 @@ def test_with_one_try_six_hosts_are_as_available_as_one(variant: str) -> None:
         assert weighted(BEYOND, "one_try").availability["users"].value > HOST * ZONE - 0.005  # queues overflow too
 
 
+@pytest.mark.slow
 def test_a_busy_system_needs_five_and_a_zone_outage_leaves_four() -> None:
     of_state = answered(BEYOND, "busy")
     assert of_state[5] > 0.98 and of_state[4] < 0.8
     assert weighted(BEYOND, "busy").availability["users"].high < closed_form(3)[NEEDED:].sum()
 
 
+@pytest.mark.slow
 def test_behind_long_queues_the_storm_outlasts_the_outage() -> None:
     """The long run cannot tell how long the storm lasts, so their interval reaches down to 0."""
     outage = "{dark: {outage: {zone: b}, at: 3min, for: 1min}}"

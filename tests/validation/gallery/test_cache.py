@@ -6,6 +6,8 @@ import pytest
 
 from tests.validation.gallery.gallery import results
 
+pytestmark = pytest.mark.slow
+
 NAME = "questions/cache"
 
 

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.validation.gallery.gallery import results
+
+pytestmark = pytest.mark.slow
 
 
 def test_an_autoscaler_saves_the_instances_of_the_night() -> None:

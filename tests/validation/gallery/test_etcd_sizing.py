@@ -11,6 +11,8 @@ from sim.engine.observed.run import Run
 from sim.experiment import Results
 from tests.validation.gallery.gallery import latency_s, results
 
+pytestmark = pytest.mark.slow
+
 SIZES = {"one": 1, "three": 3, "five": 5, "seven": 7}
 MESSAGE_S, FLUSH_S = 0.0003, 0.002
 DOWN = 10.0 / 70.0

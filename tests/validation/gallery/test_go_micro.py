@@ -31,6 +31,7 @@ def test_lists_are_as_old_as_a_registration_and_a_cache(variant: str, over_s: fl
     assert mean(variant, "converge_s") == pytest.approx(over_s + cache_s / 2, rel=0.1)
 
 
+@pytest.mark.slow
 def test_frequent_queries_to_a_reset_registry_return_partial_lists() -> None:
     """Clients with lists of 5 s all know the first instance that registers again, and no other for up to 30 s."""
     restart = ("failures.a process dies=null", "failures.a machine dies=null", "run.warmup=800s")

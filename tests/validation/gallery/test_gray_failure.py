@@ -3,12 +3,13 @@ HotOS 2017)."""
 
 from __future__ import annotations
 
+from functools import cache
+
 import numpy as np
 import pytest
 
 from sim.experiment import Results
 from sim.experiment._verdicts.comparison import Comparison
-from tests.tiers.meter import shared
 from tests.validation.gallery.gallery import available, results
 
 UNTIL = "run.duration=50s"
@@ -23,7 +24,7 @@ def share(variant: str, from_s: float = 10.0, results: Results | None = None) ->
     return float(np.mean([available(run, "users", from_s) for run in (results or ran()).of(variant)]))
 
 
-@shared
+@cache
 def compared() -> Comparison:
     return ran().compare()
 
@@ -60,6 +61,7 @@ def test_requests_that_never_went_to_the_slow_machine_fail_too() -> None:
     assert np.sum(shed) > 0.9 * np.sum([total.offered - total.outcomes["ok"] for total in failed])
 
 
+@pytest.mark.slow
 def test_a_dead_host_is_as_bad_for_who_waits_for_it_as_long() -> None:
     until = ("run.duration=40s", "run.drain=5s")  # the end of the fault
     others = results("gray-failure", 4, *until, variants=("host_dead", "slow"))

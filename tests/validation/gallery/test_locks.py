@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from sim.experiment import Results
 from tests.validation.gallery.gallery import results
+
+pytestmark = pytest.mark.slow
 
 REPLICATIONS = 3
 

@@ -6,6 +6,8 @@ import pytest
 
 from tests.validation.gallery.gallery import results
 
+pytestmark = pytest.mark.slow
+
 CAPACITY_PER_S = 800.0
 MEASURING = ("aimd", "vegas", "gradient2", "envoy_adaptive")
 LIMITS = ("fixed", "token_bucket", "leaky_bucket", *MEASURING, "quick_codel", "folly_codel", "adaptive_lifo")

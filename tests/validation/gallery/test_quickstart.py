@@ -13,6 +13,7 @@ DEAD_S = (60.5, 69.0)
 """Requests of this time met the node dead, and had no time to see it return."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("variant, tries", [("monolith", 1), ("microservices", 4)])
 def test_a_quarter_of_the_first_tries_is_delayed(variant: str, tries: int) -> None:
     rows = results("quickstart", 4, *SHORTER).requests()
@@ -35,6 +36,7 @@ def test_without_a_crash_only_the_calls_remain() -> None:
     assert 0 < longer.value < 10e-3
 
 
+@pytest.mark.slow
 def test_least_outstanding_callers_hardly_lose_a_request() -> None:
     ran = results("quickstart", 4, *SHORTER[:2], *BALANCED)
     assert all(ran.estimates(variant, "shoppers")["answered_share"].value > 0.999 for variant in ran.variants)

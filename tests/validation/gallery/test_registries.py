@@ -4,13 +4,13 @@ real systems. Means must agree within 5 %."""
 from __future__ import annotations
 
 import math
+from functools import cache
 
 import pandas as pd
 import pytest
 
 import sim
 from sim.experiment import Results
-from tests.tiers.meter import shared
 from tests.validation.gallery.gallery import FOLDER
 
 WITHIN = 0.05
@@ -18,7 +18,7 @@ VIEWS = 3
 """The instances of the shop, which call the cart."""
 
 
-@shared
+@cache
 def killed(
     variant: str, replications: int, every_s: float, dead_s: float, rounds: int = 1, step_s: float = 0.0
 ) -> Results:
@@ -105,6 +105,7 @@ def test_a_failure_goes_undetected_without_checks() -> None:
 ORDER = ("kubernetes", "consul", "etcd", "eureka")
 
 
+@pytest.mark.slow
 def test_the_order_of_registries() -> None:
     found = [mean(of_one_by_one(variant), "converge_all_s") for variant in ORDER]
     assert found == sorted(found)
@@ -113,6 +114,7 @@ def test_the_order_of_registries() -> None:
 TOGETHER = "failures={dies: {crash: cart-7, at: 30s}, leads: {crash: {leader: registry}, at: 30s}}"
 
 
+@pytest.mark.slow
 def test_a_simultaneous_leader_crash_delays_detection_with_etcd() -> None:
     """The least of two patiences of 10 to 19 ticks of 0.1 s after the last heartbeat; then all leases anew, and an
     election timeout on top (`lessor.Promote`), and half of the half second between looks."""
@@ -122,13 +124,14 @@ def test_a_simultaneous_leader_crash_delays_detection_with_etcd() -> None:
     assert mean(results, "detect_s") == pytest.approx(election_s + 10.0 + 1.0 + 0.25, rel=WITHIN)
 
 
-@shared
+@cache
 def story() -> tuple[Results, pd.DataFrame]:
     """The scenario itself, and the deaths in it by variant and instance."""
     results = sim.run(sim.load(FOLDER / "registries.yaml"), replications=1)
     return results, results.registry("death").set_index(["variant", "instance"])
 
 
+@pytest.mark.slow
 def test_eureka_does_not_evict_three_simultaneous_failures() -> None:
     """Thirteen instances renew twice a minute: below int(26 · 0.85) = 22 renewals nothing is evicted. 24 are more, 20
     are not."""
@@ -138,6 +141,7 @@ def test_eureka_does_not_evict_three_simultaneous_failures() -> None:
         assert deaths.loc[("etcd", instance), "detect_s"] < 11.0
 
 
+@pytest.mark.slow
 def test_during_a_registry_outage_clients_keep_their_lists_except_with_dns() -> None:
     """Its servers are down from 1583 to 1823 s. A name's 60 s are over after a minute at most."""
     results, deaths = story()

@@ -24,10 +24,13 @@ from benchmarks.gallery import (
 )
 from benchmarks.gallery_pictures import PICTURES, PictureContent, answer_picture, picture_contents
 from sim.scenario.gallery import gallery_scenarios
+from tests.marks import slow_except
 from tests.validation.gallery.gallery import loaded
 
+FAST_SCENARIOS = ["watch-commit", "watch-gossip", "watch-lease", "watch-raft", "watch-registry"]
 
-@pytest.mark.parametrize("name", gallery_scenarios())
+
+@pytest.mark.parametrize("name", slow_except(gallery_scenarios(), FAST_SCENARIOS))
 def test_a_run_gives_the_committed_results(name: str) -> None:
     results = sim.run(sim.load(name))
     printed, expected = comparison_text(results), committed()[name]
@@ -37,6 +40,7 @@ def test_a_run_gives_the_committed_results(name: str) -> None:
     assert re.findall(r"\w+", picture.texts[-1].get_text()) == re.findall(r"\w+", answer_of(name))
 
 
+@pytest.mark.slow
 def test_a_picture_draws_both_sides_of_its_answer() -> None:
     results = sim.run(sim.load("write_behind"), workers=1)
     panels = answer_picture(results, picture_contents()["write_behind"], answer_of("write_behind")).axes
@@ -87,6 +91,7 @@ def test_every_scenario_has_one_topic_and_an_answer_of_two_sentences_with_known_
         assert set(FIGURE.findall(answer)) <= set(known), f"if it prints them, run: python -m benchmarks.gallery {name}"
 
 
+@pytest.mark.slow
 def test_the_manual_links_to_the_reports_that_were_built(tmp_path: Path) -> None:
     pytest.importorskip("mkdocs")
     from tools.site_gallery import gallery_markdown

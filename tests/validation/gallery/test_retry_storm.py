@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.validation.gallery.gallery import available, results
+
+pytestmark = pytest.mark.slow
 
 SHORTER = ("run.duration=110s", "run.warmup=10s", "run.drain=1s")
 LATE_S = 95.0

@@ -27,6 +27,7 @@ def test_how_many_are_late_and_how_old_results_are(variant: str, grace_s: float)
         assert views.latency.mean_s == pytest.approx(WINDOW_S / 2.0 + waited_s, abs=WATERMARK_S)
 
 
+@pytest.mark.slow
 def test_a_backlog_of_one_stream_holds_up_both() -> None:
     """In 30 s, 60,000 clicks come, and a consumer does 1,000 a second. So the last one waits for 30 s."""
     for run in results("stream-lag", 2, variants=("burst",)).of("burst"):

@@ -10,6 +10,7 @@ import sim
 from sim.model import Fault, Tcp
 from sim.scenario._profiles.catalog import built_in_profile
 from sim.scenario._sections.profile_names import BUILT_IN
+from tests.marks import slow_except
 
 ROUND_TRIP_MS, RATE = 20, 100
 SIZES = (100, 1000, 1460, 1461, 4000)
@@ -81,7 +82,7 @@ def test_every_kind_of_network_fault_is_tried():
 
 
 @pytest.mark.parametrize("fault", NETWORK_FAULTS)
-@pytest.mark.parametrize("client", CLIENTS)
+@pytest.mark.parametrize("client", slow_except(CLIENTS, list(CLIENTS)[::2]))
 def test_throughput_and_latency_return(client, fault):
     is_store = "profile" in CLIENTS[client] and built_in_profile(CLIENTS[client]["profile"]).client_of
     sizes = SIZES[:1] if is_store else SIZES

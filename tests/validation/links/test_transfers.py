@@ -27,6 +27,7 @@ BACKUP_S = 200e6 / BYTES_PER_S
 WAN = {f"{LINK}.latency": "50ms", f"{LINK}.buffer": "2MB", **ALONE}
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("transport", TRANSPORTS)
 def test_calls_beside_a_backup_wait_for_the_buffer_at_most(transport):
     requests = results(changes={"network.transport": transport}).requests()
@@ -46,6 +47,7 @@ def test_a_thousand_transfers_delay_a_call_no_longer_than_one():
     assert len(users) > 300 and users.latency_s.max() < BUFFER_BYTES / BYTES_PER_S + 1e-3
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("transport", TRANSPORTS)
 @pytest.mark.parametrize("on_timeout", ["cancel", "abandon"])
 def test_a_transfer_that_is_given_up_frees_the_link(transport, on_timeout):
@@ -54,6 +56,7 @@ def test_a_transfer_that_is_given_up_frees_the_link(transport, on_timeout):
     assert utilizations(finished)["a → b"] == pytest.approx(0.5 / 60.0, rel=0.01)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("share", [0.2, 0.8])
 def test_small_messages_take_their_share_from_a_transfer(share):
     changes = {"traffic.users.arrivals": f"constant({share * BYTES_PER_S / 5000}/s)", "services.api.request": "5kB"}
@@ -121,6 +124,7 @@ def test_messages_that_meet_a_full_buffer_do_not_starve():
     assert users.latency.quantile_s(0.999) < 2.0 and users.cohort.outcomes["ok"] > 0.999 * users.cohort.offered
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size_bytes", [2000, 14_600, 17_000])
 def test_an_overloaded_link_still_delivers_small_messages_at_its_bandwidth(size_bytes):
     users, sending_s = at_load(size_bytes, 1.5)
@@ -139,6 +143,7 @@ def test_a_burst_of_small_messages_does_not_collide_for_ever(transport):
     assert users.cohort.outcomes["ok"] == 3000 and users.latency.max_s < 4 * 2.4
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("transport", TRANSPORTS)
 def test_a_transfer_stalls_without_acknowledgements(transport):
     cut = {"at": "13s", "partition": {"from": {"zone": "b"}, "to": {"zone": "a"}}}
@@ -146,12 +151,14 @@ def test_a_transfer_stalls_without_acknowledgements(transport):
     assert utilizations(finished)["a → b"] == pytest.approx(3.0 / 60.0, rel=0.02)
 
 
+@pytest.mark.quick
 def test_slow_start_doubles_the_window_in_each_round_trip():
     for rounds in range(5):
         finished = run(changes=WAN | {"services.blob.request": f"{FIRST_WINDOW_BYTES * 2**rounds}B"})
         assert mean_s(finished, "backup") == pytest.approx(0.1 * (rounds + 1), abs=2e-3)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("transport", TRANSPORTS)
 @pytest.mark.parametrize("bandwidth", ["100Mbps", None])
 def test_a_receive_window_limits_the_rate(transport, bandwidth):
@@ -160,12 +167,14 @@ def test_a_receive_window_limits_the_rate(transport, bandwidth):
     assert mean_s(run(changes=changes), "backup") == pytest.approx(20e6 / (65536 / 0.1), rel=0.02)
 
 
+@pytest.mark.quick
 def test_losses_limit_the_rate_as_mathis_says():
     """Row H4: 4.5236 Mbit/s at a loss of 0.1 % and a round trip of 100 ms."""
     finished = run(changes=WAN | {f"{LINK}.loss": "0.1%", "run.drain": "1h"})
     assert 200 * 8 / mean_s(finished, "backup") == pytest.approx(4.5236, rel=0.02)
 
 
+@pytest.mark.quick
 def test_a_reused_connection_keeps_the_window_that_its_losses_allow():
     """At 0.1 % and 50 ms, Mathis's rate moves 1 MB in 0.884 s. A stream beyond the receive window is a transfer."""
     changes = {f"{LINK}.latency": "25ms", f"{LINK}.loss": "0.1%", **HTTP2, **ALONE}
@@ -173,6 +182,7 @@ def test_a_reused_connection_keeps_the_window_that_its_losses_allow():
     assert mean_s(run(changes=changes), "backup") == pytest.approx(0.884 + 0.05, rel=0.1)
 
 
+@pytest.mark.quick
 def test_a_transfer_that_a_link_does_not_limit_does_not_wait_there():
     finished = run(changes=ALONE | {"traffic.backup.bandwidth": "50Mbps"})
     assert finished.gauge_of["link", "a → b"].queue_mean == pytest.approx(0.0, abs=1e-9)
@@ -191,6 +201,7 @@ ONE_SERVER = {
 }
 
 
+@pytest.mark.quick
 def test_streams_of_one_connection_interleave():
     """Node 20 took 60 to 145 ms for the small call, and 4.4 s for the large one."""
     finished = run(changes=HTTP2 | ONE_SERVER)
@@ -198,12 +209,14 @@ def test_streams_of_one_connection_interleave():
     assert mean_s(finished, "backup") == pytest.approx(3.2, rel=0.02)
 
 
+@pytest.mark.quick
 def test_streams_of_one_connection_share_its_window():
     both = {"traffic.users.to": "web.big", "traffic.users.arrivals": {"once": "1s"}}
     finished = run(changes=HTTP2 | ONE_SERVER | both | {f"{LINK}.latency": "25ms"})
     assert mean_s(finished, "users") == pytest.approx(80e6 / (250e3 / 0.05), rel=0.03)
 
 
+@pytest.mark.quick
 def test_first_come_sends_one_whole_message_after_the_other():
     changes = {f"{LINK}.sharing": "first_come", f"{LINK}.buffer": None, "traffic.users.timeout": None}
     finished = run(changes=changes | {"traffic.users.arrivals": {"once": "11s"}})
@@ -217,6 +230,7 @@ def test_udp_is_dropped_at_a_full_buffer():
     assert users.latency.max_s < (BUFFER_BYTES + 1000) / BYTES_PER_S + 1e-4
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("transport", TRANSPORTS)
 def test_a_transfer_keeps_its_progress_through_an_outage_of_its_link(transport):
     """It is retried after 0.2, 0.6 and 1.4 s; with `tcp`, after 0.21, 0.42, 0.83 and 1.66 s."""
@@ -226,11 +240,13 @@ def test_a_transfer_keeps_its_progress_through_an_outage_of_its_link(transport):
     assert mean_s(finished, "backup") == pytest.approx(BACKUP_S + pause_s, abs=0.05)
 
 
+@pytest.mark.quick
 def test_a_slow_link_slows_the_transfers_on_it():
     fault = {"at": "12s", "for": "10s", "link_slow": {"between": ["a", "b"]}, "bandwidth_factor": 0.25}
     assert mean_s(run(changes=ALONE | {"failures.slow": fault}), "backup") == pytest.approx(BACKUP_S + 7.5, abs=0.01)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("transport", TRANSPORTS)
 @pytest.mark.parametrize("large", ["request", "response"])
 def test_a_crash_of_the_server_ends_its_transfer(transport, large):
@@ -248,6 +264,7 @@ def test_sizes_follow_their_distribution():
     assert quantiles == pytest.approx([1.2e6, 2e6, 2.8e6], abs=4.0 * 2e6 * math.sqrt(0.25 / len(latencies_s)))
 
 
+@pytest.mark.slow
 def test_too_many_transfers_stop_the_run_with_a_reason():
     flood = {"traffic.backup.arrivals": "constant(200000/s)", "run.max_in_flight": 1_000_000}
     finished = run(changes=ALONE | flood)
@@ -263,12 +280,14 @@ def test_memory_follows_the_transfers_in_flight():
     assert state["transfers"]["length"] == state["crossings"]["length"] == 5 and state["heap_length"] < 20
 
 
+@pytest.mark.quick
 def test_a_link_is_charged_by_bytes():
     rows = results().resources().reset_index().query("resource == 'link a → b'").set_index("flow")
     calls = 50 * 60 * 1000
     assert rows.held_share["backup → blob.main"] == pytest.approx(200e6 / (200e6 + calls), abs=0.002)
 
 
+@pytest.mark.quick
 def test_the_breakdown_separates_bandwidth_from_slow_start_and_latency():
     parts = results(changes=WAN).select(source="backup").breakdown().table().reset_index()
     by_detail = parts[parts.activity == "network"].groupby("detail").value.sum()

@@ -10,6 +10,8 @@ import sim
 from sim.scenario.diagnostics import scenario_notes
 from tests.validation.links.runs import mean_s, results, run, utilizations
 
+pytestmark = pytest.mark.quick
+
 WAN = """
 run: {duration: 30s, warmup: 10s}
 network:

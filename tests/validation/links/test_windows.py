@@ -37,6 +37,7 @@ def test_with_steady_traffic_an_ample_bandwidth_gives_the_result_of_none(size, t
     assert fetch_s(changes | AMPLE) == pytest.approx(fetch_s(changes), rel=0.01)
 
 
+@pytest.mark.quick
 def test_the_default_transport_has_no_receive_window_with_a_bandwidth_either():
     assert fetch_s({"services.api.response": "30MB", **AMPLE}) == pytest.approx(ROUND_TRIP_S, rel=0.01)
 
@@ -50,6 +51,7 @@ def test_tcp_recovers_from_losses_alike_with_and_without_an_ample_bandwidth():
     assert np.mean(ample) == pytest.approx(np.mean(without), abs=4.0 * error_s)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("transport", ["ideal", "tcp"])
 def test_the_rate_of_a_call_holds_for_a_message_that_fits_into_the_window(transport):
     changes = {"network.transport": transport, "services.api.response": "100kB", "traffic.users.bandwidth": "80Mbps"}
@@ -59,6 +61,7 @@ def test_the_rate_of_a_call_holds_for_a_message_that_fits_into_the_window(transp
 EIGHT_WINDOWS = {"services.api.response": f"{8 * FIRST_WINDOW_BYTES}B", **AMPLE}
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("pause_s, round_trips", [(0.95 * TIMEOUT_S, 1), (1.05 * TIMEOUT_S, 4)])
 def test_a_path_keeps_its_window_for_a_retransmission_timeout(pause_s, round_trips):
     """The server is also silent while its response and the next request travel."""
@@ -67,11 +70,13 @@ def test_a_path_keeps_its_window_for_a_retransmission_timeout(pause_s, round_tri
     assert latency_s == pytest.approx(round_trips * ROUND_TRIP_S, rel=0.01)
 
 
+@pytest.mark.quick
 def test_each_server_has_a_window_of_its_own():
     in_turn = {"services.api.instances": 20, "traffic.users.balance": "round_robin"}
     assert fetch_s(EIGHT_WINDOWS | in_turn) == pytest.approx(4 * ROUND_TRIP_S, rel=0.01)
 
 
+@pytest.mark.quick
 def test_small_messages_keep_a_path_from_being_idle():
     endpoints = {"small": [{"io": "0s"}], "large": {"response": "100kB", "steps": [{"io": "0s"}]}}
     web = {"zone": "a", "endpoints": {name: [{"call": f"api.{name}"}] for name in endpoints}}

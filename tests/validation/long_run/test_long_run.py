@@ -10,6 +10,7 @@ CASES, SYSTEMS = range(2000, 2200), range(30)
 LEAST_DOWNTIME = 1e-6
 
 
+@pytest.mark.verification
 def test_of_200_closed_forms_the_interval_covers_180_and_is_narrow():
     cases = list(map(closed_forms.case, CASES))
     found = [(case, closed_forms.claimed_errors(case)) for case in cases]
@@ -19,6 +20,7 @@ def test_of_200_closed_forms_the_interval_covers_180_and_is_narrow():
     assert [case.name for case, errors in notable if errors.half_width > case.unavailability / 4] == []
 
 
+@pytest.mark.verification
 def test_of_30_systems_27_are_within_15_percent_of_a_full_simulation():
     outcomes = list(map(systems.both_methods, SYSTEMS))
     assert all(outcome.full > 0.0 for outcome in outcomes)
@@ -33,6 +35,7 @@ def test_the_systems_have_every_kind_of_fault_and_registry():
     assert set(systems.REGISTRY_KINDS) == {name for name, kind in REGISTRIES.items() if kind.__module__[:4] == "sim."}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [0, 1, 3, 5, 6])
 def test_a_closed_form(number):
     case = closed_forms.case(number)
@@ -40,6 +43,7 @@ def test_a_closed_form(number):
     assert abs(errors.value - case.unavailability) <= 1.5 * errors.half_width < 0.4 * case.unavailability
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [1, 7])
 def test_a_system(number):
     outcome = systems.both_methods(number)

@@ -15,6 +15,7 @@ WITH_OTHER_DRAWS = ("traffic_split_into_classes", "fault_targets_split_into_entr
 """These changes give the runs other arrivals or faults, so their intervals are wider."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", CHANGES)
 def test_a_neutral_change_moves_no_measure(change):
     found = {seed: shifts(change, seed) for seed in SEEDS}

@@ -12,6 +12,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.verification
+
 ROOT = Path(__file__).resolve().parents[3]
 SEEDS = range(1001, 3001)
 PARTS = 4

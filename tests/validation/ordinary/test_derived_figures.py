@@ -106,6 +106,7 @@ def test_traffic_that_a_fault_cannot_reach_has_no_recovery_and_no_effect(arrival
     assert (recovery_s(results), effects(results)) == (0.0, ())
 
 
+@pytest.mark.slow
 def test_the_recovery_ends_with_the_last_request_that_the_fault_delays():
     """The measure has a resolution of one window, and ignores a single abnormal one."""
     rng, compared = np.random.default_rng(2), 0
@@ -147,6 +148,7 @@ def retried_calls(arrivals, attempts, for_s):
     )
 
 
+@pytest.mark.slow
 def test_an_effect_is_the_load_that_the_fault_adds():
     """The rates have the Poisson noise of up to 450 drivers a second, and the duration that of the moving average."""
     rng, compared = np.random.default_rng(3), 0
@@ -171,6 +173,7 @@ def test_saved_results_keep_the_fault_free_run(tmp_path):
     assert (recovery_s(loaded), effects(loaded)) == (0.0, ())
 
 
+@pytest.mark.slow
 def test_a_state_is_as_available_as_a_direct_run_of_it():
     """The failover takes 50 s, give or take a lease period of 10 s, which is a third of 10 / 600 of the requests."""
     states = sim.failure_states(sim.load_text(NODE_FAILURES, "test"), years=20, replications=3)
@@ -179,6 +182,7 @@ def test_a_state_is_as_available_as_a_direct_run_of_it():
     assert sim.weigh(states).runs[1].availability["users"].value == pytest.approx(direct.value, abs=10 / 600 / 3)
 
 
+@pytest.mark.slow
 def test_weighted_states_lose_as_many_requests_as_a_direct_run():
     """Failovers, boots, outages of random length, and a service that runs on only one of the nodes."""
     rng, compared = np.random.default_rng(4), 0

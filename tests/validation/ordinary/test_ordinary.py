@@ -7,6 +7,7 @@ import pytest
 from sim.engine import Simulation, simulate
 from sim.kernel.state.codes import NONE
 from sim.scenario import load_text
+from tests.marks import slow_except
 from tests.validation.ordinary.shrink import kind_of, shrink
 from tests.validation.ordinary.systems import system, text_of
 from tests.validation.ordinary.truths import lost_commits, lost_messages, troubles
@@ -14,7 +15,7 @@ from tests.validation.ordinary.truths import lost_commits, lost_messages, troubl
 SEEDS = 100
 
 
-@pytest.mark.parametrize("seed", range(1, SEEDS + 1, 4))
+@pytest.mark.parametrize("seed", slow_except(range(1, SEEDS + 1, 4), [21, 29, 33, 37, 45, 49, 53, 57, 61, 77, 89, 97]))
 def test_an_ordinary_system_gets_a_true_answer_at_a_low_load(seed: int) -> None:
     tree = system(seed)
     tree["run"]["load"] = "20%"
@@ -22,7 +23,7 @@ def test_an_ordinary_system_gets_a_true_answer_at_a_low_load(seed: int) -> None:
     assert not found, f"{found}\n{text_of(shrink(tree))}"
 
 
-@pytest.mark.parametrize("seed", range(1, SEEDS + 1))
+@pytest.mark.parametrize("seed", slow_except(range(1, SEEDS + 1), [1, 2, 3, 4, 5, 6, 10, 12, 15, 18, 24, 26]))
 def test_an_ordinary_system_gets_a_true_answer(seed: int) -> None:
     tree = system(seed)
     found = troubles(tree)

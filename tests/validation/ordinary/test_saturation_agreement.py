@@ -11,6 +11,8 @@ import sim
 from sim.experiment.bottleneck import stations
 from tests.validation.ordinary.systems import NAMES, Tree, system, text_of
 
+pytestmark = pytest.mark.slow
+
 ALIKE = 1.25
 """Largest factor between the two loads. A class has as few as 200 requests, so its rate has an error of 7 %."""
 UTILIZATION = 0.3

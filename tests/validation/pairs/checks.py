@@ -31,7 +31,6 @@ from sim.scenario.notes import Note
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.scaling import Autoscaling
 from sim.ui.report.summary import print_summary
-from tests.tiers.meter import shared
 from tests.validation.pairs.covering import recorded_rows
 from tests.validation.pairs.features import (
     FRAGMENTS,
@@ -221,7 +220,7 @@ def check_neutral(row: Row) -> bool:
     return False
 
 
-@shared
+@cache
 def observed(row: Row, duration: str, load: str) -> int:
     """Return a hash of the measurements of a system, and of the business effects that it recorded."""
     run = run_tree(tree_of(row), duration, load)

@@ -115,26 +115,31 @@ def test_every_feature_alone_has_an_effect():
     assert not lost_features("", FEATURES)
 
 
+@pytest.mark.slow
 def test_the_first_rows_conserve_requests_and_heal():
     check_each(checks.check_row, rows()[:8])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", range(PARTS))
 def test_all_rows_conserve_requests_and_heal(part):
     check_each(checks.check_row, rows()[part::PARTS])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", range(PARTS))
 def test_all_notes_of_every_fourth_row_are_true(part):
     check_each(checks.check_notes, rows()[::4][part::PARTS])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", range(8))
 def test_all_features_ignore_neutral_ones(part):
     is_complete = check_each(checks.check_neutral, [Row([feature]) for feature in FEATURES[part::8]])
     assert sum(is_complete) > len(is_complete) / 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", range(4))
 @pytest.mark.parametrize("context", CONTEXTS)
 def test_all_features_keep_their_effect(context, part):

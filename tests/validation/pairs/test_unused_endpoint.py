@@ -63,6 +63,7 @@ def check_unused_endpoints(row: Row, *, is_first: bool) -> None:
     assert figures(after) == figures(before), format_row(row)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", range(PARTS))
 def test_all_figures_of_every_fourth_row_ignore_unused_endpoints(part: int) -> None:
     rows = recorded_rows()[::4][part::PARTS]

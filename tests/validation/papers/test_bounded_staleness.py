@@ -10,6 +10,7 @@ the other two take 75 ms longer.
 
 from __future__ import annotations
 
+from functools import cache
 from typing import NamedTuple
 
 import numpy as np
@@ -20,7 +21,6 @@ import sim
 from sim.engine import Simulation
 from sim.engine.observed.traces import Tracing
 from tests.systems.stores.test_stale_reads import counts_of
-from tests.tiers.meter import shared
 
 REQUESTS, SIGNIFICANCE, WAN_MS = 6000, 1e-4, 75
 
@@ -72,7 +72,7 @@ PUBLISHED = {
 every_row = pytest.mark.parametrize("row", PUBLISHED, ids=str)
 
 
-@shared
+@cache
 def wars_samples(name: str, reads: int, writes: int) -> tuple[np.ndarray, ...]:
     """Return samples of the read latency, the write latency, and the wait that makes the read fresh, in ms."""
     random, size = np.random.default_rng(1), (1_000_000, 3)
@@ -132,6 +132,7 @@ def assert_binomial(count: int, total: int, share: float) -> None:
     assert binomtest(int(count), total, share).pvalue > SIGNIFICANCE, f"{count} of {total}, expected {share:.4f}"
 
 
+@pytest.mark.slow
 @every_row
 def test_the_monte_carlo_reproduces_the_paper(row: tuple[str, int, int]) -> None:
     """The paper's waits are up to 15 % shorter than those that its own distributions give."""
@@ -152,6 +153,7 @@ def test_the_store_has_the_published_tails(row: tuple[str, int, int]) -> None:
         assert binomtest(stale, reads, 0.001, alternative="greater").pvalue > SIGNIFICANCE
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "row", [("ssd", 1, 1), ("disk", 1, 1), ("disk", 2, 1), ("yammer", 1, 2), ("wan", 1, 1), ("wan", 2, 1)], ids=str
 )

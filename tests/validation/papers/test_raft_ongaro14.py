@@ -503,6 +503,7 @@ def test_figure_16_the_typical_time_to_replace_a_leader(timeout_ms, statistic, p
     assert statistic(downtimes_ms(timeout_ms, trials=1000, seed=1)) == pytest.approx(paper_ms, rel=0.30)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("timeout_ms, paper_ms", [((150, 200), 513), ((12, 24), 152)])
 def test_figure_16_the_longest_of_a_thousand(timeout_ms, paper_ms) -> None:
     """The paper's is one draw of a maximum; ours is the median of seven."""

@@ -92,6 +92,7 @@ def last_to_hear_s(size: int, seed: int, loss: float = 0.0, config: SwimConfig =
     return heard[-1] - 0.3
 
 
+@pytest.mark.slow
 def test_dissemination_takes_a_time_of_the_order_of_log_n():
     """§4.1: an update reaches the group with high probability within λ·log n rounds."""
     sizes = [10, 30, 100, 300, 1000]
@@ -130,6 +131,7 @@ def test_push_pull_delivers_what_the_retransmit_limit_drops():
     assert len(group.times("m0", "left")) == 30
 
 
+@pytest.mark.slow
 def test_dissemination_among_ten_thousand():
     assert last_to_hear_s(10_000, 1) <= 2.6
     assert last_to_hear_s(10_000, 1, loss=0.3, config=TIRELESS) <= 3.6

@@ -47,6 +47,7 @@ class Concurrency(Counter):
                     break
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("leaders", [2, 4])
 def test_the_share_of_concurrent_writes(leaders):
     row = measured(lab(VectorClock(repair_s=1e6), leaders, "100ms", Concurrency(reads=0), rate=2, duration="3000s"))
@@ -54,6 +55,7 @@ def test_the_share_of_concurrent_writes(leaders):
     assert share == pytest.approx(1 - math.exp(-2 * 2 * 0.1 * (leaders - 1) / leaders), abs=0.02)
 
 
+@pytest.mark.slow
 def test_a_later_write_loses_to_a_faster_clock():
     """The offsets are the quantiles of a normal distribution, and each pair of leaders writes one deviation apart."""
     count, deviation_s = 24, 0.01
@@ -85,6 +87,7 @@ def test_flooding_sends_twice_the_links_less_those_of_a_tree(columns, links):
     assert (row.messages_per_operation, row.lost_updates) == (2 * links - 25 + 1, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("members", [2, 5])
 def test_the_capacity_of_a_leader_follows_from_its_messages(members):
     """The primary receives each read, and its share of the clients' requests."""

@@ -12,6 +12,7 @@ from sim.engine._event_log import record_events
 from sim.scenario.gallery import gallery_scenarios
 from sim.systems._sharding.router import ROUTER
 from sim.ui.page._inside import LogWindow, event_log_json
+from tests.marks import slow_except
 from tests.validation.protocols import event_rules as rules
 from tests.validation.swarm.rest import resting
 
@@ -94,7 +95,9 @@ def history(scenario, until_s, variant=None):
     return rules.History(record_events(model, 0, [(0, until_s)], detailed=True), from_s=1)
 
 
-@pytest.mark.parametrize("protocol", PROTOCOLS)
+@pytest.mark.parametrize(
+    "protocol", slow_except(PROTOCOLS, ["redlock", "dns", "eureka", "kubernetes", "wal", "kafka", "commit"])
+)
 def test_the_event_log_obeys_the_rules_under_random_faults(protocol):
     system, *own_rules = PROTOCOLS[protocol]
     counts, broken = Counter(), []

@@ -6,6 +6,8 @@ import sim
 from sim.answer.claims import claim_lines
 from tests.validation.protocols.bugs import BUGS, CORRECT
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("name", BUGS)
 def test_a_planted_bug_is_found_shrunk_and_replayed(name, tmp_path):

@@ -3,11 +3,15 @@
 import os
 from collections import Counter
 
+import pytest
+
 import sim
 from sim.answer.claims import claim_lines
 from sim.search._counterexamples import exploration, schedules, weights
 from sim.search._counterexamples.campaign import Campaign
 from tests.validation.protocols.bugs import CORRECT
+
+pytestmark = pytest.mark.slow
 
 RUNS = int(os.environ.get("DSIM_SEEDS", "14"))
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import csv
 import json
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
@@ -18,7 +19,6 @@ import pyarrow as pa
 import sim
 from sim.importers.fitting.fit import Fit
 from sim.scenario.analysis import explain
-from tests.tiers.meter import shared
 
 DATA = Path(__file__).parent / "data"
 INPUTS = {
@@ -79,7 +79,7 @@ SYSTEMS = {
 } | {name: _testbed(name) for name in ("node-first", "node-second", "database", "shared-host")}
 
 
-@shared
+@cache
 def fit(folder: Path, inputs: str) -> Fit:
     """Fit some of the files of a recording."""
     files = [file for pattern in INPUTS[inputs] for file in folder.glob(pattern)]

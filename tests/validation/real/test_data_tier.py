@@ -17,6 +17,7 @@ def measured(file: Path) -> dict[str, Any]:
     return json.loads(file.read_text("utf-8"))["measured"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "script",
     [measure_nginx_cache, measure_postgres_locks],

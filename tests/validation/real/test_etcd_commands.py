@@ -13,9 +13,13 @@ from http.client import HTTPConnection
 from random import Random
 from types import SimpleNamespace
 
+import pytest
+
 from sim.data import EtcdError
 from tests.systems.data.programs import simulated
 from tests.validation.real.servers import etcd_server
+
+pytestmark = pytest.mark.slow
 
 SEQUENCES, LENGTH = int(os.environ.get("DSIM_SEQUENCES", "60")), 20
 TARGETS = {"value": "VALUE", "version": "VERSION", "create_revision": "CREATE", "mod_revision": "MOD"}

@@ -2,12 +2,19 @@
 
 import pytest
 
+from tests.marks import slow_for
 from tests.validation.real.failures.questions import QUESTIONS, forecast, real_means, score, scored_figures, verdict
 
 KNOWN_MISSES = {("12-loss-grpc", "b", "p99_ms"), ("13-backlog", "b", "recovery_s")}
 
 
-@pytest.mark.parametrize("question", QUESTIONS)
+SLOW_QUESTIONS = [
+    "21-consul-ttl-check", "22-consul-caller-cut-off", "23-etcd-leader-dies-too", "24-etcd-caller-cut-off",
+    "25-go-on-a-subnet",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("question", slow_for(QUESTIONS, SLOW_QUESTIONS))
 def test_the_verdict_and_the_figures_are_as_measured(question):
     simulated = forecast(question)
     assert verdict(simulated) == verdict(real_means(question))

@@ -10,6 +10,8 @@ from sim.importers._verification.forecast import Forecaster
 from sim.importers.loadtests.stage import Stage
 from tests.validation.real.recordings import DATA
 
+pytestmark = pytest.mark.slow
+
 FILES = sorted((DATA / "gitea" / "recording").iterdir())
 TRUTH = json.loads((DATA / "gitea" / "truth.json").read_text("utf-8"))
 COUNTERS = {file for file in FILES if file.suffix in (".json", ".prom")}

@@ -32,6 +32,7 @@ def test_the_forecast_held(case: Case) -> None:
     check_against_recording(stored_delays_s("grpc-reconnect-forecast", case), case)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES, ids=str)
 def test_simulated_clients_recover_as_the_real_ones(case: Case) -> None:
     check_against_recording(np.array(simulated_delays_s(case)), case)

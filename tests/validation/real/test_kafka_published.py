@@ -17,7 +17,6 @@ import pytest
 from sim.engine import Run, simulate
 from sim.engine.measures.lost_writes import lost_writes
 from sim.scenario import load_text
-from tests.tiers.meter import shared
 
 ROWS = json.loads((Path(__file__).parent / "data" / "kafka_published.json").read_text("utf-8"))["rows"]
 PUBLISHED: dict[str, float] = {name: fmean(row["values"]) for name, row in ROWS.items()}
@@ -142,7 +141,7 @@ def first_join_s() -> float:
     return lab("constant(1/s)", duration="9s", topic="", faults=fault).logged("rebalanced")[-1].time_s - 2.0
 
 
-@shared
+@cache
 def killed(node: int, session: str = "9s") -> tuple[float, float, float]:
     """The longest write, the seconds until there is a new leader, and lost writes. Controller 1 is the active one."""
     fault = f"x: {{at: 2s, crash: [log-{node}, log-controller-{node}]}}"
@@ -212,12 +211,14 @@ def test_published_kafka_figures_match_within_15_percent(row: str) -> None:
     assert HITS[row]() == pytest.approx(PUBLISHED[row], rel=0.15)
 
 
+@pytest.mark.slow
 def test_three_producers_lie_between_a_deep_and_a_shallow_buffer() -> None:
     """Kreps does not give the switch's buffer. Behind a deep one, small batches wait for the replication's bytes."""
     deep, shallow = (over_ethernet("acks: 1, batch: 8196B", 3, f"buffer: {size}") for size in ("1.5MB", "64kB"))
     assert deep < PUBLISHED["three producers, acks 1"] < shallow < 1.15 * PUBLISHED["three producers, acks 1"]
 
 
+@pytest.mark.slow
 def test_waiting_for_all_replicas_costs_throughput() -> None:
     """Kreps lost 46 % of it."""
     assert MISSES["one producer, acks all"]() < 0.75 * MISSES["one producer, acks 1"]()

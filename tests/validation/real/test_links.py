@@ -35,6 +35,7 @@ def ratios(cases, transport):
     ]
 
 
+@pytest.mark.slow
 def test_most_recorded_measures_are_within_20_percent_and_none_is_off_by_a_factor_of_two():
     found = ratios(RECORDED["cases"], "ideal")
     assert len(found) == 54

@@ -166,6 +166,7 @@ def random_schedule(seed):
     return [(turn, texts[at] if turn in turns[at + 1 :] else "commit") for at, turn in enumerate(turns)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("level, share", [("read committed", 0.98), ("repeatable read", 0.98), ("serializable", 0.85)])
 def test_random_schedules(address, level, share):
     """Waiters for one row race in the real server, so the margin is that of a sample."""
@@ -178,6 +179,7 @@ def test_random_schedules(address, level, share):
     assert sum("blocks" in str(pair) for pair in pairs) > SCHEDULES / 4
 
 
+@pytest.mark.slow
 def test_a_row_that_was_deleted_and_inserted_again_cannot_be_locked_at_repeatable_read(address):
     snapshot = [(0, "select * from test where id = 1")]
     replacement = [(1, "delete from test where id = 1"), (1, "commit")]

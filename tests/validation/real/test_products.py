@@ -20,6 +20,7 @@ NEW_QUESTIONS, NEW_MEASURED = read_questions("new-questions.yaml"), read_measure
 FORECAST = json.loads((Path(__file__).with_name("data") / "new-products-forecast.json").read_text("utf-8"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", MEASURED)
 def test_the_verdict_and_the_failed_shares_are_those_of_the_real_programs(name):
     verdict, designs = simulate(QUESTIONS[name])
@@ -29,6 +30,7 @@ def test_the_verdict_and_the_failed_shares_are_those_of_the_real_programs(name):
         assert is_share_right(designs[design]["failed_pct"], runs["failed_pct"]), design
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", NEW_MEASURED)
 def test_the_forecast_questions_are_still_answered_as_well(name):
     verdict, designs = simulate(NEW_QUESTIONS[name])

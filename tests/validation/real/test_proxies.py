@@ -8,6 +8,7 @@ from pathlib import Path
 
 import numpy as np
 import pandas as pd
+import pytest
 
 from sim.engine import simulate
 from sim.scenario import load
@@ -49,6 +50,7 @@ def predicts(trace: str, runs: Iterable[pd.DataFrame]) -> bool:
     return bool(abs(real["latency_ms"][late].mean() - means.mean()) < half)
 
 
+@pytest.mark.slow
 def test_haproxy_random(tmp_path: Path) -> None:
     """Its ring gives equal servers unequal shares. Without that, requests would wait less."""
     trace = "haproxy_random"
@@ -57,6 +59,7 @@ def test_haproxy_random(tmp_path: Path) -> None:
     assert not predicts(trace, (replayed(trace, tmp_path, number, **other) for number in range(RUNS)))
 
 
+@pytest.mark.slow
 def test_nginx_least_conn(tmp_path: Path) -> None:
     """Two requests in the other order change where all later ones go, so other latencies of the network stand for
     chance."""

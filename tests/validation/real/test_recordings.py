@@ -16,6 +16,7 @@ STEADY = [name for name in SYSTEMS if name != "node-first"]
 """That system's CPU time for a request halved after the recording; README.md lists it as a miss."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", DJANGO)
 def test_django_with_all_its_files(name: str) -> None:
     system = SYSTEMS[name]
@@ -27,6 +28,7 @@ def test_django_with_all_its_files(name: str) -> None:
     assert not [warning for warning in found.warnings if "configured" in warning]
 
 
+@pytest.mark.slow
 def test_forked_workers_are_one_instance_behind_the_proxy() -> None:
     found = fit(WORKERS, "all files")
     services = yaml.safe_load(found.text)["services"]
@@ -42,12 +44,14 @@ def test_forked_workers_are_one_instance_behind_the_proxy() -> None:
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("folder", [WORKERS, SAMPLED], ids=["complete", "sampled"])
 def test_django_with_one_worker(folder) -> None:
     changed = fit(folder, "all files").changed({"services.web.concurrency.threads.workers": "1"})
     assert saturation_range(changed).value == pytest.approx(25.8, rel=0.15)
 
 
+@pytest.mark.slow
 def test_a_python_process_gains_nothing_from_more_cores() -> None:
     found = fit(THREADS, "all files")
     changed = found.changed({"services.web.cores": "{limit: 4}"})
@@ -60,6 +64,7 @@ def test_counters_beat_the_estimates_of_a_sample() -> None:
     assert rates["get_search"] == pytest.approx(170 / 120, rel=0.02)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("attempts", [1, 2])
 def test_the_spike_recovers_without_a_retry_and_collapses_with_it(attempts: int) -> None:
     found = fit(WORKERS, "all files")
@@ -87,6 +92,7 @@ def test_sampled_traces_alone_give_a_range_and_what_would_narrow_it() -> None:
     assert "whether web is CPU-bound" in saturation.sentence and "to narrow this" in saturation.sentence
 
 
+@pytest.mark.slow
 def test_a_load_test_narrows_the_range_of_sampled_traces() -> None:
     found = sim.fit(SAMPLED / "traces.jsonl.zst", DATA.parents[2] / "importers/loadtests/data/django-wrk.txt")
     assert found.saturation.value == pytest.approx(35, rel=0.1) and found.saturation.high < 2.0 * found.saturation.low
@@ -97,6 +103,7 @@ def test_a_load_test_narrows_the_range_of_sampled_traces() -> None:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in STEADY if "sampled" not in name])
 def test_complete_traces_alone_give_the_capacity(name: str) -> None:
     system = SYSTEMS[name]
@@ -105,6 +112,7 @@ def test_complete_traces_alone_give_the_capacity(name: str) -> None:
     assert saturation.low < system.capacity_per_s < saturation.high
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["database", "shared-host"])
 def test_other_systems_with_all_their_files(name: str) -> None:
     system = SYSTEMS[name]
@@ -127,6 +135,7 @@ def test_metrics_that_do_not_relate_their_services_get_a_warning() -> None:
     assert "share a machine" in " ".join(fit(SYSTEMS["shared-host"].folder, "metrics").warnings)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", STEADY)
 def test_the_range_contains_the_capacity_whatever_the_input(name: str) -> None:
     system = SYSTEMS[name]
@@ -138,6 +147,7 @@ def test_the_range_contains_the_capacity_whatever_the_input(name: str) -> None:
     assert not [inputs for inputs, found in ranges.items() if not found.low < system.capacity_per_s < found.high]
 
 
+@pytest.mark.slow
 def test_a_load_test_alone_gives_a_scenario_in_python_too() -> None:
     found = sim.fit(DATA.parents[2] / "importers/loadtests/data/django-wrk.txt")
     assert found.saturation.low < 40 and found.calibration.stages and "measured → simulated" in found._repr_html_()

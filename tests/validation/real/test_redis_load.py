@@ -91,10 +91,12 @@ def test_a_partition_has_a_bimodal_outcome() -> None:
     assert (min(found), max(found)) == pytest.approx((min(real), max(real)), rel=0.05)
 
 
+@pytest.mark.slow
 def test_min_replicas_to_write_ends_the_loss() -> None:
     assert fmean(lost_by_cut("min_replicas")) == pytest.approx(fmean(really_lost("min_replicas")), rel=0.15)
 
 
+@pytest.mark.slow
 def test_a_silent_partition_loses_writes_for_ten_more_seconds() -> None:
     """Here a sentinel's new connection is tried again as data is, not as a SYN: one gap of 6.4 s later at most."""
     assert 0 < fmean(lost_by_cut("unheard")) - fmean(really_lost("unheard")) < 640

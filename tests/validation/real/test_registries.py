@@ -14,6 +14,7 @@ from tests.validation.real.registries.questions import (
 KNOWN_MISSES = {"06 killed missing_s"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("question", MEASURED)
 def test_the_verdict_and_the_figures_are_as_measured(question):
     found = score({question: simulated(question)})

@@ -56,10 +56,12 @@ def missed(runs: int = RUNS) -> list[str]:
     return found
 
 
+@pytest.mark.slow
 def test_failover_timing_matches_the_measurement() -> None:
     assert missed() == []
 
 
+@pytest.mark.slow
 def test_failover_timing_matches_the_measurement_with_narrower_intervals() -> None:
     assert missed(200) == []
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -9,7 +10,8 @@ import pytest
 import sim
 from sim.answer import answer
 from sim.importers.fitting.fit import Fit
-from tests.tiers.meter import shared
+
+pytestmark = pytest.mark.slow
 
 MEASURED_MS = {
     "as recorded": ({}, (98.5, 85.2, 313.7), (199.2, 182.3, 499.7)),
@@ -30,7 +32,7 @@ AS_IT_RAN = {
 }
 
 
-@shared
+@cache
 def shop() -> Fit:
     return sim.fit(Path(__file__).parents[3] / "scenarios" / "traces" / "shop.jsonl.zst")
 

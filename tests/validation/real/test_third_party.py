@@ -9,6 +9,7 @@ from tests.validation.real.third_party.rig import CLOSED_S, USERS
 from tests.validation.real.third_party.scores import DATA, MEASURED, scores
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", MEASURED)
 def test_every_range_that_held_at_first_sight_still_holds(name: str) -> None:
     blind, today = scores(name), scores(name, refit=True)
@@ -21,6 +22,7 @@ def test_every_range_that_held_at_first_sight_still_holds(name: str) -> None:
     assert capacity["held"] or name == "seaweedfs"  # It did not saturate; see the next test.
 
 
+@pytest.mark.slow
 def test_rare_stalls_keep_a_few_users_from_saturating_the_cores() -> None:
     """Some of SeaweedFS's responses take 10 s, both in the recording and with 8 users."""
     forecaster = Forecaster(sim.fit(DATA / "seaweedfs" / "recording").scenario, "baseline")
@@ -29,12 +31,14 @@ def test_rare_stalls_keep_a_few_users_from_saturating_the_cores() -> None:
     assert low <= capacity["real"] <= high < capacity["forecast"]
 
 
+@pytest.mark.slow
 def test_rare_slow_periods_do_not_set_the_percentiles_of_a_short_test() -> None:
     """The speed varies in InfluxDB's recording. The p99 of one long run is 9 times that of the real test of 30 s."""
     p99 = scores("influxdb", refit=True).set_index(["phase", "figure"]).loc["75% load", "p99_ms"]
     assert p99["forecast"] < 3.0 * p99["real"]
 
 
+@pytest.mark.slow
 def test_waiting_for_a_core_is_not_fitted_as_io() -> None:
     """Redmine's requests took 40 % longer than their CPU time, yet two workers kept both cores busy."""
     figures = scores("redmine", refit=True).set_index("phase")
@@ -47,6 +51,7 @@ def test_work_piles_up_behind_a_stalled_database() -> None:
     assert {type(endpoint.steps[0]).__name__ for endpoint in app.endpoints} == {"Call"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["vault", "gitea"])
 def test_the_number_of_queries_is_a_question(name: str) -> None:
     """Their databases use the same CPU time per request, but Vault lists its keys with one query."""

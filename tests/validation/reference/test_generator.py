@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections import Counter
+from functools import cache
 
 import pytest
 
 from sim.model import Model
-from tests.tiers.meter import shared
+from tests.marks import slow_except
 from tests.validation.reference.accounts import Report, assert_conserved
 from tests.validation.reference.generate import SEEDS, TIES_SEEDS, random_model
 from tests.validation.reference.model import report, simulate
@@ -34,7 +35,7 @@ row ok, row error, row timeout, row refused, row reset, row shed, row unavailabl
 """What must occur, each in at least three models."""
 
 
-@shared
+@cache
 def told(seed: int, ties: bool = False) -> tuple[Model, Report]:
     model = random_model(seed, ties)
     return model, report(model)
@@ -74,12 +75,14 @@ def test_models_are_small_and_mostly_alive() -> None:
     assert outcomes["ok"] > 0.25 * outcomes.total(), "overloads and crashes alone would hide mistakes"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ties", [False, True])
 def test_random_models_lose_no_request(ties: bool) -> None:
     for seed in TIES_SEEDS if ties else SEEDS:
         assert_conserved(told(seed, ties)[1])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", TIE_MUTANTS)
 def test_no_model_depends_on_the_order_of_equal_times_unless_asked_to(
     name: str, monkeypatch: pytest.MonkeyPatch
@@ -90,7 +93,14 @@ def test_no_model_depends_on_the_order_of_equal_times_unless_asked_to(
     assert any(simulate(model) != one.rows for model, one in tied)
 
 
-@pytest.mark.parametrize("name", MUTANTS)
+FAST_MUTANTS = [
+    "instances_ignore_their_cap", "queue_takes_the_last", "queue_holds_one_more", "timeout_stops_the_callee",
+    "loop_turns_repeat_their_draws", "join_waits_for_all", "responses_draw_the_requests_latency",
+    "one_node_is_one_zone", "outstanding_never_falls",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("name", slow_except(MUTANTS, FAST_MUTANTS))
 def test_the_models_catch_mutants_of_the_reference(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """At least three of the models give a request another outcome, end or number of attempts."""
     right = {seed: told(seed) for seed in SEEDS}

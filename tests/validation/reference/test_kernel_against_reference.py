@@ -80,6 +80,7 @@ def test_the_engine_agrees_on_the_worked_examples(name: str, monkeypatch: pytest
         assert differences(model, simulate(model), kernel_rows(model)) == []
 
 
+@pytest.mark.slow
 def test_simultaneous_timeouts_fire_in_the_order_of_their_attempts() -> None:
     """The second request is sent at 1 with a timeout of 1; its task calls y at 1.25 with a timeout of 0.75. At 2 the
     older timeout strikes first, so that the failure of the younger comes too late. (The first request, silent until

@@ -6,7 +6,11 @@ import os
 import subprocess
 import sys
 
+import pytest
+
 from tests.validation.reference.kernel_mutants import MUTANTS
+
+pytestmark = pytest.mark.slow
 
 
 def test_every_kernel_mutant_is_caught() -> None:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from copy import deepcopy
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -19,7 +20,6 @@ from sim.kernel.state.events import KIND_MASK
 from sim.kernel.state.tables import CAPACITY
 from sim.systems.stores.rabbitmq.tables import PUT
 from tests.kernel.fingerprint import everything
-from tests.tiers.meter import shared
 from tests.validation.swarm import conservation
 from tests.validation.swarm.conservation import Accounts, accounts_of, unbalanced
 from tests.validation.swarm.crashes import CrashWitness
@@ -253,7 +253,7 @@ def planted(state: Any, place: Place) -> Iterator[None]:
     holder[key] = right
 
 
-@shared
+@cache
 def reports() -> dict[str, tuple[list[str], list[str]]]:
     """What is said with each mistake, planted at its first chance in one run, and after it was taken back."""
     found: dict[str, tuple[list[str], list[str]]] = {}
@@ -281,6 +281,7 @@ def test_an_injected_defect_is_reported(name: str) -> None:
     assert not afterwards
 
 
+@pytest.mark.slow
 def test_nothing_is_reported_without_a_defect(tmp_path: Path) -> None:
     """At any moment: which of them meet a mistake above depends on the draws."""
     simulation = Simulation(everything().resolve("as_it_is"), requests_path=tmp_path / "rows", slice_events=40)
@@ -293,7 +294,7 @@ def test_nothing_is_reported_without_a_defect(tmp_path: Path) -> None:
 # Measurements --------------------------------------------------------------------------------------------------------
 
 
-@shared
+@cache
 def finished() -> Accounts:
     folder = TemporaryDirectory()
     simulation = Simulation(everything().resolve("as_it_is"), requests_path=Path(folder.name) / "rows")

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from sim.engine import prepare
+from tests.marks import slow_except
 from tests.validation.swarm.circumstances import CIRCUMSTANCES, COMMANDS, attempt, wrong
 
 
@@ -15,6 +16,7 @@ def check(command: str, circumstance: str, folder: Path) -> None:
     assert not wrong(attempt(command, circumstance, folder))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command, circumstance",
     [
@@ -30,10 +32,11 @@ def test_some_commands_handle_a_restricted_machine(command: str, circumstance: s
 
 
 @pytest.mark.parametrize("circumstance", [name for name in CIRCUMSTANCES if name != "no room, and no cache"])
-@pytest.mark.parametrize("command", COMMANDS)
+@pytest.mark.parametrize("command", slow_except(COMMANDS, ["--help", "--version"]))
 def test_every_command_handles_a_restricted_machine(command: str, circumstance: str, tmp_path: Path) -> None:
     check(command, circumstance, tmp_path)
 
 
+@pytest.mark.slow
 def test_without_room_for_the_kernel(tmp_path: Path) -> None:
     check("states small.yaml --years 0.005 --requests", "no room, and no cache", tmp_path)

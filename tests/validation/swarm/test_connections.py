@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from sim.model import CallPolicy, ServerConnectionLimits, Tcp, Transport
+from tests.marks import slow_except
 from tests.validation.swarm import swarm
 from tests.validation.swarm.networks import NetworkGenerator
 from tests.validation.swarm.swarm import Knobs, failures
@@ -39,7 +40,7 @@ class ConnectionGenerator(NetworkGenerator):
         return ServerConnectionLimits(*map(choice, bounds), choice((0.05, 0.5)))  # type: ignore[arg-type, call-arg]
 
 
-@pytest.mark.parametrize("seed", range(1, 100))
+@pytest.mark.parametrize("seed", slow_except(range(1, 100), range(1, 30)))
 def test_all_invariants_hold(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     generator = ConnectionGenerator(swarm.random_model(seed), seed + 1)
     model = generator.around(0)

@@ -13,11 +13,13 @@ def test_no_replicated_write_is_lost() -> None:
         assert not failures(seed), f"python -m tests.validation.swarm.databases {seed}"
 
 
+@pytest.mark.slow
 def test_no_replicated_write_is_lost_in_many_systems() -> None:
     for seed in range(100, 250):
         assert not failures(seed), f"python -m tests.validation.swarm.databases {seed}"
 
 
+@pytest.mark.slow
 def test_promoting_a_replica_without_votes_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Patroni, "_run_for_leader", lambda self, state: self._acquire())
     assert any("writes were acknowledged" in sentence for seed in range(40) for sentence in failures(seed))

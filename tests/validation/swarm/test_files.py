@@ -14,10 +14,12 @@ def check(seeds: range, run: bool = False) -> None:
     assert {"works", "refused"} <= set(found.values()), "the mutations are too mild or too wild"
 
 
+@pytest.mark.slow
 def test_mutated_files_load_or_are_rejected_cleanly() -> None:
     check(range(150))
 
 
+@pytest.mark.slow
 def test_mutated_files_that_load_also_run() -> None:
     check(range(280, 340), run=True)
 
@@ -33,10 +35,12 @@ def test_mutated_command_lines_work_or_are_rejected_cleanly() -> None:
     check_commands(range(20))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", range(4))
 def test_many_mutated_files(part: int) -> None:
     check(range(1000 * (part + 1), 1000 * (part + 2)), run=part == 0)
 
 
+@pytest.mark.slow
 def test_many_mutated_command_lines() -> None:
     check_commands(range(1000, 1400))

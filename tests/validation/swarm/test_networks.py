@@ -15,6 +15,7 @@ from sim.core.distributions import Constant
 from sim.model import Ideal, Once, Tcp, Transport, Udp
 from sim.systems.failures import Crash, Latency, LinkDown, Loss, Partition, Pause, Restart
 from sim.systems.failures.impairment import TrafficDirection
+from tests.marks import slow_except
 from tests.validation.swarm import swarm
 from tests.validation.swarm.bits import bits
 from tests.validation.swarm.networks import CUT_ANSWERS, CUT_BOTH, CUT_REQUESTS, NetworkGenerator
@@ -33,6 +34,7 @@ KINDS = ("crash", "host", "restart", "pause", "partition", "one way", "loss", "l
 FAST = set(list(product(KINDS, TRANSPORTS))[::5])
 
 
+@pytest.mark.slow
 def test_results_are_bit_identical_when_repeated_and_interpreted() -> None:
     compiled = [bits(seed) for seed in SEEDS]
     assert compiled == [bits(seed) for seed in SEEDS]
@@ -95,7 +97,10 @@ def test_a_fault_and_a_transport(pair: tuple[str, str], monkeypatch: pytest.Monk
     assert not keeps(*pair, 1, monkeypatch)
 
 
-@pytest.mark.parametrize("pair", sorted(product(KINDS, TRANSPORTS)), ids=str)
+FAULTS_AND_TRANSPORTS = sorted(product(KINDS, TRANSPORTS))
+
+
+@pytest.mark.parametrize("pair", slow_except(FAULTS_AND_TRANSPORTS, FAULTS_AND_TRANSPORTS[::2]), ids=str)
 def test_every_pair_of_fault_and_transport(pair: tuple[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
     for seed in range(2, 5):
         assert not keeps(*pair, seed, monkeypatch)

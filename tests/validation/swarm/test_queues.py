@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.validation.swarm import queues
+
+pytestmark = pytest.mark.slow
 
 SEEDS = 400
 

@@ -53,6 +53,7 @@ def test_safety_checkers_receive_the_same_events(kind: str) -> None:
     assert told[0] == told[1] != []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", rest.KINDS)
 def test_fast_forwarding_changes_nothing_in_many_systems(kind: str) -> None:
     wrong = [
@@ -68,6 +69,7 @@ def is_noticed(kind: str) -> bool:
     return any(rest.failure(kind, seed, SHORT_S) for seed in range(SEARCHED))
 
 
+@pytest.mark.slow
 def test_mistaking_silence_for_a_periodic_exchange_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     """Renewals that nobody answers are repeated as regularly as others."""
     until = LeaseRenewal._skippable_until
@@ -81,6 +83,7 @@ def test_mistaking_silence_for_a_periodic_exchange_is_caught(monkeypatch: pytest
     assert is_noticed("etcd_locks")
 
 
+@pytest.mark.slow
 def test_a_leader_that_goes_quiescent_before_all_replies_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     agrees = RaftGroup._is_steady
 

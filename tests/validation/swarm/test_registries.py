@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import cache
 
 import pytest
 
 from sim.systems.protocols.raft import RaftConfig
 from sim.systems.registries.etcd.state import Lessor
-from tests.tiers.meter import shared
 from tests.validation.swarm import registries, registries_locks
 from tests.validation.swarm.registries import KINDS
 from tests.validation.swarm.registries_locks import STORES
@@ -18,7 +18,7 @@ QUICK_KINDS = [kind for kind in KINDS if kind != "etcd_5"]
 QUICK_STORES = ("etcd", "consul")
 
 
-@shared
+@cache
 def first_scenario(kind: str) -> tuple[list[str], list[object]]:
     return registries.failures(kind, 0)
 
@@ -29,6 +29,7 @@ def test_a_random_scenario_keeps_every_guarantee(kind: str) -> None:
     assert not found, registries.told(kind, 0, found)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_many_random_scenarios_keep_every_guarantee(kind: str) -> None:
     for seed in range(1000, 1000 + SEEDS):
@@ -36,6 +37,7 @@ def test_many_random_scenarios_keep_every_guarantee(kind: str) -> None:
         assert not found, registries.told(kind, seed, found)
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_bits() -> None:
     assert first_scenario("redis") == registries.failures("redis", 0)
 
@@ -45,6 +47,7 @@ def test_the_same_seed_gives_the_same_bits_under_any_registry(kind: str) -> None
     assert registries.failures(kind, 2) == registries.failures(kind, 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("store", QUICK_STORES)
 def test_a_lock_keeps_its_guarantee(store: str) -> None:
     outcome = registries_locks.run(store, 1)
@@ -52,6 +55,7 @@ def test_a_lock_keeps_its_guarantee(store: str) -> None:
     assert outcome.acquired > 10 and outcome.stale == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("store", STORES)
 def test_locks_keep_their_guarantee_in_many_scenarios(store: str) -> None:
     for seed in range(1000, 1000 + SEEDS):
@@ -88,6 +92,7 @@ def test_leases_that_never_expire_are_caught(monkeypatch: pytest.MonkeyPatch) ->
     assert any(f"{registries.DEAD}" in sentence and "at the end" in sentence for sentence in found)
 
 
+@pytest.mark.slow
 def test_elections_without_a_quorum_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     """A term then has two leaders. The machine may notice by itself: then it stops."""
     monkeypatch.setattr(RaftConfig, "has_quorum", lambda self, members: True)

@@ -9,10 +9,11 @@ import pytest
 import sim
 from sim.engine import Simulation
 from tests.kernel.digests import FOLDER
+from tests.marks import slow_except
 from tests.validation.swarm.conservation import accounts_of, unbalanced
 
 
-@pytest.mark.parametrize("seed", range(24))
+@pytest.mark.parametrize("seed", slow_except(range(24), range(8)))
 def test_requests_are_conserved(seed, tmp_path):
     dice = random.Random(seed)
     changes = {

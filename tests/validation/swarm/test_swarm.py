@@ -39,6 +39,7 @@ def checked(*command: str) -> subprocess.CompletedProcess[str]:
     )
 
 
+@pytest.mark.slow
 def test_random_scenarios_keep_every_invariant() -> None:
     search(10, derandomize=True)
 
@@ -57,12 +58,14 @@ def test_a_behaviour_may_end_with_work_left(tmp_path: Path, monkeypatch: pytest.
     assert not found
 
 
+@pytest.mark.slow
 def test_many_random_scenarios_keep_every_invariant() -> None:
     """Other ones each time."""
     done = checked("-m", "tests.validation.swarm.search", "500", "--random")
     assert done.returncode == 0, done.stderr[-5000:]
 
 
+@pytest.mark.slow
 def test_indices_are_checked() -> None:
     """A planted index behind a table's end is noticed where it is used."""
     done = checked("-c", OUT_OF_BOUNDS)

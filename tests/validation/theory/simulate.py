@@ -35,12 +35,12 @@ class Effort:
 
 FAST = Effort(20, 0.5, 0.35)
 SLOW = Effort(30, 7.0, 0.08)
-EFFORTS = [pytest.param(FAST, id="fast"), pytest.param(SLOW, id="slow")]
+EFFORTS = [pytest.param(FAST, id="fast"), pytest.param(SLOW, id="slow", marks=pytest.mark.verification)]
 
 
 def efforts(cases: Iterable[str], *fast: str) -> list[Any]:
     """Every case with the slow effort, and those named `fast` with the fast one too."""
-    slowly = [pytest.param(SLOW, case, id=f"slow-{case}") for case in cases]
+    slowly = [pytest.param(SLOW, case, id=f"slow-{case}", marks=pytest.mark.verification) for case in cases]
     return [*(pytest.param(FAST, case, id=f"fast-{case}") for case in fast), *slowly]
 
 

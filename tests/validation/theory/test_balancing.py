@@ -13,6 +13,7 @@ from tests.validation.theory.estimate import Comparison, Measured, Replications,
 from tests.validation.theory.simulate import EFFORTS, FAST, SLOW, Effort, hold, model_of
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_round_robin(effort: Effort) -> None:
     """Dealing a Poisson stream in turn makes E_n/M/1 of each server: at load 0.9 and n = 2 not the 5.18 of D/M/1."""
@@ -30,6 +31,7 @@ def test_round_robin(effort: Effort) -> None:
     hold(model_of("round_robin"), effort, claims).close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_shortest_queue_of_two(effort: Effort) -> None:
     """One client that knows its outstanding requests joins the shortest queue; one queue for both would be better."""
@@ -52,7 +54,7 @@ PERFECT = [(10, 0.8, 1.3553, None), (10, 0.9, 1.9075, 2.400), (100, 0.9, None, 1
     "effort, servers, rho, shortest, idle",
     [
         pytest.param(FAST, *PERFECT[1], id="fast"),
-        *(pytest.param(SLOW, *case, id=f"slow-{case[:2]}") for case in PERFECT),
+        *(pytest.param(SLOW, *case, id=f"slow-{case[:2]}", marks=pytest.mark.verification) for case in PERFECT),
     ],
 )
 def test_perfect_knowledge(
@@ -77,11 +79,12 @@ WARMUP_S = 200.0
 SHOPS = [(0.5, 2), (0.7, 2), (0.8, 2), (0.9, 2), (0.95, 2), (0.9, 3), (0.95, 3)]
 BATCHES = [
     *(pytest.param(*shop, 12, 1, FAST.widest, id=f"fast-{shop}") for shop in ((0.9, 2), (0.9, 3))),
-    *(pytest.param(*shop, 40, 7, 0.02, id=f"slow-{shop}") for shop in SHOPS),
+    *(pytest.param(*shop, 40, 7, 0.02, id=f"slow-{shop}", marks=pytest.mark.verification) for shop in SHOPS),
 ]
 """How many, how much longer than in the fast variant, and how wide three standard errors may be."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rho, choices, batches, longer, widest", BATCHES)
 def test_supermarket(rho: float, choices: int, batches: int, longer: int, widest: float) -> None:
     """The best of d random queues at n = 1000, by the means of batches that last five times the slowest mode.
@@ -112,6 +115,7 @@ def test_supermarket(rho: float, choices: int, batches: int, longer: int, widest
     judge(measure, claims, widest).close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 @pytest.mark.parametrize("servers", [20, 100])
 def test_supermarket_bias(effort: Effort, servers: int) -> None:

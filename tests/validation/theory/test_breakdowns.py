@@ -32,12 +32,14 @@ def claims(runs: Replications, table: Comparison) -> None:
         table.hold(f"{name} unavailable", jackknife(parts, ratio), breakdowns / (breakdowns + repairs))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_breakdowns_with_preemption_and_resumption(effort: Effort) -> None:
     """M/M/1 with breakdowns at any time: equal availability of 10/11, different delays."""
     hold(model_of("breakdowns"), effort, claims).close()
 
 
+@pytest.mark.slow
 def test_a_pause_that_spares_the_request_in_service_is_caught() -> None:
     """A mutant: a server that computes on in its pauses has T = 1 / (μ − λ)."""
     well = replace(model_of("breakdowns"), faults=())
@@ -48,6 +50,7 @@ def test_a_pause_that_spares_the_request_in_service_is_caught() -> None:
     assert hold(well, Effort(10, 1.0, 1.0), delays).misses
 
 
+@pytest.mark.slow
 def test_longer_repairs_are_noticed() -> None:
     """A mutant: repairs a tenth longer."""
     longer = model_of("breakdowns", {"failures.frequent stops.mttr": "exponential(1.1s)"})

@@ -13,6 +13,8 @@ from sim.search.capacity.highest_load import find_capacity
 from tests.validation.theory.closed_forms import mmc_time_quantile, tandem_time_quantile
 from tests.validation.theory.simulate import FOLDER
 
+pytestmark = pytest.mark.slow
+
 STATION = """\
 scenario: station
 run: {{duration: {duration}s, warmup: 500s, seed: 4}}

@@ -79,6 +79,7 @@ def test_a_tandem_with_blocking(effort: Effort, buffer: int) -> None:
     hold(model_of("channels", {"services.image.channels.next.buffer": buffer}), effort, claims).close()
 
 
+@pytest.mark.slow
 def test_a_worker_that_does_not_wait_is_noticed() -> None:
     """A mutant: with room for all in the channel, the first worker is never blocked."""
 

@@ -22,7 +22,7 @@ ROUNDINGS = 64
 """A departure may be off by so many units in the last place of the clock, where a run is so long that they matter."""
 SHORT = 0.3
 """Some 27,000 requests."""
-STRETCHES = [pytest.param(SHORT, id="fast"), pytest.param(20.0, id="slow")]
+STRETCHES = [pytest.param(SHORT, id="fast"), pytest.param(20.0, id="slow", marks=pytest.mark.verification)]
 Floats = replay.Floats
 
 

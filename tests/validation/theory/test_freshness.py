@@ -114,6 +114,7 @@ def test_a_request_misses_its_own_change_only_before_the_update(steps: list, sha
     assert value(runs, "users", "stale_own") == share and math.isnan(value(runs, "users", "delivery_p50"))
 
 
+@pytest.mark.slow
 def test_versions_survive_a_backlog_that_is_longer_than_the_table_of_requests() -> None:
     tree = pipeline("rabbitmq", {"io": "1ms"})
     burst = {"steps": [{"at": "0s", "rate": "50000/s"}, {"at": "4s", "rate": "0/s"}]}

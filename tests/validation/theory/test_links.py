@@ -80,6 +80,7 @@ def wait_in_queue(load: float, **how: Any) -> float:
     return mean_s(run) - 2e-3 - FRAME_S - 8 / 1e9
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("load, wait_us", [(0.8, 24.0), (0.5, 6.0), (0.9, 54.0), (0.95, 114.0)])
 def test_frames_wait_for_a_link_as_in_m_d_1(load: float, wait_us: float) -> None:
     """The mean wait of a run is skewed at high load, so a few runs underestimate its standard error."""
@@ -88,6 +89,7 @@ def test_frames_wait_for_a_link_as_in_m_d_1(load: float, wait_us: float) -> None
     assert np.mean(waits) * 1e6 == pytest.approx(wait_us, rel=max(0.01, 4 * error / np.mean(waits)))
 
 
+@pytest.mark.slow
 def test_single_frames_are_not_interleaved_on_a_fair_link() -> None:
     """A frame leaves whole, so it waits as in M/D/1. `tests/validation/links` has processor sharing for transfers."""
     waits = [wait_in_queue(0.8, sharing=", sharing: fair", duration=10.0, seed=seed) for seed in range(4)]
@@ -115,6 +117,7 @@ def test_a_window_bounds_the_throughput() -> None:
     assert throughput_mbps("0%", 0.05, "64KiB", 200, 1000.0) == pytest.approx(10.486, rel=0.01)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("loss, mbps", [("0.01%", 14.305), ("0.1%", 4.5236), ("1%", 1.4305)])
 def test_random_losses_hold_the_window_down(loss: str, mbps: float) -> None:
     assert throughput_mbps(loss, 0.1, "100MB", 10, 20_000.0) == pytest.approx(mbps, rel=0.2)

@@ -20,6 +20,7 @@ from tests.validation.theory.estimate import Comparison, Replications, jackknife
 from tests.validation.theory.simulate import EFFORTS, SLOW, Effort, efforts, hold, lengthened, model_of, record
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_one_server(effort: Effort) -> None:
     """M/M/1: mean and percentiles of T, L and Var N."""
@@ -38,6 +39,7 @@ def test_one_server(effort: Effort) -> None:
     hold(model_of("mm1"), effort, claims).close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_several_servers(effort: Effort) -> None:
     """M/M/c: mean, median and p99 of T, mean queue."""
@@ -111,6 +113,7 @@ LOADS = (0.5, 0.7, 0.8, 0.9)
 CONSTANT_SERVICE_PERCENTILES = {0.5: (0.99,), 0.8: (0.5, 0.99), 0.9: (0.5, 0.99)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort, service", efforts(SERVICE_LAWS, "constant", "bimodal"))
 def test_general_service_times(effort: Effort, service: str) -> None:
     """M/G/1: mean W by Pollaczek and Khinchine; of M/D/1 also percentiles (T is W + 1 s there)."""
@@ -153,6 +156,7 @@ def test_interruptions(effort: Effort, work: str) -> None:
     hold(model_of("priorities", overrides), effort, claims).close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_lifo_queue(effort: Effort) -> None:
     """M/M/1: the mean T is that of a queue in order of arrival; half of the requests are faster, a few much slower."""
@@ -182,6 +186,7 @@ def test_general_arrivals(effort: Effort) -> None:
     hold(model_of("gm1"), effort, claims).close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_waiting_times_and_numbers_in_the_system(tmp_path: Path, effort: Effort) -> None:
     """M/M/1 at load 0.8 from a row a request: p99 of W (T less the work that was drawn), time averages of N and N²."""
@@ -221,6 +226,7 @@ def areas_of_number(run: Run, rows: pd.DataFrame) -> tuple[float, float, float]:
 MUTANTS = {"services.station.cpu": "exponential(1.02s)", "traffic.users.arrivals": "poisson(0.816/s)"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key", MUTANTS)
 def test_an_error_of_two_percent_is_detected(key: str) -> None:
     """The mutants of these tests: a service 2 % slower, or traffic 2 % denser, is rejected by the same check."""

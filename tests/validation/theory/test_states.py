@@ -241,6 +241,7 @@ failures:
     assert weigh(found).availability["users"].value == pytest.approx(0.9, abs=0.01), "a third of 30 %, without retries"
 
 
+@pytest.mark.slow
 def test_the_total_has_the_outages_of_providers() -> None:
     text = """
 scenario: s
@@ -277,6 +278,7 @@ failures:
     return load_text(text, "f.yaml")
 
 
+@pytest.mark.slow
 def test_requests_in_each_state_agree_with_a_direct_simulation() -> None:
     """States last 5 to 60 s, requests less than 1 s: 8 x 6000 s directly, and 8 x 400 s in each of four states."""
     slow = ("exponential(180s)", "exponential(20s)")
@@ -288,6 +290,7 @@ def test_requests_in_each_state_agree_with_a_direct_simulation() -> None:
     assert found.half_width < 0.2 * direct.half_width, "what the method is for"
 
 
+@pytest.mark.slow
 def test_states_that_pass_within_a_request_agree_too() -> None:
     """One instance is down for 0.1 s in 1, so a retry after a second meets another state."""
     again = "{attempts: 2, backoff: {initial: 1s, jitter: none}}"

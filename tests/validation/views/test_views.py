@@ -27,6 +27,7 @@ def test_the_views_of_a_few_cases_agree_and_each_view_is_checked() -> None:
     assert [view for view in VIEWS if counts[view] < 4] == []
 
 
+@pytest.mark.verification
 @pytest.mark.parametrize("name", [name for name in NAMES if name not in FEW])
 def test_all_views_agree(name: str) -> None:
     counts = checked(name)

@@ -22,6 +22,8 @@ from sim.systems.failures import FAULT_FORMS
 from tests.scenario.files.texts import data_of
 from tests.validation.worked_examples.chronicle import Line, chronicle
 
+pytestmark = pytest.mark.quick
+
 STORIES = sorted((Path(__file__).parent / "stories").glob("*.yaml"))
 
 

@@ -6,6 +6,7 @@ Calls begin every few milliseconds and take several round trips of 20 ms, so a f
 import numpy as np
 import pytest
 
+from tests.marks import slow_except
 from tests.validation.links.fast_path.both_models import events, run_both
 
 DURATION_S, ROUND_TRIP_MS = 1.5, 20
@@ -104,7 +105,7 @@ def test_without_faults(transport, network):
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-@pytest.mark.parametrize("network", NETWORKS)
+@pytest.mark.parametrize("network", slow_except(NETWORKS, list(NETWORKS)[::3]))
 @pytest.mark.parametrize("transport", TRANSPORTS)
 def test_a_fault_in_the_middle_of_calls(transport, network, fault):
     for size in ("3kB", "50kB"):

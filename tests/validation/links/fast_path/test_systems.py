@@ -5,6 +5,7 @@ import pytest
 
 import sim
 from sim.model import Tcp
+from tests.marks import slow_except, slow_for
 from tests.validation.links import systems as fabrics
 from tests.validation.links.fast_path.both_models import events, run_both
 from tests.validation.ordinary.systems import system
@@ -47,12 +48,12 @@ def check_agreement(scenario):
     assert checks >= 2
 
 
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", slow_except(SEEDS, [5, 15, 18, 26, 31, 39, 60, 66, 68, 69, 82, 84]))
 def test_an_ordinary_system_with_faults(seed):
     check_agreement(system_over_tcp(seed))
 
 
-@pytest.mark.parametrize("seed", range(20))
+@pytest.mark.parametrize("seed", slow_for(range(20), [1, 8, 10, 18]))
 def test_a_routed_network_with_interfaces_and_each_store(seed):
     check_agreement(fabrics.system(seed, factor=100)[0])
 

@@ -10,6 +10,15 @@ FINISHED = "passed", "xfailed"
 """The outcomes of the cases that do not run again. A skipped case does, since what it lacked may now be installed."""
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--resume", metavar="LOG", help="log each outcome, and leave out the cases that have passed")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    if log := config.option.resume:
+        config.pluginmanager.register(Resumer(Path(log).absolute(), hasattr(config, "workerinput")))
+
+
 class Resumer:
     """Appends `outcome node-id` to a log as each case ends, and deselects the cases that the log shows as finished."""
 
