@@ -50,6 +50,7 @@ nav:
       - guide/regions.md
       - guide/network-graphs.md
       - guide/own-logic.md
+      - guide/generator-handlers.md
       - guide/extending.md
       - Gallery: gallery/index.md  # built by tools/site_gallery.py
   - Running experiments:

@@ -70,7 +70,7 @@ def main(names: list[str]) -> None:
         incident, began_s = INCIDENTS[name], time.process_time()
         scenario = sim.load(name, incident.without_trigger)
         broken, cured = (
-            sim.breaking_points(scenario, incident.claim, variant=variant, replications=CONFIRMING_RUNS, workers=1)
+            sim.break_(scenario, incident.claim, variant=variant, replications=CONFIRMING_RUNS, workers=1)
             for variant in (incident.broken, incident.cure)
         )
         same = next((one for one in broken.findings if is_same_outage(one, incident, broken, cured)), None)

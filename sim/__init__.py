@@ -16,16 +16,15 @@ Start with `run`, `compare` and `select`:
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Sequence
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
-from sim.core.moved import OldNames, current_path
 from sim.core.version import __version__
 
 if TYPE_CHECKING:
     from sim import build as build
+    from sim import network
     from sim.core._confinement import confined
     from sim.core.errors import DsimError
     from sim.engine._processes.messages import CallError
@@ -35,15 +34,12 @@ if TYPE_CHECKING:
     from sim.experiment.changes import compare_results as compare
     from sim.experiment.live import follow
     from sim.experiment.live import trace_requests as trace
-    from sim.experiment.state_runs import weigh
-    from sim.experiment.states import failure_states
-    from sim.experiment.states import failure_states as states
+    from sim.experiment.states import states
     from sim.experiment.sweep import load_sweep
     from sim.experiment.sweep import run_sweep as sweep
     from sim.importers._verification.verify import verify
     from sim.importers.calibration.files import calibrate_file as calibrate
     from sim.importers.fitting.fit import fit_traces as fit
-    from sim.model import network
     from sim.scenario import Scenario, load, load_text
     from sim.scenario._builder.system import System
     from sim.scenario.analysis import explain_scenario as explain
@@ -55,7 +51,6 @@ if TYPE_CHECKING:
     from sim.search.challenges.challenge import load_challenge as challenge
     from sim.search.challenges.predictions import check_prediction
     from sim.search.decisions.advise import find_cheapest_design as advise
-    from sim.search.decisions.fault_search import find_breaking_points as breaking_points
     from sim.search.decisions.rank import rank_numbers as rank
     from sim.search.linting.lint import lint_scenario as lint
     from sim.systems._maelstrom.launch import maelstrom
@@ -65,16 +60,15 @@ if TYPE_CHECKING:
     from sim.systems._python.measure import Measure
     from sim.systems._python.policies import Balancer, Limit
     from sim.systems._python.process import Process
-    from sim.ui import _functions, report
-    from sim.ui._functions import check, diff, new, play, upgrade, write_report
+    from sim.ui import _functions
+    from sim.ui._functions import check, diff, new, play, upgrade
     from sim.ui._mcp import serve as mcp
+    from sim.ui._report_function import report
     from sim.ui._site.build import write_site as site
     from sim.ui.page.structure import structure_of as structure
 
     format = _functions.format_files
     list = _functions.list_entries
-
-sys.meta_path.insert(0, OldNames())
 
 # `list` and `format` are left out, because `from sim import *` would replace the built-in functions.
 __all__ = [
@@ -93,7 +87,6 @@ __all__ = [
     "__version__",
     "advise",
     "break_",
-    "breaking_points",
     "calibrate",
     "capacity",
     "challenge",
@@ -103,7 +96,6 @@ __all__ = [
     "confined",
     "diff",
     "explain",
-    "failure_states",
     "fit",
     "follow",
     "least",
@@ -129,9 +121,7 @@ __all__ = [
     "trace",
     "upgrade",
     "verify",
-    "weigh",
     "why",
-    "write_report",
 ]
 
 _HOMES = {
@@ -150,7 +140,6 @@ _HOMES = {
     "Scenario": ("sim.scenario", "Scenario"),
     "advise": ("sim.search.decisions.advise", "find_cheapest_design"),
     "break_": ("sim.search._counterexamples.search", "break_"),
-    "breaking_points": ("sim.search.decisions.fault_search", "find_breaking_points"),
     "calibrate": ("sim.importers.calibration.files", "calibrate_file"),
     "capacity": ("sim.search.capacity.highest_load", "find_capacity"),
     "challenge": ("sim.search.challenges.challenge", "load_challenge"),
@@ -160,7 +149,6 @@ _HOMES = {
     "confined": ("sim.core._confinement", "confined"),
     "diff": ("sim.ui._functions", "diff"),
     "explain": ("sim.scenario.analysis", "explain_scenario"),
-    "failure_states": ("sim.experiment.states", "failure_states"),
     "fit": ("sim.importers.fitting.fit", "fit_traces"),
     "follow": ("sim.experiment.live", "follow"),
     "format": ("sim.ui._functions", "format_files"),
@@ -176,26 +164,23 @@ _HOMES = {
     "new": ("sim.ui._functions", "new"),
     "play": ("sim.ui._functions", "play"),
     "rank": ("sim.search.decisions.rank", "rank_numbers"),
+    "report": ("sim.ui._report_function", "report"),
     "run": ("sim.experiment", "run_scenario"),
     "schema": ("sim.scenario", "schema"),
     "site": ("sim.ui._site.build", "write_site"),
-    "states": ("sim.experiment.states", "failure_states"),
+    "states": ("sim.experiment.states", "states"),
     "structure": ("sim.ui.page.structure", "structure_of"),
     "sweep": ("sim.experiment.sweep", "run_sweep"),
     "trace": ("sim.experiment.live", "trace_requests"),
     "upgrade": ("sim.ui._functions", "upgrade"),
-    "weigh": ("sim.experiment.state_runs", "weigh"),
     "verify": ("sim.importers._verification.verify", "verify"),
     "why": ("sim.search.causes.why", "find_causes"),
-    "write_report": ("sim.ui._functions", "write_report"),
 }
 
 
 def _import_name(name: str) -> Any:
     """Import a name when it is first used, so that `import sim` costs nothing."""
-    if name in ("build", "data", "workloads"):
-        return import_module(f"sim.{name}")
-    if current_path(f"sim.{name}") != f"sim.{name}":  # `network`, `report`, and the other paths of earlier releases
+    if name in ("build", "data", "network", "workloads"):
         return import_module(f"sim.{name}")
     if name not in _HOMES:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}; it offers {', '.join(__all__)}")

@@ -11,7 +11,6 @@ from sim.engine.observed.amplifiers import CacheOutline
 from sim.engine.observed.outline import FaultOutline, Outline
 from sim.experiment.bottleneck import MeasuredStation
 
-FULL = 0.95
 FEW = 0.1
 """A run is left out of the reported numbers if it has less than this fraction of the failed or slow requests of the
 worst run."""
@@ -73,39 +72,6 @@ class Culprit:
         return None
 
     @cached_property
-    def noisy_neighbour(self) -> tuple[str, str] | None:
-        """Return a saturated node that slowed the culprit and the service that used most of its CPU, or None."""
-        if (
-            self.how not in ("work", "queue")
-            or not 0.0 < self.counted.service_usage(self.blamed).cpu < FULL
-            or self.active_fault
-        ):
-            return None
-        nodes = sorted(
-            {
-                at.node
-                for at in self.counted.service_outline(self.blamed).instances
-                if at.name in self.requests_by_instance
-            }
-        )
-        machines, used = self.counted._machines, defaultdict[str, float](float)
-        node = next((node for node in nodes if machines.value("node", node) >= FULL), None)
-        for service in self.counted.outline.services if node else ():
-            for place in (place for place in service.all_placed_instances if place.node == node):
-                used[service.name] += machines.value("instance", place.name, "held")
-        is_shared = used[self.blamed] < (1.0 - FEW) * sum(used.values())
-        return (node, max(used, key=used.__getitem__)) if node and is_shared else None
-
-    @cached_property
-    def overloaded_instance(self) -> MeasuredStation | None:
-        """Return the resource of one instance that skewed load saturated while the other instances had spare capacity,
-        or None."""
-        if self.active_fault or self.how not in ("work", "queue"):
-            return None
-        own = (station for station in self.stations if station.skew and station.services == (self.blamed,))
-        return next((station for station in own if station.busy >= FULL or station.full_s > 0.0), None)
-
-    @cached_property
     def stampeding_cache(self) -> CacheOutline | None:
         """Return the cache whose expiring entries caused many simultaneous misses of one key, if such a stampede caused
         the failures."""
@@ -136,7 +102,3 @@ class Culprit:
     def service_names(self) -> tuple[str, ...]:
         affected = (self.blamed, *(traced.blame.path[-1] for traced in self.all))
         return tuple(dict.fromkeys(affected)) if self.is_fault else (self.cause_key,)
-
-    @property
-    def display_name(self) -> str:
-        return self.cause_key if len(self.service_names) > 1 else self.service_names[0]

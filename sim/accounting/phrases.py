@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from sim.accounting.account import Account
 from sim.accounting.settings import Edge
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
@@ -34,13 +33,3 @@ def calls(edges: Iterable[Edge]) -> str:
     """Return `calls from web and api to db`."""
     edges = list(edges)
     return f"calls from {names(edge.client for edge in edges)} to {names(edge.to.service for edge in edges)}"
-
-
-def own_errors(account: Account, services: Iterable[str], phrase: str, count: float = 0.0) -> dict[str, str]:
-    """Return `Resource.failures` for errors that a plugin's mechanism raises in the handlers of some services. If one
-    can also fail by itself, the mechanism's `count` per run must cover most of the errors."""
-    errors = {name: account.outcomes(name, "error") for name in services}
-    fallible = {name for name, _ in account.steps("fail", "guard", "idempotent", "behaviour", "run_process")}
-    fallible |= {name for name, service, keys in account.written_services() if "fail" in keys or service.version}
-    is_main = count > sum(errors.values()) / 2
-    return {f"error in {name}": phrase for name in errors if is_main or name not in fallible}

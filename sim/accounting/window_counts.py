@@ -11,18 +11,14 @@ from typing import NamedTuple
 import numpy as np
 
 from sim.engine.observed.outline import FaultOutline, Outline, ServiceOutline
-from sim.engine.observed.peaks import LoadPeak, arrivals_per_window, find_peak, shorten_to_declared_burst
 from sim.engine.observed.run import CALLS, Blame, Run
 from sim.experiment._selection.activity import activities_in
-from sim.experiment._selection.levels import link_names, requests_in_flight, throttled_share
+from sim.experiment._selection.levels import throttled_share
 from sim.experiment._selection.lifetimes import running_count
 from sim.experiment._selection.machines import Machines
 from sim.experiment._selection.resources import cpu_family, worker_family
 from sim.experiment._selection.use import Use
 from sim.kernel.state.codes import CAUSES
-
-BURST = 1.5
-"""Ratio of the peak arrival rate to the mean rate of the examined period from which arrivals count as a burst."""
 
 
 class TracedRequests(NamedTuple):
@@ -86,14 +82,6 @@ class PeriodMetrics:
     def rate_per_s(self, kind: str, names: Sequence[str], column: str) -> float:
         return self.mean_per_window(kind, names, column) / self.outline.run.window_s
 
-    def saturated_broker_resource(self, broker: str, least: float) -> str:
-        """Return the most utilized disk of a broker or network link, or "" if its utilization is below `least`."""
-        service = self.service_outline(broker)
-        resources = {f"disk of {at.node}": ("disk", at.node) for at in service.instances}
-        resources |= {f"link {name}": ("link", name) for name in link_names(self.run)}
-        busy = {label: self._machines.value(kind, name) for label, (kind, name) in resources.items() if service.carries}
-        return max((label for label in busy if busy[label] >= least), key=busy.__getitem__, default="")
-
     def service_usage(self, service: str) -> ServiceUsage:
         if service not in self._uses:
             self._uses[service] = self._service_usage(self.service_outline(service))
@@ -123,42 +111,6 @@ class PeriodMetrics:
         failed = {how: n for how, n in scope.total.outcomes.items() if how not in ("ok", "cancelled")} if scope else {}
         share = sum(failed.get(outcome, 0) for outcome in outcomes) / max(sum(failed.values()), 1)
         return self.rate_per_s("service", [service], "failed") * share
-
-    def has_internal_requests(self, service: str) -> bool:
-        """Return whether a service's counts include work that its own daemons send it, as a store's replicas do."""
-        calls = (scope.call for scope in self.run.scopes if scope.kind in CALLS)
-        return any(call.caller.probe and call.caller.client == call.to.service == service for call in calls)
-
-    def surge_per_s(self, service: str) -> float:
-        """Return a service's arrival rate until its backlog nearly peaked; after that the backlog may only be
-        draining."""
-        offered, windows, names = 0.0, 0, self.service_outline(service).all_instances
-        for run, first_s, _ in self.spans:
-            first = max(int(np.searchsorted(run.windows.start_s, first_s, "right")) - 1, 0)
-            present = requests_in_flight(run, names).sum(axis=0)[first:]
-            for _, columns in run.windows.columns_of_scopes("service", [service]):
-                rising = columns["offered"][first : first + max(int(np.argmax(present >= 0.9 * np.max(present))), 1)]
-                offered, windows = offered + float(rising.sum()), windows + len(rising)
-        return offered / max(windows, 1) / self.outline.run.window_s
-
-    def arrival_burst(self, service: str) -> LoadPeak | None:
-        """Return the peak rate of first attempts to a service, if it falls in the period and is well above the mean."""
-        if not any(source.varies for source in self.outline.sources):
-            return None
-        calls = [scope for scope in self.run.scopes if scope.kind in CALLS and scope.call.to.service == service]
-        names = {kind: [scope.name for scope in calls if scope.kind == kind] for kind in CALLS}
-        runs = [run for run, _, _ in self.spans]
-        peak = find_peak(
-            runs, [np.sum([arrivals_per_window(run, kind, names[kind]) for kind in CALLS], axis=0) for run in runs]
-        )
-        if peak is None:
-            return None
-        slack_s = self.outline.patience_s + self.outline.run.window_s
-        is_then = any(first_s - slack_s < peak.to_s and peak.from_s <= last_s for _, first_s, last_s in self.spans)
-        is_periodic = any(source.burst_s is not None for source in self.outline.sources)
-        mean_per_s = sum(self.rate_per_s(kind, names[kind], "offered") for kind in CALLS)
-        declared = shorten_to_declared_burst(self.outline, peak)
-        return declared if (is_then or is_periodic) and declared.rate_per_s > BURST * mean_per_s else None
 
     def retry_amplification(self, services: Sequence[str]) -> float:
         """Return the retry amplification along a path of services: attempts that reach the last one per original
@@ -194,18 +146,3 @@ class PeriodMetrics:
                 times_s[name] += max(min(end_s, last_s) - max(start_s, first_s), 0.0)
         found = [fault for fault in self.outline.faults if times_s[fault.name] > least * whole_s]
         return sorted(found, key=lambda fault: -times_s[fault.name])
-
-    def triggering_fault(self) -> str:
-        """Return the entry of `failures` that was active when the first request failed or was late, in most runs."""
-        began, slack_s = defaultdict[str, int](int), self.outline.patience_s + 2.0 * self.outline.run.window_s
-        for run, own_s, _ in self.spans:
-            firsts_s = own_s, *(blame.first_s for blame in run.blame if blame.is_bad and blame.followed > 1)
-            near = {
-                name
-                for name, start_s, end_s in run.faults
-                for at_s in firsts_s
-                if -slack_s <= at_s - start_s <= end_s - start_s + slack_s
-            }
-            for cause in dict.fromkeys(fault.cause for fault in self.outline.faults if fault.name in near):
-                began[cause] += 1
-        return next((cause for cause, runs in began.items() if 2 * runs > len(self.spans)), "")

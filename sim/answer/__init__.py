@@ -27,7 +27,6 @@ The terminal, the web page, notebooks and JSON all show the same `Answer` (see `
 - `_link`: One line of a causal chain.
 - `locks`: Name the most contended database lock or mutex: a hot row, or a table behind a blocked migration.
 - `long_runs`: Sentences about long runs, such as a day of traffic: whether the objective holds, and what was sampled.
-- `metrics`: Backward-compatible metric helpers.
 - `_slow_start`: Say when a verdict rests on the slow start of idle paths, which only one variant simulates.
 - `_outcome`: The outcome of a variant in one line: the harm on the list of concerns, and the objectives that it
   misses.
@@ -47,10 +46,9 @@ The terminal, the web page, notebooks and JSON all show the same `Answer` (see `
   worst first.
 - `_rerun_results`: What reruns changed and measured, as text that is saved with a cause.
 - `_why`: The private parts of `Why`: groups of harmed requests, and their causal chains.
-- `without_effect`: Backward-compatible access to the notes on configured policies that can never act.
 """
 
-from sim.answer.answer import Answer, Service, answer, answers, runs_sentence
-from sim.answer.verdicts import Verdict, not_compared, verdicts
+from sim.answer.answer import Answer, answer, answers, runs_sentence
+from sim.answer.verdicts import not_compared, verdicts
 
-__all__ = ["Answer", "Service", "Verdict", "answer", "answers", "not_compared", "runs_sentence", "verdicts"]
+__all__ = ["Answer", "answer", "answers", "not_compared", "runs_sentence", "verdicts"]

@@ -10,10 +10,7 @@ from typing import TYPE_CHECKING
 
 from sim.answer._filling_caches import FILLING
 from sim.answer._jobs import JOBS, jobs_sentence
-from sim.answer._remarks import NOT_RECOVERED as NOT_RECOVERED
-from sim.answer._remarks import OptionalMeasure as OptionalMeasure
-from sim.answer._remarks import primary_measure_text as primary_measure_text
-from sim.answer._remarks import remarks_on
+from sim.answer._remarks import OptionalMeasure, remarks_on
 from sim.answer._why.violations import timeline_sentence
 from sim.answer.cause import RootCause
 from sim.answer.claims import space_before_unit

@@ -14,13 +14,11 @@ from sim.answer._link import Link
 from sim.answer._rerun_results import FixScorecard, Rerun
 from sim.answer.backlog_text import backlog_sentence
 from sim.answer.cause_text import problem_sentence
-from sim.answer.harm import MIN_DELAY_S, MIN_TRACED, MIN_TRACED_UNANIMOUS, Backlog, Harm, find_harm  # noqa: F401 (re-exported)
-from sim.answer.queues import QueueSummary
+from sim.answer.harm import Backlog, Harm
 from sim.core._shell import quote_argument
 from sim.core.words import listed
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
-from sim.experiment.bottleneck import MeasuredStation
 from sim.experiment.display import _PrintsAnswer
 
 if TYPE_CHECKING:
@@ -198,14 +196,6 @@ def _with_tuples(data: Mapping[str, Any]) -> dict[str, Any]:
 
 def _as_tuple(value: object) -> object:
     return tuple(map(_as_tuple, value)) if isinstance(value, list) else value
-
-
-def find_root_cause(
-    outline: Outline, runs: Sequence[Run], queues: Sequence[QueueSummary] = (), stations: Sequence[MeasuredStation] = ()
-) -> RootCause | None:
-    """Return where requests fail or lose their time, or None if nothing stands out. `sim.why` finds the mechanism."""
-    harm = find_harm(outline, runs, queues)
-    return find_symptom(outline, runs, harm) if harm else None
 
 
 def find_symptom(outline: Outline, runs: Sequence[Run], harm: Harm) -> RootCause | None:

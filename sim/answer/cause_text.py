@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from sim.accounting.culprits import CUT_OFF, Culprit
-from sim.accounting.overload_text import BUSY  # noqa: F401 (re-exported)
 from sim.accounting.phrases import duration, names
 from sim.model._reasons import is_only, reasons_phrase
 
@@ -50,11 +49,6 @@ def problem_sentence(culprit: Culprit) -> str:
         return f"Calls {caller}to {service} {reasons_phrase(reasons, service)}"
     time = duration(culprit.first.spent_s) + (" or more" if culprit.first.timed_out >= 0.5 else "")
     return template.format(calls=f"Calls {caller}to {service}", service=service, time=time)
-
-
-def cause_sentence(culprit: Culprit) -> str:
-    """Return `problem_sentence`, and the fault that was active at that time."""
-    return problem_sentence(culprit) + (f", during “{culprit.active_fault.cause}”" if culprit.active_fault else "")
 
 
 def _culprit_name(culprit: Culprit) -> str:

@@ -27,8 +27,6 @@ from sim.experiment.bottleneck import stations
 from sim.model import Model
 from sim.scenario.loader import Scenario
 
-UNTESTED = "Suspected, not tested by a rerun"
-"""A label that earlier versions printed."""
 EXCESSIVE = 8.0
 """Without a latency objective, a delay is excessive from this multiple of the declared time of a request's path. The
 slowest 1 % of exponential service times have a median of 5.3 times their mean."""
@@ -44,11 +42,6 @@ def needs_reruns(results: Results, variant: str, *, thorough: bool = False) -> b
     if (harm := diagnosis.harm) is None or any(map(deadlock_sentence, runs)):
         return False
     return thorough or (variant not in results.causes and (harm.is_notable or diagnosis.has_excessive_delay))
-
-
-def candidates_of(results: Results, scenario: Scenario, variant: str, harm: Harm) -> list[Candidate]:
-    """Return the possible causes of the harm in a variant's runs, the most suspect first."""
-    return _ranked(_account_of(results, scenario, variant, harm))
 
 
 def _ranked(account: Account) -> list[Candidate]:

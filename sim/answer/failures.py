@@ -6,12 +6,12 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
-from sim.answer._failure_counts import FailureCounter, Origin, failures_by_outcome
+from sim.answer._failure_counts import FailureCounter, Origin
 from sim.core.names import BacklogName, CallerName
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
 from sim.engine.observed.outline import FaultOutline, Outline
-from sim.engine.observed.run import Run, Scope
+from sim.engine.observed.run import Run
 from sim.engine.observed.windows import scope_outcome_windows
 from sim.experiment import Results
 from sim.experiment._metrics.availability import failure_lag_s
@@ -146,12 +146,6 @@ def _failed_jobs(runs: Sequence[Run], outline: Outline, queue: str) -> tuple[lis
         origins += FailureCounter(run, outline).of_calls(deliveries)
         offered += sum(one.cohort.offered for one in deliveries)
     return _by_reason(origins, lambda ended, service: ""), offered
-
-
-def failure_counts(scope: Scope) -> dict[str, int]:
-    """Return the number of failed requests by outcome, among those that arrived at `scope` during the measurement.
-    Requests that were unfinished at the end of the run count as failed."""
-    return failures_by_outcome(scope)
 
 
 def _failure_share_by_fault(results: Results, variant: str) -> dict[str, float]:

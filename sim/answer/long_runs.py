@@ -19,8 +19,6 @@ from sim.experiment._verdicts.judging import ClaimJudgement
 
 WORST_PERIOD, SAMPLED = "Worst period", "Sampled"
 LONG_RUN_S = 6 * 3600.0
-SIGNIFICANCE = 0.05
-"""The probability that chance alone decides an objective."""
 FAILS, UNDECIDED, HOLDS, NO_OBJECTIVE = range(4)
 _RANKS = {"fails": FAILS, "undecided": UNDECIDED, "holds": HOLDS}
 _VERDICTS = {"fails": "Does not hold", "undecided": "Cannot tell", "holds": "Holds"}

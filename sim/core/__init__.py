@@ -2,7 +2,7 @@
 
 `compiled` turns Python functions into cached machine code and provides the seeded random draws. `distributions` and
 `traffic` describe durations and arrivals. `statistics` turns replications into estimates with confidence intervals.
-`plugins` loads users' files, and `moved` keeps old module paths working.
+`plugins` loads users' files.
 
 - `_address_space`: Run within a limit on the address space, which counts untouched memory too.
 - `_overrides`: The operators of a `KEY=VALUE` change, which merge or replace a mapping.

@@ -6,7 +6,7 @@ from typing import ClassVar
 
 
 class HidesInternals:
-    """A class with members that only dsim uses, but that were released without an underscore and so keep working."""
+    """A documented class with members that other packages of dsim use, but that are not for users."""
 
     __slots__ = ()
 
@@ -15,8 +15,3 @@ class HidesInternals:
 
     def __dir__(self) -> list[str]:
         return [name for name in super().__dir__() if name not in self._internal]
-
-
-def internal_members(cls: type) -> frozenset[str]:
-    """Return the names without an underscore that a class hides."""
-    return cls._internal if issubclass(cls, HidesInternals) else frozenset()

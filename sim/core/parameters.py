@@ -375,10 +375,6 @@ class Parameterized:
         """Check constraints between parameters, and raise DsimError if one is violated."""
 
 
-Form, Declared = Signature, Parameterized
-"""Names from earlier releases, which plugins may still use."""
-
-
 def _matching_signature(cls: type[Parameterized], given: set[str]) -> Signature:
     for form in cls.forms:
         if form.accepts_parameters(given):

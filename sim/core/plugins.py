@@ -7,7 +7,6 @@ it. Nothing is written there.
 
 from __future__ import annotations
 
-import inspect
 import keyword
 import linecache
 import sys
@@ -187,12 +186,6 @@ def _reload_changed_plugins() -> None:
 def loaded_plugins() -> tuple[Plugin, ...]:
     """Return the plugins loaded so far, in order. Worker processes must load them too."""
     return tuple(Plugin(path, _sources[path]) for path in _loaded)
-
-
-def class_source_code(kind: type) -> bytes:
-    """Return the source of the file that defines a class; for a plugin, as it was when loaded."""
-    path = Path(inspect.getfile(kind)).resolve()
-    return _sources[path] if path in _sources else path.read_bytes()
 
 
 def _read_plugin_source(given: Path) -> bytes:

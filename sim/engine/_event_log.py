@@ -16,7 +16,7 @@ from sim.engine._inspection.labels import lock_text, message_text
 from sim.engine._inspection.processes import itemized_state, without_addresses
 from sim.engine._inspection.requests import request_events, tracing_of
 from sim.engine._inspection.store_commands import CommandInspector
-from sim.engine._log_entries import Event as Event
+from sim.engine._log_entries import Event
 from sim.engine._message_fates import Fate, Fates
 from sim.engine.observed._workloads import StoreRead
 from sim.engine.observed.journal import TRUTH

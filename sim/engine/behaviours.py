@@ -36,7 +36,7 @@ from sim.engine import loop
 from sim.engine._control.node_clocks import NodeClock
 from sim.engine._effects.code_calls import CallNumbers
 from sim.engine._failure_notes import user_line
-from sim.engine._locks.tokens import REMEMBERED, LockTokens, RequestId  # noqa: F401 (re-exported)
+from sim.engine._locks.tokens import LockTokens
 from sim.engine._lowering.brokers import record_broker_event
 from sim.engine._processes.messages import CallError
 from sim.engine.clock import Environment
@@ -223,11 +223,6 @@ class Request:
     def has_key(self) -> bool:
         """Whether other requests can have the same key."""
         return bool(KERNEL.callable(_task_has_shared_key)(self._owner.env.tables.entry, self._task))
-
-    @property
-    def client_group(self) -> int:
-        """The row of the client group that sent the request, or -1 if no traffic caused it."""
-        return int(self._owner.env.tables.tasks["source"].item(self._task))
 
     @property
     def task_row(self) -> int:

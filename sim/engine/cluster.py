@@ -20,7 +20,7 @@ from sim.engine._control.quiescence import FastForwardTracker
 from sim.engine._control.regions import in_nearest_region, regional_views
 from sim.engine._control.views import ClientViews, service_of_view
 from sim.engine._failure_notes import FailureNotes
-from sim.engine._lifecycle.fault_injection import ActiveEffects, FaultInjector, _require_known  # noqa: F401 (re-exported)
+from sim.engine._lifecycle.fault_injection import FaultInjector, _require_known
 from sim.engine._lifecycle.pods import PodScheduler
 from sim.engine._lifecycle.spares import SpareInstances
 from sim.engine._lifecycle.stops import PodTerminator

@@ -12,24 +12,8 @@ from sim.core.compiled.addresses import address_of, call_by_address, integers_at
 from sim.core.compiled.jit import KERNEL, b1, f8, i8, kernel, u8
 from sim.core.traffic.base import POISSON
 from sim.core.traffic.kernel import next_arrival
-from sim.engine.arrivals import (  # noqa: F401 (re-exported)
-    NEVER,
-    _issue_message,
-    choose_target,
-    end_think_time,
-    handle_arrival,
-    issue_request,
-    schedule_arrival,
-    send_probe_request,
-)
-from sim.engine.dispatch import (  # noqa: F401 (re-exported)
-    dispatch_event,
-    expire_after_pause,
-    expire_attempt,
-    receive_response,
-    reset_attempt,
-    time_out_attempt,
-)
+from sim.engine.arrivals import NEVER, _issue_message, schedule_arrival, send_probe_request
+from sim.engine.dispatch import dispatch_event, expire_attempt
 from sim.kernel.metrics.measure import flush_pending_bins
 from sim.kernel.metrics.windows import close_window, next_window_end, time_series_at
 from sim.kernel.resources._calendar_tuning import tune_calendar
@@ -49,7 +33,7 @@ from sim.kernel.state._observations import LOG_CHANGED, observe
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.events import KIND_MASK, READY_MASK, pop_heap, schedule, wake_task
 from sim.kernel.state.hooks import cache_entries, call_compiled_unit, distribution_data, state_at
-from sim.kernel.state.requests import choose_client_group, request_key, request_priority  # noqa: F401 (re-exported)
+from sim.kernel.state.requests import request_key, request_priority
 from sim.kernel.state.rows import new_branch
 from sim.kernel.state.tables import ATTEMPTS, CAPACITY, STATE, annex
 from sim.kernel.state.traces import trace_buffer_needs_draining

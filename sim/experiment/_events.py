@@ -11,8 +11,9 @@ from typing import TYPE_CHECKING, Any
 from sim.core.errors import DsimError
 from sim.core.names import SOURCE, strip_source_prefix
 from sim.core.words import listed
-from sim.engine._event_log import Event, record_events, record_run
+from sim.engine._event_log import record_events, record_run
 from sim.engine._inspection.data_uses import DataUse
+from sim.engine._log_entries import Event
 from sim.engine._message_fates import Fate
 from sim.engine.measures._workloads import guarantees
 from sim.engine.observed._workloads import LIVE, CheckOutcome, first_violation

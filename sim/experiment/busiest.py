@@ -14,7 +14,6 @@ from sim.experiment.bottleneck.locks import _analysed_names
 from sim.experiment.results import Results
 from sim.scenario.analysis.explanation import StationLoad
 
-DISAGREEMENT = 0.15
 ALIKE = 0.95
 """A resource counts as saturating together with the bottleneck if its `saturation_rank` is at least this fraction of
 the bottleneck's."""
@@ -28,13 +27,6 @@ class BusiestStations:
     share: float
     measured: MeasuredStation | None = None
     """The bottleneck as `dsim run` reports it."""
-
-    def contradicts_analysis(self, predicted_per_s: float) -> bool:
-        """Return whether the runs contradict the analytic saturation load, which ignores skew and cache stampedes."""
-        if self.measured is None:
-            return False
-        ratio = self.measured.full_at_per_s / predicted_per_s
-        return bool(self.measured.nonlinear) or abs(ratio - 1.0) > DISAGREEMENT
 
 
 def busiest_stations(results: Results, variant: str, loads: Sequence[StationLoad]) -> BusiestStations | None:

@@ -11,9 +11,8 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
 from sim.engine.observed.run import Run
-from sim.experiment._running.execution import (  # noqa: F401 (re-exported)
+from sim.experiment._running.execution import (
     Experiment,
-    Progress,
     Report,
     check_plan,
     check_workers,
@@ -22,7 +21,7 @@ from sim.experiment._running.execution import (  # noqa: F401 (re-exported)
 )
 from sim.experiment._storage.folder import atomic_output_folder
 from sim.experiment._storage.unfinished import ScratchFolder
-from sim.experiment.results import Results, add_replications, build_results  # noqa: F401 (re-exported)
+from sim.experiment.results import Results, build_results
 from sim.experiment.store import save_results
 
 if TYPE_CHECKING:

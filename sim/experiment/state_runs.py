@@ -23,7 +23,6 @@ from sim.experiment._long_run.study import Study
 from sim.experiment._long_run.subjects import BAD, OFFERED
 from sim.experiment._long_run.summary import summarize
 from sim.experiment._storage.tables import estimate_columns, make_data_frame
-from sim.experiment.display import _PrintsAnswer
 from sim.experiment.states import FailureState, States
 
 if TYPE_CHECKING:
@@ -43,8 +42,8 @@ class StateRun:
     availability: Mapping[str, Estimate]
 
 
-@dataclass(frozen=True, repr=False)
-class WeightedStates(_PrintsAnswer):
+@dataclass(frozen=True)
+class WeightedStates:
     """The availability of each traffic class in the long run, and in the most probable failure states."""
 
     runs: tuple[StateRun, ...]
@@ -62,7 +61,7 @@ class WeightedStates(_PrintsAnswer):
         )
 
 
-def weigh(states: States, *, replications: int | None = None) -> WeightedStates:
+def simulate_requests(states: States, *, replications: int | None = None) -> WeightedStates:
     """Simulate requests, and return their availability in the long run and in each failure state.
 
     The total is that of `sim.run`, and includes every kind of fault. A state's availability includes the failover at

@@ -30,16 +30,12 @@ from sim.scenario.loader import ScenarioLike
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sim._legacy.outages.cases import OutageCase
-
 
 YEAR_S = 365.0 * 86400.0
 EPISODES = 1_000_000
 """Default number of fault occurrences to simulate over all replications, if no duration is given."""
 MOST_EPISODES = 1000 * EPISODES
 REPLICATIONS = 20
-Spans = np.ndarray
-"""Sorted, non-overlapping intervals [start, end) in seconds; shape (episodes, 2), float64."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,24 +119,6 @@ class States(NotebookDisplay):
         below = self._estimate_time_share(seconds, sum(int(counts.falls[service][k]) for counts in self.seen))
         return Estimate(1.0 - below.value, 1.0 - below.high, 1.0 - below.low, below.reason)
 
-    def share_of(self, replication: int, state: FailureState) -> float:
-        """Return the fraction of time that one replication spent in a failure state (a combination of running
-        instances)."""
-        return self.seen[replication].seconds.get(state.key, 0.0) / self.duration_s
-
-    def outage_cases(self, chosen: Sequence[FailureState]) -> list[list[OutageCase]]:
-        """Return the combinations of faults behind each state."""
-        from sim._legacy.outages.cases import Period, describe_periods, group_periods
-
-        periods: dict[int, list[Period]] = {state.key: [] for state in chosen}
-        for number in range(self.replications):
-            timeline, counts = _draw(self.model, InstanceCounter(self.model), self.seed, number, self.duration_s)
-            spans_of = {one.fault: own for one, own in zip(timeline.tracks, timeline.spans_s, strict=True) if one.fault}
-            spans_s = np.column_stack([counts.edges_s[:-1], counts.edges_s[1:]])
-            for key, found in periods.items():
-                found += describe_periods(spans_of, spans_s[counts.keys == np.uint64(key)])
-        return [group_periods(found) for found in periods.values()]
-
     def to_frame(self) -> pd.DataFrame:
         """Return one row per state: the running instances of each service, probability, mean duration (s) and visits.
 
@@ -191,7 +169,7 @@ class States(NotebookDisplay):
             raise DsimError(f"k: got {k!r}; must be from 1 to {sizes[service]}, the instances of {service}")
 
 
-def failure_states(
+def states(
     scenario: ScenarioLike,
     variant: str | None = None,
     *,

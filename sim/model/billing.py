@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from sim.core.words import listed
@@ -51,11 +51,6 @@ class Billing:
     """The requests, traffic and storage that no price covers, such as `egress of api`."""
     lock_stores: tuple[str, ...] = ()
     """The stores that hold locks. They are paid for although no call may reach them."""
-
-    def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
-        """Restore a pickle. Up to 0.6.0 this class had slots, so its pickles list the values of the first fields."""
-        values = state if isinstance(state, Mapping) else dict(zip(self.__dataclass_fields__, state, strict=False))
-        vars(self).update({**vars(Billing()), **values})
 
     @property
     def omissions(self) -> tuple[str, ...]:

@@ -18,7 +18,6 @@ CONNECT_TIMEOUT: Failure = "connect_timeout"
 """Timeout of an attempt whose connection did not open in time, so that no server has seen it."""
 TIME_LIMIT_KEYS = ("timeout", "read_timeout", "total_timeout", "deadline")
 """The keys of a call policy whose expiry is the outcome `timeout`."""
-Draw = Literal["attempt", "request"]
 
 
 @dataclass(frozen=True, slots=True)

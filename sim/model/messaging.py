@@ -14,7 +14,7 @@ from sim.model._jobs import ItemBatch, JobRetry, retry_setting
 from sim.model.nodes import Instance
 
 if TYPE_CHECKING:
-    from sim.model.forms.base import InputProblem
+    from sim.core.errors import InputProblem
 
 MOST_PREFETCH = 2000
 """Prefetch limit that quorum queues apply to consumers that ask for more, or for no limit."""
@@ -88,7 +88,7 @@ def _failed_setting() -> Any:
 class _Prefetching(Consuming):
     """The settings of a consumer that takes single messages from its broker, and acknowledges each one."""
 
-    if TYPE_CHECKING:  # the subclasses declare these keys, in their released order
+    if TYPE_CHECKING:  # the subclasses declare these keys, each in its own order
 
         @property
         def prefetch(self) -> int: ...
@@ -130,7 +130,7 @@ class _Prefetching(Consuming):
     """The number of running jobs that no longer count against `prefetch`, at most."""
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
-        from sim.model.forms.base import InputProblem
+        from sim.core.errors import InputProblem
 
         if self._batch_size > self.at_once:
             text = f"got {self._batch_size}, but an instance holds at most {self.at_once} messages (prefetch)"

@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
+from sim.core.errors import InputProblem, Location
 from sim.model.forms import Form, MistakeError, MistakesError
-from sim.model.forms.base import InputProblem, Location
 from sim.scenario._yaml.tree import SourceMark, YamlMapping, locate_mark
 
 

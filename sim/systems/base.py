@@ -35,9 +35,6 @@ class RegistryScope(Protocol):
     def readiness(self, service: str) -> ReadinessProbe | None:
         """Return the readiness probe of a registered service, or None if it defines none."""
 
-    def has_spare(self, service: str) -> bool:
-        """Return whether a registered service has switched-off instances that an autoscaler can start."""
-
     def region_of(self, node: str) -> str:
         """Return the region of a node, or an empty string if it has none."""
 

@@ -6,5 +6,6 @@ page, `_mcp` the MCP server, `_functions` the Python forms of some commands, and
 - `_descriptions`: One-line descriptions of registered kinds, for `dsim list` and the page's menus.
 - `_gallery_folders`: The subfolders of the gallery that lists show as groups, with their headings.
 - `_notebook`: dsim in notebooks: the live `page` in a cell, its `widget`, and the `diagram` of a scenario.
+- `_report_function`: `sim.report`, the function of `dsim report`.
 - `_site`: `dsim site`: the page as static files, with dsim running on Pyodide in a web worker.
 """

@@ -6,7 +6,7 @@ import atexit
 import os
 import subprocess
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from concurrent.futures import Executor
 from contextlib import nullcontext
 from dataclasses import asdict
@@ -19,20 +19,17 @@ from sim.core._ipython import notebook_shell
 from sim.core.errors import DsimError
 from sim.experiment import Results, run_scenario
 from sim.experiment._budget import sequential_budget
-from sim.experiment._running.execution import check_workers, run_experiments
+from sim.experiment._running.execution import check_workers
 from sim.experiment.checking import CheckResult, check_scenario
 from sim.scenario import Scenario, scenario_of
 from sim.scenario._builder.system import System
 from sim.scenario._editing.changes import ComparedVariant, KeyChange, diff_documents
 from sim.scenario._editing.editing import with_overrides
 from sim.scenario._links import MARK
-from sim.scenario._variants.ranges import read_ranges
 from sim.scenario.loader import ScenarioLike
 from sim.ui.cli.list import KINDS, _folder_to_list, _gallery_folder, _gallery_scenarios, _scenarios_in_folder
 from sim.ui.cli.new import _create_scenario, _scenario_name
-from sim.ui.cli.options import RunOptions
 from sim.ui.cli.play import HOST, _access_token, _open_in_browser, _open_scenario_source, listen_on_loopback
-from sim.ui.cli.report import _write_report
 from sim.ui.cli.upgrade import _apply_rewrite, _with_current_names, _with_standard_spellings
 
 
@@ -167,34 +164,3 @@ def _serve_file(file: str | Path, port: int | None, browser: bool) -> subprocess
     atexit.register(server.terminate)
     print(server.stdout.readline().partition("  (")[0])
     return server
-
-
-def write_report(
-    file: ScenarioLike | Results,
-    out: str | Path | None = None,
-    *,
-    over: Sequence[str] | Mapping[str, Any] = (),
-    ask: bool = False,
-    why: bool = False,
-    replications: int | None = None,
-    seed: int | None = None,
-    workers: int | None = None,
-) -> Path:
-    """Write the page of a scenario, of results or of their folder as one HTML file, and return its path.
-
-    `sim.report(…)` does the same. `over` adds sliders, with ranges as for `sim.sweep`; `ask` shows the question first;
-    `why` adds the causes and fixes that reruns find.
-    """
-    source = Path(file) if isinstance(file, str | Path) else file if isinstance(file, Results) else scenario_of(file)
-    if isinstance(source, Results) and (over or replications is not None or seed is not None):
-        raise DsimError("over, replications and seed need new runs; pass the scenario instead of its results")
-    if isinstance(over, Mapping):
-        over = [f"{span.key}=[{', '.join(span.values)}]" for span in read_ranges(over)] if over else []
-
-    def run_all(groups: Any, finish: Any) -> None:
-        run_experiments(groups, finish, check_workers(workers, None))
-
-    options = RunOptions(replications, seed, workers, quiet=True)
-    return _write_report(
-        source, [over] if isinstance(over, str) else over, ask, Path(out) if out else None, options, run_all, why=why
-    )

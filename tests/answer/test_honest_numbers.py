@@ -7,14 +7,12 @@ from dataclasses import replace
 import pytest
 
 import sim
-from sim._legacy.difference_texts import interval_text, largest_difference
 from sim.answer import Answer, answer
 from sim.core.numbers import Kind, format_estimate
 from sim.core.statistics import Averages, Estimate
 from sim.experiment import Results
 from sim.ui.report import results_html
 from tests.experiment import fakes
-from tests.ui.report.made import difference
 
 SYSTEM = """
 scenario: s
@@ -54,19 +52,6 @@ def test_an_interval_is_written_by_its_ends_if_plus_minus_is_impossible(
 def test_the_mean_of_values_that_are_never_negative_has_no_negative_end() -> None:
     assert Averages([0.0, 0.0, 90.0]).estimate().low == 0.0
     assert Averages([-1.0, 0.0, 90.0]).estimate().low < 0.0
-
-
-@pytest.mark.quick
-def test_a_difference_of_availability_leads_to_a_possible_availability() -> None:
-    assert interval_text(difference("availability", -1.35, 0.96, "undecided")) == "difference −98 to 2 points"
-
-
-@pytest.mark.quick
-@pytest.mark.parametrize("low, shown", [(0.93, "100 %"), (0.99, "> 99 %")])
-def test_a_share_is_given_as_a_bound_only_if_the_other_lies_beyond_it(low: float, shown: str) -> None:
-    entry = difference("availability", -0.19, 0.01, "undecided")
-    entry = replace(entry, base=Estimate(1.0, low, 1.0), other=Estimate(0.94, 0.83, 0.99))
-    assert f"falls from {shown} to 94 %" in largest_difference([entry])
 
 
 def bimodal(bad_runs: int, replications: int) -> Results:

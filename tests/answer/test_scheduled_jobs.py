@@ -8,7 +8,7 @@ import pytest
 
 import sim
 from sim.answer import Answer, answer
-from sim.engine.observed.outline import SourceOutline, build_outline
+from sim.engine.observed.outline import build_outline
 from sim.scenario.resolved import model_to_plain_data
 
 USERS = "users: {to: api, arrivals: constant(2/s), slo: {latency: 1s}}"
@@ -49,12 +49,6 @@ def test_the_model_and_its_outline_agree(arrivals: str, is_scheduled: bool) -> N
     model = scenario(arrivals=arrivals).resolve("baseline")
     outline = pickle.loads(pickle.dumps(build_outline(model_to_plain_data(model))))
     assert model.sources[0]._is_scheduled == outline.sources[0]._is_scheduled == is_scheduled
-
-
-def test_an_outline_from_an_earlier_pickle_has_no_jobs() -> None:
-    outline = SourceOutline.__new__(SourceOutline)
-    outline.__setstate__(["users", 0.3, None, False, False, None, None, 0.0, (), 0])
-    assert outline == SourceOutline("users", 0.3)
 
 
 QUEUED = "steps: [{repeat: {times: 50, steps: [{publish: jobs.rows}]}}]"

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import json
 import lzma
-import pickle
 from collections.abc import Callable
 from functools import cache
 from pathlib import Path
@@ -27,8 +26,8 @@ from sim.experiment import Results, load_results
 from sim.experiment._running.run_store import RunStore
 from sim.experiment._storage.migrations import OLDEST, STEPS, upgrade_manifest
 from sim.experiment.store import FORMAT
-from sim.report import document
 from sim.ui.cli import app
+from sim.ui.report import document
 from tests.ui.cli.command import CachingRunner
 
 FOLDER = Path(__file__).parent / "results"
@@ -123,13 +122,6 @@ def test_an_old_run_store_gives_the_numbers_of_its_results(release: str, tmp_pat
 @pytest.mark.parametrize("name", ["format4", "format5", *RELEASES_WITHOUT_PERIODS])
 def test_old_results_have_no_measurements_by_period(name: str) -> None:
     assert {(run._flow_periods, run._more_windows) for run in loaded(FOLDER / name).runs} == {(None, None)}
-
-
-def test_the_outlines_of_pickled_results_load() -> None:
-    """The file has `results.models` of the folder 30509f43, as that release pickled it."""
-    outlines = pickle.loads(lzma.decompress(FOLDER.with_name("pickled-outlines-30509f43.xz").read_bytes()))
-    assert outlines == loaded(FOLDER / "30509f43").models
-    assert pickle.loads(pickle.dumps(outlines)) == outlines
 
 
 @by_folder

@@ -47,9 +47,7 @@ def test_incomplete_gamma_function(shape: float) -> None:
 
 
 def test_the_path_to_an_answer_uses_only_what_has_a_substitute() -> None:
-    files = [
-        f for f in PACKAGE.rglob("*.py") if not {"importers", "_legacy", "report"} & {*f.relative_to(PACKAGE).parts}
-    ]
+    files = [f for f in PACKAGE.rglob("*.py") if not {"importers", "report"} & {*f.relative_to(PACKAGE).parts}]
     texts = [(file.name, text) for file in files if "scipy" in (text := file.read_text("utf-8"))]
     called = {name for _, text in texts for name in re.findall(r"\bspecial(?:_for\(.*\))?\.(\w+)\(", text)}
     imports = (names for file in files for names in re.findall(r"\._special import (.+)", file.read_text("utf-8")))

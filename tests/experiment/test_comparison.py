@@ -16,7 +16,8 @@ from sim.answer.bimodal import bimodal_sentence
 from sim.core.errors import DsimError
 from sim.experiment._metrics.estimates import scope_estimates
 from sim.experiment._running.warmup import Warmup
-from sim.experiment._verdicts.comparison import Comparison, Difference, compare
+from sim.experiment._verdicts.comparison import Comparison, compare
+from sim.experiment._verdicts.differences import Difference
 from tests.experiment import made
 from tests.experiment.made import Made, common_luck
 

@@ -11,7 +11,7 @@ from sim.answer.queues import summarize_queues
 from sim.core.station_kinds import STATION_KINDS
 from sim.engine.simulation import Simulation
 from sim.experiment._running.serialization import pack_run, unpack_run
-from sim.experiment._selection.components import components_of, windowed
+from sim.experiment._selection.components import components_of, windowed_by_subject
 from sim.kernel.state.tables import annex
 from sim.systems.scaling._backlog import Backlog
 
@@ -40,7 +40,7 @@ def measures(results, keyword, name, variant=None):
     variant = variant or results.variants[0]
     by_name = {str(one): one for one in components_of(results, variant, keyword)}
     assert name in by_name, list(by_name)
-    return windowed(results, variant, by_name[name])[0]
+    return windowed_by_subject(results, variant, [by_name[name]])[by_name[name]][0]
 
 
 def values(results, keyword, name, from_s=2.0, to_s=np.inf, variant=None):

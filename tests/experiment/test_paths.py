@@ -32,7 +32,7 @@ CALLS: dict[str, Callable[[Any], Any]] = {
     "trace": lambda given: sim.trace(given, to_s=0.2).spans,
     "follow": lambda given: sim.follow(given, lambda windows: None).events,
     "sweep": lambda given: sim.sweep(given, {"run.load": ["100%", "200%"]}, variants=["one"], workers=1).points,
-    "failure_states": lambda given: sim.failure_states(given, years=10, replications=2).states,
+    "states": lambda given: sim.states(given, years=10, replications=2).states,
     "capacity": lambda given: sim.capacity(given, "p50 < 50ms", variants=["one"], workers=1).found,
 }
 

@@ -9,7 +9,6 @@ from typing import Any
 
 import pytest
 
-from sim._legacy.cassandra.steps import Coordinate
 from sim.core.compiled.jit import INTERPRETED
 from sim.core.distributions import DISTRIBUTIONS
 from sim.core.traffic import ARRIVALS
@@ -57,7 +56,6 @@ NEED_A_STORE = (
     Replicate,
     Transaction,
     TransactionSession,
-    Coordinate,
     _Coordinate,
     _Respond,
     BeginWrite,

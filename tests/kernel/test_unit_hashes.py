@@ -208,9 +208,7 @@ def test_the_code_generator_changes_all_units(edit_on_disk: Callable[..., None])
 
 
 def test_every_module_that_generates_code_is_hashed() -> None:
-    users = {
-        path for path in modules().values() if "_legacy" not in path.parts and uses_compiler(path.read_text("utf-8"))
-    }
+    users = {path for path in modules().values() if uses_compiler(path.read_text("utf-8"))}
     hashed = {_unit_hash.FOLDER / name for name in (*_unit_hash.GENERATOR_FILES, "_wasm.py")}
     loading_or_counting = {Path(jit.__file__), _unit_hash.FOLDER / "_progress.py"}
     never_stored = _unit_hash.FOLDER.parent / "_address_space" / "fault_handler.py"  # it is part of no unit

@@ -60,7 +60,7 @@ def collapse_verdicts(scenario):
         "capacity": sim.capacity(scenario, LOOSE, replications=2, workers=1).found[0].load.value < 1.0,
         "capacity --over": sim.least(scenario, LOOSE, sizes, workers=1).enough.value != "1",
         "advise": bool(sim.advise(scenario, LOOSE, sizes, replications=10, workers=1).best.changes),
-        "break": bool(sim.breaking_points(scenario, LOOSE, budget=40, replications=2, workers=1).collapses),
+        "break": bool(sim.break_(scenario, LOOSE, budget=40, replications=2, workers=1).collapses),
         "lint": bool(sim.lint(scenario, rules=["retry_collapse"], workers=1).findings),
     }
 
@@ -137,7 +137,7 @@ def test_direct_runs_repeat_the_findings_of_break():
     violations = collapses = 0
     for number in range(6):
         scenario, claim = design(number, attempts=1 + 3 * (number % 2)), "buyers.errors < 1%"
-        for finding in sim.breaking_points(scenario, claim, budget=60, replications=3, workers=1).findings:
+        for finding in sim.break_(scenario, claim, budget=60, replications=3, workers=1).findings:
             stuck = find_no_recovery(simulate(scenario, finding.changes, None, None), "baseline")
             assert (stuck.runs if stuck else 0) == finding.collapsed_runs
             if stuck:  # a collapse seen in one of three runs may be rare

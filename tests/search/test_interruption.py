@@ -26,7 +26,7 @@ traffic: {users: {to: web, arrivals: poisson(10/s)}}
 SEARCHES = {
     "rank": partial(sim.rank, metric="mean"),
     "advise": partial(sim.advise, claim="p95 < 1s", vary="services.*.instances"),
-    "break": sim.breaking_points,
+    "break": sim.break_,
 }
 
 

@@ -267,7 +267,7 @@ def test_questions_about_latency_get_no_long_run(long_runs: list[Model], tmp_pat
 
 @pytest.mark.slow
 def test_break_judges_its_own_faults_whatever_the_period_of_the_objective(long_runs: list[Model]) -> None:
-    found = sim.breaking_points(how_many(SINGLE | SCHEDULED), "availability >= 99%", budget=40, workers=1)
+    found = sim.break_(how_many(SINGLE | SCHEDULED), "availability >= 99%", budget=40, workers=1)
     (judged,) = found.findings[0].claims
     assert not judged.is_long_run and not long_runs
     assert found.findings[0].changes["run.long_run"] == "none"

@@ -9,7 +9,6 @@ import sim
 from benchmarks.gallery import changed_scenarios
 from sim.model import Model
 from sim.model.balancing import POLICIES
-from sim.model.filters import FILTERS
 from sim.model.limits import LIMITS
 from sim.model.steps.call import Call
 from tests.tidy.sources import ROOT
@@ -44,14 +43,6 @@ def test_all_balancers_are_there() -> None:
 def test_the_manual_describes_every_balancer_and_limit() -> None:
     missing = missing_from(built_in(POLICIES, LIMITS), "docs/reference/policies.md")
     assert not missing, f"describe {missing} in docs/reference/policies.md"
-
-
-def test_the_changelog_names_every_new_policy() -> None:
-    surface = (ROOT / "tests/compatibility/surface.txt").read_text("utf-8")
-    released = set(re.findall(r"^scenario: \w+: \{?(\w+)", surface, re.MULTILINE))
-    new = built_in(POLICIES, LIMITS, *FILTERS.values()) - released
-    missing = missing_from(new, "CHANGELOG.md")
-    assert not missing, f"announce {missing} in CHANGELOG.md"
 
 
 def test_the_recorded_outputs_belong_to_the_current_gallery_files() -> None:

@@ -6,7 +6,6 @@ import ast
 import re
 from pathlib import Path
 
-from sim.core.moved import MOVED, MOVED_CLASSES
 from sim.importers._formats import FORMATS
 from sim.ui.cli.commands import COMMANDS
 from tests.tidy.sources import imports_of, modules, name_of, nodes_of, project_files, python_files, tree_of
@@ -50,13 +49,12 @@ ENTRIES = {
     "sim.__main__",
     "sim.systems._maelstrom.worker",
     "sim.ui._mcp.worker",
+    "sim.ui._report_function",
     "sim.ui.cli",
     "sim.ui.report.sliders",
     "sim.ui.testing",
 }
 """Modules that nobody imports because they are where everything begins."""
-KEPT = {"sim.answer.metrics", "sim.answer.without_effect"}
-"""Modules that only programs written against an earlier release import."""
 
 
 def calls_in(path: Path) -> set[str]:
@@ -149,9 +147,7 @@ def test_no_module_is_dead() -> None:
     used |= {name for name in modules() if name.rpartition(".")[0] in whole}
     used |= {f"sim.ui.cli.{module}" for module, _ in COMMANDS.values()}
     used |= {f"sim.importers.{row.module}" for row in FORMATS}
-    used |= {path.rpartition(".")[0] for path in MOVED_CLASSES.values() if path.startswith("sim._legacy.")}
-    used |= {path for path in MOVED.values() if path.startswith("sim._legacy.")}
-    dead = sorted(set(modules()) - used - packages - ENTRIES - KEPT)
+    dead = sorted(set(modules()) - used - packages - ENTRIES)
     assert not dead, f"nothing imports {', '.join(dead)}"
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
-from sim.core.moved import current_path
+import sim
 from tests.tidy.sources import ROOT, modules, name_of, names_defined, project_files
 
 DOCUMENTS = [path for path in project_files() if path.suffix == ".md"]
@@ -32,7 +32,8 @@ def test_paths_exist() -> None:
 
 
 def test_dotted_names_exist() -> None:
-    assert not dead_names(DOTTED, _is_defined)
+    """The changelog also names what is gone."""
+    assert [hit for hit in dead_names(DOTTED, _is_defined) if not hit.startswith("CHANGELOG.md ")] == []
 
 
 def test_make_targets_exist() -> None:
@@ -67,8 +68,8 @@ def _is_target(name: str) -> bool:
 
 def _is_defined(name: str) -> bool:
     """A module, or a name (and its member) of one."""
-    if name.startswith(("sim.report", "sim.network")):  # public attributes of `sim`
-        name = current_path(name)
+    if name.startswith("sim.report."):
+        return hasattr(sim.report, name.removeprefix("sim.report."))
     parts = name.split(".")
     for cut in range(len(parts), 0, -1):
         module = ".".join(parts[:cut])
@@ -79,10 +80,8 @@ def _is_defined(name: str) -> bool:
 
 
 def _is_offered(module: str, rest: list[str]) -> bool:
-    """These modules import names when they are used; those are in their `__all__`."""
-    return (
-        module in ("sim", "sim.ui.report") and len(rest) == 1 and f'"{rest[0]}"' in modules()[module].read_text("utf-8")
-    )
+    """`sim` imports names when they are used."""
+    return module == "sim" and len(rest) == 1 and rest[0] in dir(sim)
 
 
 def test_the_tours_of_the_code_use_its_current_names() -> None:

@@ -10,7 +10,6 @@ import pytest
 from typer.main import get_group
 
 import sim
-from sim.core.moved import MOVED_MEMBERS
 from sim.ui.cli import app
 from tests.tidy.sources import members_on_page
 from tools.reference import DOCS, api, builder, generate
@@ -57,7 +56,6 @@ def test_every_public_name_is_described() -> None:
 def test_every_public_member_of_a_result_is_described(cls: type) -> None:
     ours = [base for base in cls.__mro__ if base.__module__.startswith("sim.")]
     members = {name for base in ours for name in vars(base) if not name.startswith("_")}
-    members -= {path.rpartition(".")[2] for path in MOVED_MEMBERS if f".{cls.__name__}." in path}  # earlier names
     assert members - unlisted_members(cls) <= members_on_page("results.md", cls.__name__)
 
 

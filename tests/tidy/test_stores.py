@@ -15,13 +15,13 @@ from tests.tidy.sources import ROOT, all_nodes, modules, tree_of
 FOLDERS = sorted(path.parent.name for path in (ROOT / "sim/systems/stores").glob("*/__init__.py"))
 ALSO = {"postgres": ("postgresql", "patroni", "wal"), "rabbitmq": ("rabbit",)}
 """Other words that give a store away."""
-MAY_NAME = {"sim.core.moved", "sim.systems.registries", "sim.systems.registries.redis"}
+MAY_NAME = {"sim.systems.registries", "sim.systems.registries.redis"}
 """The old names of modules; and the registry `redis`, which is another kind with a folder of its own."""
 CLIENTS = "sim.data.", "sim.systems._python.process."
 MAELSTROM = "sim.systems._maelstrom.", "sim.ui.cli._maelstrom."
 """Maelstrom has a workload named kafka, which does not use the store."""
 OWN_FOLDERS = tuple(f"sim.systems.{package}.{kind}." for package in ("stores", "registries") for kind in STORES)
-MAY_DECIDE = *OWN_FOLDERS, "sim.importers.", "sim._legacy.", "sim.scenario._builder.types.", *MAELSTROM
+MAY_DECIDE = *OWN_FOLDERS, "sim.importers.", "sim.scenario._builder.types.", *MAELSTROM
 """Besides the stores: what translates real products into scenario keys, and what is generated from the stores."""
 CLIENT_LIBRARY = "redis-py"
 """The name of a profile and of its transport, which are data."""
@@ -53,7 +53,7 @@ def test_no_code_outside_its_folder_names_a_store() -> None:
         if re.search("|".join(owners), path.read_text("utf-8").lower())  # much faster than parsing every file
         for word in sorted(set(words_in(tree_of(path))) & owners.keys())
         if not (word == "kafka" and f"{module}.".startswith(MAELSTROM))
-        if not f"{module}.".startswith((f"sim.systems.stores.{owners[word]}.", f"sim._legacy.{owners[word]}."))
+        if not f"{module}.".startswith(f"sim.systems.stores.{owners[word]}.")
     ]
     assert not hits, "\n".join(hits)
 

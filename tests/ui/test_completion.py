@@ -9,7 +9,6 @@ import textwrap
 import pytest
 
 import sim
-from sim.core._listing import internal_members
 from tests.tidy.sources import members_on_page
 
 SCENARIO = """
@@ -31,7 +30,7 @@ def objects() -> dict[str, object]:
 def test_completion_offers_what_the_reference_lists(objects: dict[str, object], name: str) -> None:
     listed = members_on_page("results.md", name)
     assert {member for member in dir(objects[name]) if not member.startswith("_")} == listed
-    assert all(hasattr(objects[name], member) for member in internal_members(type(objects[name])))
+    assert all(hasattr(objects[name], member) for member in getattr(objects[name], "_internal", ()))
 
 
 def test_internal_members_of_results_are_hidden(objects: dict[str, object]) -> None:

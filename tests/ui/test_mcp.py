@@ -57,8 +57,8 @@ def test_the_server_uses_only_the_public_interface() -> None:
     files = python_files("sim/ui/_mcp")
     used = {name for file in files for name in imports_of(file) if not name.startswith("sim.ui._mcp")}
     assert {"sim.run"} <= used <= {"sim", "sim.__file__", *(f"sim.{name}" for name in sim.__all__)}
-    assert {name for file in files for name in re.findall(r"sim\.report\.(\w+)", file.read_text("utf-8"))} <= {
-        *sim.report.__all__
+    assert {name for file in files for name in re.findall(r"REPORT\.(\w+)", file.read_text("utf-8"))} <= {
+        *vars(sim.report)
     }
 
 

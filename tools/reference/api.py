@@ -86,6 +86,7 @@ PLUGIN_API = {
 
 ARGUMENTS = {
     "sim.search._counterexamples.result": ("Counterexamples", "Counterexample"),
+    "sim.search.decisions.breaking_points": ("BreakingPoints",),
     "sim.experiment._selection.selection": ("Selection",),
     "sim.experiment._selection.sweeps": ("SweepSelection",),
     "sim.experiment._selection.breakdown.breakdown": ("Breakdown",),
@@ -116,9 +117,9 @@ A `ScenarioLike` is a [`System`](builder.md), a `Scenario`, a dict with the keys
 of a gallery scenario.
 
 These pages list what programs and plugins use; `help` and your editor also show the types of optional arguments.
-Anything with a leading underscore in its path is internal. Other released names keep working; an outdated one gives a
-`DeprecationWarning` that names its replacement.
+Everything that the manual does not show is internal, and can change in any release.
 """
+SIMILAR_NAMES = Path(__file__).with_name("similar_names.md")
 RESULTS = """\
 # Python API: result classes
 
@@ -138,7 +139,7 @@ Definition = tuple[ast.stmt, str]
 
 def functions_page() -> str:
     values = {f"sim.{name}": getattr(sim, name) for name in dir(sim)}
-    blocks = [FUNCTIONS]
+    blocks = [FUNCTIONS, SIMILAR_NAMES.read_text("utf-8")]
     for name, value in values.items():
         if (first := next(other for other in values if values[other] is value)) != name:
             blocks += [f"## `{name}`", f"The same as `{first}`."]
@@ -150,6 +151,8 @@ def functions_page() -> str:
             blocks += _function("##", name, _definition(value))
             if returned := _returned_class(value):
                 blocks.append(f"Result class: [`{returned.__name__}`](results.md#{returned.__name__.lower()}).")
+            members = (member for member in vars(value) if not member.startswith("_"))
+            blocks += [block for member in members for block in _member(name, import_module(value.__module__), member)]
         elif inspect.isclass(value):
             blocks += [f"## `{name}`", f"See [`{value.__name__}`](results.md#{value.__name__.lower()})."]
         elif inspect.ismodule(value):

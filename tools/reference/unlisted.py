@@ -1,8 +1,7 @@
 """The members that only dsim itself uses, which the Python reference leaves out.
 
-They were released without an underscore, so they keep working: `tests/compatibility` records them from the code, and
-does not read this list. A member that is not named here is listed. To hide a member from tab completion too, name it in
-its class's `_internal` instead.
+A member that is not named here is listed. To hide a member from tab completion too, name it in its class's `_internal`
+instead.
 """
 
 from __future__ import annotations
@@ -10,12 +9,10 @@ from __future__ import annotations
 from functools import cache
 from pkgutil import resolve_name
 
-from sim.core._listing import internal_members
-
 UNLISTED = {
     # Results
     "sim.engine.behaviours.Request": """
-        client_group crash_count has_key held hold is_run_over run_body run_operation set_token step_uniform
+        crash_count has_key held hold is_run_over run_body run_operation set_token step_uniform
         task_row token""",
     "sim.engine.cluster.Cluster": """
         boot_s cache_locks component crash_and_restart cut_sessions daemon end_pauses hold_requests hosts in_use
@@ -28,7 +25,7 @@ UNLISTED = {
     "sim.engine.observed.run.Scope": "call causes connections intended_request_count work",
     "sim.engine.observed.traces.Traced": """
         call_columns endpoints fewer halved_s notes request_columns root_calls slo_s span_columns tracing""",
-    "sim.experiment.states.States": "model outage_cases seen share_of",
+    "sim.experiment.states.States": "model seen",
     "sim.experiment.sweep.Sweep": "extras objectives worst_hit",
     "sim.importers._verification.result.Verification": "table",
     "sim.importers.fitting.fit.Fit": "agreements services",
@@ -54,9 +51,9 @@ UNLISTED = {
     "sim.core.parameters.Settings": "adopt made parameters required",
     "sim.engine.daemons.Daemon": "broken_after_s exchange handle_process_death is_of_pod issue poll",
     "sim.engine.measures.measure.Measure": """
-        alert aside exact excess heading infinite is_cost is_rest limit looks_at margin meaning
+        alert exact excess heading infinite is_cost is_rest limit looks_at margin meaning
         missing_value_sentence only_if_claimed phrase place primary sentence shown_if_variants_differ table text
-        unit_of verdict""",
+        unit_of""",
     "sim.kernel.rpc.hooked.HookPlugin": "client_fields client_type found hooks image noun request server_type",
     "sim.model.balancing.policy.Policy": """
         by_connection draws_full fill goes_by_key needs_reports on_idle on_report on_response on_send on_view_change
@@ -88,7 +85,8 @@ UNLISTED = {
 
 def unlisted_members(cls: type) -> frozenset[str]:
     """Return the names without an underscore that the reference leaves out of a class."""
-    return internal_members(cls).union(*(unlisted_by_class().get(base, ()) for base in cls.__mro__))
+    hidden_from_completion: frozenset[str] = getattr(cls, "_internal", frozenset())
+    return hidden_from_completion.union(*(unlisted_by_class().get(base, ()) for base in cls.__mro__))
 
 
 @cache

@@ -8,7 +8,6 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from sim.accounting import _timers
 from sim.accounting._measured import MeasuredResource
 from sim.accounting._registries import change_registry
 from sim.accounting._timers import (
@@ -46,7 +45,6 @@ DETECTION_TIMERS = (
     "check_ttl", "check_heartbeat",
 )  # fmt: skip
 """The parameters of registries that add to the time until clients learn of a change."""
-FOREVER_S = _timers.FOREVER_S
 NOTABLE = 0.03
 """The share of the harmed requests from which a service counts as affected."""
 PROBES = ("health checking", "readiness probing", "the registry's health checking")

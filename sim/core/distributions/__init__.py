@@ -13,7 +13,7 @@ from sim.core.distributions.plain import Bimodal, Constant, Exponential, Pareto,
 from sim.core.distributions.recorded import Empirical, Replay
 from sim.core.distributions.rows import DISTRIBUTION, DistributionTable, lower_distributions
 from sim.core.distributions.shaped import Erlang, Gamma, Lognormal, Normal
-from sim.core.parameters import Declared, Form, Parameter
+from sim.core.parameters import Parameter
 
 if TYPE_CHECKING:
     from sim.core.distributions.sampling import draw_many, sample
@@ -24,13 +24,11 @@ __all__ = [
     "Bimodal",
     "Buckets",
     "Constant",
-    "Declared",
     "Distribution",
     "DistributionTable",
     "Empirical",
     "Erlang",
     "Exponential",
-    "Form",
     "Gamma",
     "Hyperexponential",
     "Lognormal",

@@ -10,7 +10,7 @@ from sim.core.statistics.paired import mean_contrast, quantile_contrast, share_c
 from sim.core.statistics.quantiles import pooled_quantile, slower_share
 from sim.core.statistics.ratios import exact_rate, ratio_estimate
 from sim.core.statistics.samples import Averages, Latencies, Samples, Shares
-from sim.core.statistics.verdict import Verdict, consistent, decide, holm, more_replications, simultaneous_confidence
+from sim.core.statistics.verdict import Verdict, more_replications
 
 __all__ = [
     "Averages",
@@ -22,10 +22,7 @@ __all__ = [
     "Verdict",
     "availability",
     "burn_rate",
-    "consistent",
-    "decide",
     "exact_rate",
-    "holm",
     "mean_contrast",
     "mean_estimate",
     "more_replications",
@@ -35,7 +32,6 @@ __all__ = [
     "quantile_contrast",
     "ratio_estimate",
     "share_contrast",
-    "simultaneous_confidence",
     "slower_share",
     "two_groups",
     "upper_bound_without_failures",

@@ -1,15 +1,14 @@
-"""Verdicts on a difference (differs, equal or undecided), multiple-test corrections, and sample size estimates."""
+"""Estimate how many replications would decide whether two variants differ or are equal."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import Literal
 
 from sim.core.statistics._special import chdtri, stdtrit
 from sim.core.statistics.contrast import Contrast
-from sim.core.statistics.estimate import Estimate
-from sim.core.statistics.means import CONFIDENCE, student_factor
+from sim.core.statistics.means import student_factor
 
 Verdict = Literal["differs", "equal", "undecided"]
 
@@ -17,19 +16,6 @@ POWER = 0.8
 """Statistical power: the probability that the suggested number of replications decides whether two variants differ."""
 SPREAD_CONFIDENCE = 0.8
 MOST_REPLICATIONS = 100_000
-AT_ZERO = "one end was clipped at 0: the step-down test decides the sign, but the simultaneous interval includes 0"
-
-
-def decide(interval: Estimate, margin: float, rejected: bool) -> Verdict:
-    """Decide from a difference's confidence interval whether two variants differ, are equal, or are undecided.
-
-    It is `equal` if the whole interval lies within ±margin, whether or not it contains 0 (Schuirmann 1987: two
-    one-sided tests). Otherwise it is `differs` if the test has `rejected` 0, and else `undecided`. With enough
-    replications, every comparison ends as one of the first two.
-    """
-    if interval.has_interval and -margin <= interval.low and interval.high <= margin:
-        return "equal"
-    return "differs" if rejected else "undecided"
 
 
 def more_replications(contrast: Contrast, replications: int, margin: float, confidence: float) -> int | None:
@@ -77,32 +63,3 @@ def _candidate_sizes(replications: int) -> Iterator[int]:
     while n <= MOST_REPLICATIONS:
         yield n
         n = max(n + 1, math.ceil(1.05 * n))
-
-
-def holm(p_values: Sequence[float]) -> list[float]:
-    """Adjusted p-values (Holm, Scandinavian Journal of Statistics 6, 1979): with m tests, the i-th smallest is
-    multiplied by m - i + 1, then made no smaller than those before it. nan means that there was no test, and stays
-    nan."""
-    order = sorted((p, index) for index, p in enumerate(p_values) if not math.isnan(p))
-    adjusted = [math.nan] * len(p_values)
-    largest = 0.0
-    for rank, (p, index) in enumerate(order):
-        largest = max(largest, min(1.0, (len(order) - rank) * p))
-        adjusted[index] = largest
-    return adjusted
-
-
-def simultaneous_confidence(tests: int, confidence: float = CONFIDENCE) -> float:
-    """Return the confidence level for each of `tests` intervals so that all hold together (Bonferroni)."""
-    return 1.0 - (1.0 - confidence) / max(tests, 1)
-
-
-def consistent(interval: Estimate, rejected: bool) -> Estimate:
-    """Clip an interval at 0 if Holm's test has rejected 0, so that the two agree.
-
-    Holm's step-down test rejects slightly more often than simultaneous (Bonferroni) intervals do.
-    """
-    if not rejected or not interval.has_interval or not interval.low < 0.0 < interval.high:
-        return interval
-    low, high = (0.0, interval.high) if interval.value > 0.0 else (interval.low, 0.0)
-    return Estimate(interval.value, low, high, AT_ZERO)

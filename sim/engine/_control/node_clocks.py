@@ -47,10 +47,6 @@ class NodeClock:
         times_s = np.asarray(monotonic_s) / self.rate
         return np.where(times_s * self.rate >= monotonic_s, times_s, np.nextafter(times_s, inf))
 
-    def true_s(self, wait_s: float) -> float:
-        """Return the simulated seconds that pass while this node's clocks advance by `wait_s`."""
-        return wait_s / self.rate
-
     def jump(self, by_s: float) -> None:
         """Set the wall clock forward, or back if `by_s` is negative."""
         for callback in self.before_jump:

@@ -13,12 +13,12 @@ from sim.core.names import CallerName, strip_source_prefix
 from sim.engine._lowering.brokers import add_brokers, add_go_channels
 from sim.engine._lowering.caches import allocate_cache_tables
 from sim.engine._lowering.filters import lower_filters
-from sim.engine._lowering.flows import UNUSED, FlowTableBuilder  # noqa: F401 (re-exported)
+from sim.engine._lowering.flows import FlowTableBuilder
 from sim.engine._lowering.lookups import allocate_lookup_tables
 from sim.engine._lowering.lower_channels import BalancerTableBuilder
 from sim.engine._lowering.lower_sources import SourceTableBuilder
-from sim.engine._lowering.lower_state import TableBuilderState, effective_balancer, fill_row  # noqa: F401 (re-exported)
-from sim.engine._lowering.lower_topology import EMPTY, TopologyTableBuilder  # noqa: F401 (re-exported)
+from sim.engine._lowering.lower_state import fill_row
+from sim.engine._lowering.lower_topology import TopologyTableBuilder
 from sim.engine._lowering.references import check_references
 from sim.engine._tables.devices import check_table_capacity, set_handlers, store_in_arena
 from sim.engine._tables.devices import check_table_capacity as _check

@@ -9,7 +9,7 @@ tells it the rest, by calls that do nothing in an ordinary run:
 - a request and its result as the user's code sees them: `client_calls.logged_call` in the client, or else
   `Command.label` and `Delivery.show_result`;
 - when a key expires: `ExpiringData.expiry_at`;
-- what a server sends or does without a request: `StoreCommands.log_push` and `StoreCommands.log_event`.
+- what a server sends without a request: `StoreCommands.log_push`.
 """
 
 from __future__ import annotations
@@ -262,11 +262,6 @@ class StoreCommands:
         Call the result when it arrives; otherwise it is shown as not delivered. `keys` are as for `Delivery.touch`.
         """
         return self.log.push(host, client, text, keys) if self.log else lambda: None
-
-    def log_event(self, host: str, text: str, *keys: Hashable) -> None:
-        """Log something that a server does now and that no value shows, such as dropping a subscriber."""
-        if self.log:
-            self.log.note(host, text, keys)
 
     def soon(self, function: Callable[[], object]) -> None:
         """Call a function at this instant, but outside the code of any process."""

@@ -6,15 +6,12 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.core.compiled.jit import KERNEL
 from sim.engine._tables.devices import check_table_capacity
 from sim.engine.observed.stale_reads import STALE_READS, ReadCounts
-from sim.kernel.rpc import versions
 from sim.kernel.state.tables import annex
-from sim.kernel.state.version_tables import COLUMNS, MISSED_OWN_WRITE, READS, STALE, UNCHECKED_HITS, WRITES
+from sim.kernel.state.version_tables import COLUMNS, READS, UNCHECKED_HITS, WRITES
 
 if TYPE_CHECKING:
-    from sim.engine.behaviours import Request
     from sim.engine.cluster import Cluster
 
 
@@ -45,24 +42,6 @@ class StaleReadLog:
         """The store's part of the kernel's counters: int64 (client groups, COLUMNS)."""
         counters: np.ndarray = self._cluster.env.tables.state["read_counts"][self._counters]
         return counters.reshape(-1, COLUMNS)
-
-    def count_write(self, request: Request) -> None:
-        """Count an acknowledged write of a store that runs in Python."""
-        if request.client_group >= 0:
-            KERNEL.callable(versions.report_write)(self._cluster.env.tables.entry, request.task_row, self.number)
-
-    def count_read(self, request: Request, *, is_stale: bool, misses_own_write: bool, is_outdated: bool) -> None:
-        """Count a successful read of a store that runs in Python. Its value `is_outdated` if it is stale, or if the
-        store has acknowledged a newer one during the read."""
-        if request.client_group < 0:
-            return
-        counts, entry = self._counts[request.client_group], self._cluster.env.tables.entry
-        counts[READS] += 1
-        if is_stale:
-            counts[STALE] += 1
-            counts[MISSED_OWN_WRITE] += misses_own_write
-        KERNEL.callable(versions._report_flow_read)(entry, request.task_row, is_stale)
-        KERNEL.callable(versions.report_read)(entry, request.task_row, self.number, is_outdated)
 
     def _take_snapshot(self, time_s: float) -> None:
         self._counts_at[time_s] = self._counts.copy()

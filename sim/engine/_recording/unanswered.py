@@ -92,14 +92,6 @@ def find_hung_users(tables: KernelTables, end_s: float) -> list[HungUsers]:
     return found
 
 
-def omitted_requests(tables: KernelTables, end_s: float) -> dict[str, float]:
-    """Return the number of requests that the hung users of each traffic class did not send."""
-    found = defaultdict[str, float](float)
-    for users in find_hung_users(tables, end_s):
-        found[users.source] += users.unsent(end_s)
-    return dict(found)
-
-
 def count_unsent_requests(
     tables: KernelTables, scopes: Sequence[Scope], hung: Sequence[HungUsers], end_s: float
 ) -> None:

@@ -26,11 +26,6 @@ def has_only_latency(link: Link) -> bool:
     return link.jitter is None and link.loss == 0.0 and link.bandwidth_bps is None
 
 
-def has_constant_latency(network: Network) -> bool:
-    """Return whether, without faults, a message's latency depends only on its two ends."""
-    return all(map(has_only_latency, network.links.values())) and not _has_random_delays(network)
-
-
 def _has_random_delays(network: Network) -> bool:
     """Return whether, without faults, the same message can take different times on an idle network."""
     links = network.links.values()

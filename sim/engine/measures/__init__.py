@@ -3,9 +3,6 @@
 from sim.core.plugins import import_all_modules
 from sim.engine.measures.measure import CLAIMED, MEASURES, Measure, MeasureInput, measures_of, register
 
-Seen = MeasureInput
-"""The earlier name of `MeasureInput`, which plugins import."""
-
-__all__ = ["CLAIMED", "MEASURES", "Measure", "MeasureInput", "Seen", "measures_of", "register"]
+__all__ = ["CLAIMED", "MEASURES", "Measure", "MeasureInput", "measures_of", "register"]
 
 import_all_modules(__name__)

@@ -13,8 +13,7 @@ import numpy as np
 from sim.core.names import _FlowName
 from sim.core.numbers import DisplayUnit, Kind, choose_display_unit, format_estimate
 from sim.core.parameters import Parameter
-from sim.core.statistics import Averages, Estimate, Samples, decide
-from sim.core.statistics.means import CONFIDENCE
+from sim.core.statistics import Averages, Estimate, Samples
 from sim.core.units import format_duration, format_rate, format_share
 from sim.engine.measures.wording import change_clause, subject
 from sim.engine.observed._clients import ClientTime, client_time
@@ -275,27 +274,12 @@ class Measure:
         """Return a warning for the page to show beside its headline, or an empty string."""
         return ""
 
-    def verdict(self, base: Samples, own: Samples) -> str:
-        """Describe how a variant differs from the baseline; empty if that is uncertain or within the margin.
-
-        Comparisons do not call this: the scorecard decides, and `change_text` gives the words.
-        """
-        contrast, before, now = own.difference_from(base), base.estimate(), own.estimate()
-        if decide(contrast.interval(), self.margin(before.value), contrast.p_value() <= 1.0 - CONFIDENCE) != "differs":
-            return ""
-        return self.change_text(before, now)
-
     def change_text(self, before: Estimate, now: Estimate) -> str:
         """Return a clause such as `restarts fall from 24 to 0`."""
         old, new = (self.text(estimate, spread=False) for estimate in (before, now))
         if old == new:  # the paired difference is more precise than either value
             old, new = (self.text(Estimate(estimate.value)) for estimate in (before, now))
         return change_clause(subject(self.label), old, new, rises=now.value > before.value)
-
-    def aside(self, base: Samples, own: Samples) -> str:
-        """Return a short comparison of a variant's value (`own`) with the baseline's (`base`) for the web page, which
-        may have only one run of each."""
-        return self.verdict(base, own)
 
 
 FAMILIES: list[Callable[[str], Measure | None]] = []
@@ -317,22 +301,10 @@ CLAIMED: dict[str, Measure] = _Registry()
 """The measures that claims can use, by their names in claims."""
 
 
-_LATER_CLAIMS = {
-    "backlog",
-    "incomplete",
-    "dropped",
-    "delivered",
-    *(f"delivery_{of}" for of in ("mean", "p50", "p95", "p99", "p999")),
-}
-"""Names that were free for plugins in an earlier release. A plugin that uses one keeps it."""
-
-
 def register[MeasureType: type[Measure]](kind: MeasureType, *arguments: Any) -> MeasureType:
     """Register a measure: as a class decorator, or with the arguments of one member of a family."""
     measure = kind(*arguments)
     for known in filter(None, (MEASURES.get(measure.name), CLAIMED.get(measure.claim))):
-        if known.claim in _LATER_CLAIMS and not kind.__module__.startswith("sim.engine"):
-            continue
         if type(known) is kind or repr(type(known)) != repr(kind):  # a new definition of a class replaces the old one
             raise ValueError(f"there is already a measure called {measure.name} or {measure.claim}")
     MEASURES[measure.name] = measure

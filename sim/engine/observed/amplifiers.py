@@ -164,11 +164,6 @@ def downstream_services(run: Run, service: str) -> set[str]:
     return _reachable(service, lambda name: (call.to.service for call in _handler_calls(run._calls_from, name)))
 
 
-def _upstream_services(run: Run, service: str) -> set[str]:
-    """Return a service and all services that call it, directly or not."""
-    return _reachable(service, lambda name: (call.caller.client for call in _handler_calls(run._calls_to, name)))
-
-
 def _handler_calls(scopes: Mapping[str, Sequence[Scope]], service: str) -> Iterator[CallName]:
     """Yield those of a service's calls that a handler makes, which excludes traffic and probes."""
     return (scope.call for scope in scopes.get(service, ()) if scope.kind == "call" and scope.call.caller.handler)

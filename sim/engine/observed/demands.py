@@ -75,12 +75,6 @@ def _step_cpu_s(step: Mapping[str, Any]) -> float:
         return math.nan
 
 
-def cpu_per_request_s(run: Run, demands: Mapping[str, float]) -> float:
-    """Return the mean declared CPU time of the requests that arrived in a run, in core-seconds; nan if it is not known,
-    or faults may change it."""
-    return math.nan if run.faults else _cpu_without_faults_s(run, demands)
-
-
 def _cpu_without_faults_s(run: Run, demands: Mapping[str, float]) -> float:
     """Return the mean declared CPU time of the requests that arrived in a run, as if no fault changed it."""
     scopes = {name: run.scope_of.get(("endpoint", name)) for name in demands}

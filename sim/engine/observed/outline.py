@@ -114,11 +114,6 @@ class ServiceOutline:
     _regional_consumers: Mapping[str, frozenset[str]] | None = field(default=None, kw_only=True, hash=False)
     """The instances that consume each backlog of a broker's copy: those in its region."""
 
-    def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
-        """Restore a pickle. Up to 0.5.0 this class had slots, so its pickles list the values of the fields."""
-        values = state if isinstance(state, Mapping) else dict(zip(self.__dataclass_fields__, state, strict=False))
-        vars(self).update(values)
-
     def _consuming(self, backlog: str) -> ServiceOutline:
         """Return the service with only the instances that consume a backlog."""
         if (names := (self._regional_consumers or {}).get(backlog)) is None:
@@ -179,11 +174,6 @@ class SourceOutline:
     slo_period_s: float | None = field(default=None, kw_only=True)
     """The period over which `slo_availability` is judged; None for the measured time."""
     _groups_per_region: int = field(default=RESOLVERS, kw_only=True)
-
-    def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
-        """Restore a pickle. Up to 0.5.0 this class had slots, so its pickles list the values of the fields."""
-        values = state if isinstance(state, Mapping) else dict(zip(self.__dataclass_fields__, state, strict=False))
-        vars(self).update(values)
 
     def burst_start_times(self, time_s: float) -> Iterator[float]:
         """Yield the start time of the first batch of periodic (`every`) arrivals at or after `time_s`; nothing for
@@ -246,11 +236,6 @@ class Outline:
     _outages: tuple[RandomOutages, ...] = field(default=(), compare=False, kw_only=True)
     """The frequency and length of each random fault. Results of 0.7.0 and earlier have none."""
     _regions: RegionOutline | None = field(default=None, compare=False, kw_only=True)
-
-    def __setstate__(self, state: Mapping[str, object] | Sequence[object]) -> None:
-        """Restore a pickle. Up to 0.5.0 this class had slots, so its pickles list the values of the fields."""
-        values = state if isinstance(state, Mapping) else dict(zip(self.__dataclass_fields__, state, strict=False))
-        vars(self).update(values)
 
     def service(self, name: str) -> ServiceOutline:
         return self._services_by_name[name]

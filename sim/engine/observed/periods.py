@@ -17,7 +17,7 @@ from sim.core.names import BacklogName, Endpoint
 from sim.engine.observed.journal import JournalEntry
 from sim.engine.observed.locks import LOCK_CONTENTION, LockContention
 from sim.engine.observed.outline import Outline
-from sim.engine.observed.peaks import LoadPeak, arrivals_per_window
+from sim.engine.observed.peaks import arrivals_per_window
 from sim.engine.observed.run import CALLS, Counts, Gauge, Run, Scope
 
 ENOUGH_REQUESTS, FEWEST_REQUESTS = 1000, 100
@@ -62,12 +62,6 @@ def undisturbed_period(runs: Sequence[Run], outline: Outline) -> Period:
             kept = [_Restriction(run, mask, outline).apply() for run, mask in pairs]
             return Period(_without_down_instances(kept, outline), text)
     return Period(runs)
-
-
-def run_during_peak(run: Run, peak: LoadPeak, outline: Outline | None = None) -> Run:
-    """Return a run that is restricted to its peak load. `outline` tells the consumer groups of one topic apart."""
-    mask = (run.windows.start_s >= peak.from_s - 1e-9) & (run.windows.start_s < peak.to_s - 1e-9)
-    return _Restriction(run, mask, outline).apply()
 
 
 def _candidate_periods(runs: Sequence[Run], outline: Outline) -> list[tuple[list[np.ndarray], str, int]]:

@@ -12,11 +12,6 @@ Uses = Mapping[str, Sequence[float]]
 """The utilization in each run, by the name of the instance, node or disk."""
 
 
-def workers_busy(workers: int) -> Use:
-    """Return the utilization of a pool. A worker is busy while it holds a request, whether it computes or waits."""
-    return lambda gauge: (gauge.in_system_mean - gauge.queue_mean) / workers
-
-
 def cores_busy(gauge: Gauge) -> float:
     return gauge.utilization
 

@@ -45,13 +45,6 @@ class BimodalOutcome:
     groups: tuple[RunGroup, RunGroup]
 
 
-def find_bimodal_outcome(
-    variant: str, source: str, runs: Sequence[Run], outline: Outline | None = None
-) -> BimodalOutcome | None:
-    """Return the two groups into which a variant's replications fall, or None if they do not split."""
-    return next(iter(find_bimodal_outcomes(variant, [source], runs, outline)), None)
-
-
 def find_bimodal_outcomes(
     variant: str, sources: Sequence[str], runs: Sequence[Run], outline: Outline | None
 ) -> list[BimodalOutcome]:

@@ -19,7 +19,7 @@ import numpy as np
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate, ratio_estimate
 from sim.engine.observed.outline import Outline
-from sim.engine.observed.recovery import SIGNIFICANCE, end_of_impact_s, plausible_failures_mask  # noqa: F401 (re-exported)
+from sim.engine.observed.recovery import end_of_impact_s, plausible_failures_mask
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import OutcomeWindows, windows_by_scope
 from sim.experiment._metrics.availability import failure_lag_s

@@ -12,7 +12,6 @@ from typing import Any
 
 import numpy as np
 
-from sim.core.moved import class_names
 from sim.engine.observed._failure_origins import FailureOrigin
 from sim.engine.observed._instance_calls import InstanceCalls
 from sim.engine.observed._path_totals import FollowedItems, PathTotals
@@ -22,7 +21,7 @@ from sim.engine.observed.run import Blame, Counts, Gauge, LatencyStats, Run, Sam
 from sim.engine.observed.series import Series, SeriesBlock
 
 KINDS: dict[str, type[Any]] = {
-    name: kind
+    kind.__name__: kind
     for kind in (
         Run,
         Scope,
@@ -39,7 +38,6 @@ KINDS: dict[str, type[Any]] = {
         FollowedItems,
         InstanceCalls,
     )
-    for name in class_names(kind)
 }
 FIELDS = {kind: [field.name for field in fields(kind) if field.name != "fault_free"] for kind in KINDS.values()}
 KIND, ARRAY = "\0kind", "\0array"

@@ -23,7 +23,7 @@ from sim.experiment._selection.resources import computed_resources, limited_reso
 from sim.experiment._selection.use import merged
 from sim.experiment._selection.windowed import Measures, Windowed, summed, time_average
 
-__all__ = ["Windowed", "components_of", "whole_run_values", "windowed", "windowed_by_subject"]
+__all__ = ["components_of", "whole_run_values", "windowed_by_subject"]
 
 Reader = Callable[[Activity], Measures]
 Entries = Iterator[tuple[Component, Reader]]
@@ -32,11 +32,6 @@ Entries = Iterator[tuple[Component, Reader]]
 def components_of(results: Replications, variant: str, keyword: str) -> list[Component]:
     """Return a variant's components of one kind: `call`, `service`, `instance`, `queue` or `resource`."""
     return list(_readers(results, variant, keyword))
-
-
-def windowed(results: Replications, variant: str, subject: Component) -> list[Measures]:
-    """Return the measures of a component in each run. A run has none if it lacks the component or time series."""
-    return windowed_by_subject(results, variant, [subject])[subject]
 
 
 def windowed_by_subject(

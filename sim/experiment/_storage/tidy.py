@@ -35,11 +35,6 @@ ObjectKey = tuple[str, str]
 """The kind and name of a measured object."""
 
 
-def runs_to_tidy_tables(runs: Sequence[Run]) -> dict[str, pd.DataFrame]:
-    """Return the tidy tables of the runs, by name."""
-    return {name: table.to_pandas() for name, table in _arrow_tables(runs).items()}
-
-
 def _arrow_tables(runs: Sequence[Run]) -> dict[str, pa.Table]:
     from sim.experiment._storage import arrow
 

@@ -25,10 +25,10 @@ from sim.experiment._metrics.bimodal import BimodalOutcome
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._storage.tables import estimate_columns, make_data_frame, record_to_row
 from sim.experiment._verdicts import views
-from sim.experiment._verdicts.differences import Difference, Meaning, cell_of_difference, difference_of_cell
+from sim.experiment._verdicts.differences import Difference, cell_of_difference, difference_of_cell
 from sim.experiment._verdicts.scorecard.cells import Cell
 from sim.experiment._verdicts.scorecard.readings import VariantReadings, measure_reading, read_variant, samples_reading
-from sim.experiment._verdicts.scorecard.verdict import OverallVerdict, judge
+from sim.experiment._verdicts.scorecard.verdict import Meaning, OverallVerdict, judge
 from sim.experiment.display import NotebookDisplay
 from sim.model.billing import cost_caveats
 
@@ -40,7 +40,7 @@ if TYPE_CHECKING:
     from sim.scenario.analysis.outlook import Outlook
 
 
-__all__ = ["Comparison", "Difference", "Meaning", "compare", "compare_samples"]
+__all__ = ["Comparison", "compare", "compare_samples"]
 
 KEYS = ("variant", "source", "metric")
 _PART_NOTE = "Measures of the whole run, such as cost and lost writes, are not compared."
@@ -53,7 +53,7 @@ _CELL_COLUMNS = ("flow", "metric", "label", "before", "after", "state", "is_larg
 class Comparison(NotebookDisplay, HidesInternals):
     """The differences between each variant and `baseline`, for each traffic class and metric."""
 
-    _internal = frozenset({"decided", "instance_hours", "lost_writes", "offered_per_s", "outlooks"})
+    _internal = frozenset({"decided", "offered_per_s", "outlooks"})
 
     baseline: str
     replications: int
@@ -79,10 +79,6 @@ class Comparison(NotebookDisplay, HidesInternals):
     Empty if there are no such parameters, or those cases were not simulated."""
     endpoints: tuple[Difference, ...] = ()
     """Differences of single endpoints that the verdicts on their class do not show; `source` is `fans → web.buy`."""
-    instance_hours: Mapping[str, Estimate] = field(default_factory=dict, kw_only=True, repr=False)
-    """Instance-hours by variant, as in `extras`; empty if no variant starts or stops instances."""
-    lost_writes: Mapping[str, Estimate] = field(default_factory=dict, kw_only=True, repr=False)
-    """Acknowledged writes that a database lost, by variant, as in `extras`; empty if no variant lost any."""
     overall: Mapping[str, OverallVerdict] = field(default_factory=dict, kw_only=True, repr=False)
     """The verdict on each variant, which follows from its `scorecard`: its `word` (better, worse, trade-off, equal or
     undecided), its `text`, and its `gains` and `losses`. `unshared` lists the work that it adds or removes."""
@@ -94,13 +90,7 @@ class Comparison(NotebookDisplay, HidesInternals):
     """Whether that breakdown may simulate the runs again. A period needs it, because runs keep only their totals."""
 
     def __post_init__(self) -> None:
-        """Keep `instance_hours` and `lost_writes` equal to their entries in `extras`. If either field is given, it
-        takes precedence. A missing overall verdict follows from the differences."""
-        named = {"instance_hours": self.instance_hours, "lost_writes": self.lost_writes}
-        extras = {**self.extras, **{name: estimates for name, estimates in named.items() if estimates}}
-        object.__setattr__(self, "extras", extras)
-        for name in named:
-            object.__setattr__(self, name, extras.get(name, {}))
+        """Derive each missing overall verdict from the differences."""
         for variant in dict.fromkeys(entry.variant for entry in self.differences if entry.variant not in self.overall):
             entries = (one for one in (*self.differences, *self.endpoints) if one.primary and one.variant == variant)
             verdict = OverallVerdict.from_cells(

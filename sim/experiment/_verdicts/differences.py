@@ -15,8 +15,7 @@ from sim.engine.measures.wording import subject
 from sim.experiment._verdicts.scorecard.cells import Cell, State
 from sim.experiment._verdicts.scorecard.evidence import LARGE_MARGINS, Evidence
 from sim.experiment._verdicts.scorecard.readings import topic_of
-from sim.experiment._verdicts.scorecard.verdict import Meaning as Meaning
-from sim.experiment._verdicts.scorecard.verdict import Side as Side
+from sim.experiment._verdicts.scorecard.verdict import Meaning
 
 Outcome = Meaning | Literal["trade-off"]
 """The overall result of comparing a variant with the baseline. `trade-off` means better in one respect, and worse in

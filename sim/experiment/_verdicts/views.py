@@ -15,17 +15,10 @@ from sim.engine.measures import MEASURES, Measure, measures_of
 from sim.engine.observed._subjects import Flow
 from sim.experiment._metrics.bimodal import BimodalOutcome
 from sim.experiment._metrics.estimates import Estimates, stop_caveat
-from sim.experiment._verdicts.differences import (
-    ENDPOINT_METRICS,
-    LOWER_PERCENTILES,
-    Difference,
-    Meaning,
-    Side,
-    difference_of_cell,
-)
+from sim.experiment._verdicts.differences import ENDPOINT_METRICS, LOWER_PERCENTILES, Difference, difference_of_cell
 from sim.experiment._verdicts.scorecard.cells import Cell
 from sim.experiment._verdicts.scorecard.readings import SUMS, Reading, measure_reading
-from sim.experiment._verdicts.scorecard.verdict import OverallVerdict
+from sim.experiment._verdicts.scorecard.verdict import Meaning, OverallVerdict, Side
 
 CellIndex = Mapping[tuple[str, str], Cell]
 ChangeLine = tuple[Meaning, str, str]

@@ -9,21 +9,9 @@ and `locks` the locks.
 `_choice` picks the resource that the summary names.
 """
 
-from sim.engine.observed.utilization import cores_busy, mean_utilization, utilization_by_run, workers_busy
-from sim.experiment.bottleneck.imbalance import together
+from sim.engine.observed.utilization import mean_utilization
 from sim.experiment.bottleneck.measure import finished_per_s
 from sim.experiment.bottleneck.ranking import stations
-from sim.experiment.bottleneck.station import FULL, MeasuredStation, is_cpu_bound
+from sim.experiment.bottleneck.station import FULL, MeasuredStation
 
-__all__ = [
-    "FULL",
-    "MeasuredStation",
-    "cores_busy",
-    "finished_per_s",
-    "is_cpu_bound",
-    "mean_utilization",
-    "stations",
-    "together",
-    "utilization_by_run",
-    "workers_busy",
-]
+__all__ = ["FULL", "MeasuredStation", "finished_per_s", "mean_utilization", "stations"]

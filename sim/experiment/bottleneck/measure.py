@@ -21,7 +21,6 @@ from sim.engine.observed.outline import Outline, ServiceOutline
 from sim.engine.observed.pools import ClientLimit
 from sim.engine.observed.run import Run
 from sim.engine.observed.utilization import Uses, mean_utilization
-from sim.experiment._metrics.replications import Replications
 from sim.experiment._selection.family import Family
 from sim.experiment._selection.resources import computed_family, service_families
 from sim.experiment.bottleneck._members import (
@@ -40,18 +39,11 @@ from sim.experiment.bottleneck.inputs import StationInputs
 from sim.experiment.bottleneck.locks import contended_lock_stations, distributed_lock_stations
 from sim.experiment.bottleneck.station import FULL, MeasuredStation
 
-MOSTLY = 0.95
-"""Success rate below which earlier releases gave the saturation load in calls."""
 LONG_LIVED = 0.25
 """An instance that ran for this share of the measured time can be the bottleneck by itself."""
 HOT = 1.15
 """Multiple of an even share of the load from which a long-lived instance of an autoscaled service counts as the
 bottleneck."""
-
-
-def measure_stations(runs: Sequence[Run], outline: Outline) -> list[MeasuredStation]:
-    """Return the measured utilization of every resource that can saturate, except locks, in no particular order."""
-    return [station for station in all_stations(StationInputs(runs, outline, runs)) if station.kind != "lock"]
 
 
 def all_stations(inputs: StationInputs) -> list[MeasuredStation]:
@@ -333,12 +325,6 @@ def _skew_of_servers(runs: Sequence[Run], pool: ClientLimit) -> float:
         return 1.0
     by_run = ([run.scope("instance", name).total.offered for name in pool.servers] for run in runs)
     return fmean(max(max(sizes) * sum(map(bool, sizes)) / max(sum(sizes), 1), 1.0) for sizes in by_run)
-
-
-def lock_stations(results: Replications, variant: str) -> Iterator[MeasuredStation]:
-    """Yield each lock with the share of the time in which it was held."""
-    inputs = StationInputs(results.of(variant), results.models[variant], results.of(variant))
-    yield from (*contended_lock_stations(inputs), *distributed_lock_stations(inputs))
 
 
 def _make_workers_label(each: int, plural: str, singular: str) -> Callable[[int], str]:

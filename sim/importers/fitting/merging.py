@@ -25,7 +25,6 @@ TIME_TOLERANCE = 0.15
 MAX_DEFAULT_ROLLOUTS = 20
 """Maximum number of services that get a rollout although their manifests have no strategy."""
 PROBES = ("readiness_probe", "liveness_probe", "startup_probe")
-SIZES = ("instances", "autoscale")
 
 
 class SettingsMerger:

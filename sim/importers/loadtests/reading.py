@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from sim.core._confinement import is_readable
+from sim.core._memory import paused_garbage_collection
 from sim.core.encodings import encoding_of
 from sim.core.errors import DsimError
 from sim.importers._formats import LOAD_TEST, formats_of, tool_names, unsupported_reason
@@ -21,13 +22,7 @@ from sim.importers.loadtests._rate_limits import mark_rate_limited
 from sim.importers.loadtests._rows import with_notes
 from sim.importers.loadtests.stage import Stage
 from sim.importers.loadtests.table import read_table
-from sim.importers.telemetry.documents import (
-    STANDARD_INPUT,
-    TextLines,
-    first_bytes,
-    paused_garbage_collection,
-    unpacked_chunks,
-)
+from sim.importers.telemetry.documents import STANDARD_INPUT, TextLines, first_bytes, unpacked_chunks
 
 _STATUS_429 = re.compile(r"(?<![\w/.-])429\b")
 HEAD_BYTES = 1 << 16

@@ -34,10 +34,9 @@ from sim.importers.monitoring._log_entries import (
     _traefik_line,
     _tries_s,
     _unix_time_s,
-    cluster_name,
 )
 
-__all__ = ["AccessLogLine", "cluster_name", "parse_log_line"]
+__all__ = ["parse_log_line"]
 
 _DATE = r"\d\d/\w\w\w/\d\d\d\d:\d\d:\d\d:\d\d"
 _ISO = r"\d\d\d\d-\d\d-\d\d[T ]\d\d:\d\d:\d\d"

@@ -13,6 +13,7 @@ from typing import Any
 
 import numpy as np
 
+from sim.core._memory import paused_garbage_collection
 from sim.core.units import format_duration
 from sim.importers.input_limits import LOG_SIZE, MAX_LINE_LENGTH
 from sim.importers.known import (
@@ -38,7 +39,7 @@ from sim.importers.monitoring.latency import (
 )
 from sim.importers.monitoring.lines import _LineParser
 from sim.importers.monitoring.loads import OTHER, kept_routes
-from sim.importers.telemetry.documents import TextLines, paused_garbage_collection
+from sim.importers.telemetry.documents import TextLines
 from sim.importers.telemetry.labels import METHODS, path_template
 from sim.importers.telemetry.redaction import without_credentials
 

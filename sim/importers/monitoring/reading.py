@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
+from sim.core._memory import paused_garbage_collection
 from sim.core.errors import DsimError
 from sim.core.words import listed, truncate_names
 from sim.importers._formats import LOG, UnrecognizedFileError, formats_of, unsupported_reason
@@ -22,7 +23,7 @@ from sim.importers.monitoring.metrics import read_metrics
 from sim.importers.monitoring.series import SAMPLE, ScrapeDamage, parse_exposition, parse_query_result
 from sim.importers.monitoring.server import PrometheusClient
 from sim.importers.monitoring.spelling import merge_services
-from sim.importers.telemetry.documents import STANDARD_INPUT, TextLines, paused_garbage_collection
+from sim.importers.telemetry.documents import STANDARD_INPUT, TextLines
 
 DEFAULT_SINCE_S = 3600.0
 _QUERY = re.compile(r'"resultType"\s*:|"metric"\s*:\s*\{[^{}]*\}\s*,\s*"(values?|histograms?)"|"errorType"\s*:')

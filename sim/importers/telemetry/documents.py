@@ -23,7 +23,6 @@ from pathlib import Path
 from typing import IO, Any, cast
 
 from sim.core._confinement import check_readable
-from sim.core._memory import paused_garbage_collection as paused_garbage_collection
 from sim.core.encodings import encoding_of
 from sim.core.errors import DsimError
 from sim.importers._formats import TRACE, tool_names
@@ -217,12 +216,6 @@ class TextLines:
                 yield text.replace("\r\n", "\n").replace("\r", "\n") if "\r" in text else text
         except TruncatedFileError:
             self.is_truncated = True
-
-
-def whole_lines(file: Path, limit: SizeLimit | None = None) -> Iterator[str]:
-    """Yield the decompressed text of a file in chunks of whole lines, as far as it goes if truncated. Raises:
-    DsimError."""
-    return iter(TextLines(file, limit))
 
 
 def standard_input() -> io.BufferedReader:

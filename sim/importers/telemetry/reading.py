@@ -6,15 +6,10 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from types import GeneratorType
 
+from sim.core._memory import paused_garbage_collection
 from sim.core.errors import DsimError
 from sim.importers._formats import TRACE, tool_names
-from sim.importers.telemetry.documents import (
-    STANDARD_INPUT,
-    MalformedJsonError,
-    TruncatedFileError,
-    paused_garbage_collection,
-    stream_documents,
-)
+from sim.importers.telemetry.documents import STANDARD_INPUT, MalformedJsonError, TruncatedFileError, stream_documents
 from sim.importers.telemetry.formats import read_document
 from sim.importers.telemetry.otlp import decode_message
 from sim.importers.telemetry.protobuf import is_protobuf, read_protobuf

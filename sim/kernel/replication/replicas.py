@@ -15,29 +15,12 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import i8, kernel, void
-from sim.kernel.replication.append_entries import (  # noqa: F401 (re-exported)
-    MAX_INFLIGHT,
-    advance_commit_index,
-    free_inflight_slot,
-    handle_append,
-    handle_append_response,
-    handle_append_success,
-    has_quorum,
-    may_send_entries,
-)
 from sim.kernel.replication.epochs import contains_entry, copy_position, find_common_prefix
 from sim.kernel.replication.messages import free_peer_message, release_proposal, unlink_proposal, unlink_proposals
-from sim.kernel.replication.proposals import (  # noqa: F401 (re-exported)
-    append_outgoing,
-    apply_committed,
-    complete_proposal,
-    expire_timed_out_proposals,
+from sim.kernel.replication.proposals import (
     finish_read_batch,
     propose_forwarded,
-    propose_write,
-    request_append,
     request_probe_appends,
-    schedule_expiry,
     schedule_member_loop,
     take_outgoing,
 )

@@ -16,30 +16,8 @@ from sim.core.compiled.keys import MIRROR, step_key
 from sim.kernel.metrics.measure import count_offered_request
 from sim.kernel.resources.timeouts import apply_clock_drift, start_deadline_timer, start_timer, timeout_list_for_attempt
 from sim.kernel.rpc import _read_timeouts, _same_server, _shards, caches, filters, functions, tied_requests
-from sim.kernel.rpc.call_completion import (  # noqa: F401 (re-exported)
-    SPOOL_LIMIT,
-    cancel_attempts,
-    cancel_call,
-    cancel_mirrored_calls,
-    detach_attempt,
-    end_attempt,
-    finish_call,
-    finish_request,
-    record_request,
-    remove_from_chain,
-    reset_connections_to,
-    resume_task,
-    send_cancellation,
-    start_thinking,
-)
-from sim.kernel.rpc.channels import (  # noqa: F401 (re-exported)
-    _ZERO,
-    notify_response,
-    notify_view_change,
-    pick_ready_server,
-    pick_server,
-    reset_channel,
-)
+from sim.kernel.rpc.call_completion import end_attempt, finish_call
+from sim.kernel.rpc.channels import _ZERO, pick_ready_server, pick_server, reset_channel
 from sim.kernel.rpc.client_queues import (
     cold_start_wait,
     count_attempt_sent,

@@ -10,28 +10,7 @@ from sim.kernel.resources.processors import (
     update_accounting,
 )
 from sim.kernel.rpc import tied_requests, versions
-from sim.kernel.rpc.admission import (  # noqa: F401 (re-exported)
-    NO_SLO,
-    admit_delayed,
-    admit_request,
-    assign_worker,
-    call_limit_hook,
-    call_limit_hooks,
-    count_unserved_request,
-    deliver_request,
-    dequeue_next_request,
-    enqueue_by_rank,
-    finish_handler,
-    has_capacity,
-    lowest_ranked_running,
-    passes_limits,
-    preempt_lower_ranked_request,
-    release_worker,
-    remove_from_instance,
-    request_rank,
-    run_or_enqueue,
-    start_handler,
-)
+from sim.kernel.rpc.admission import count_unserved_request, finish_handler, remove_from_instance
 from sim.kernel.rpc.caches import clear_caches
 from sim.kernel.rpc.call_completion import cancel_attempts, cancel_call, cancel_mirrored_calls, resume_task
 from sim.kernel.rpc.channels import reset_channel

@@ -29,9 +29,9 @@ from sim.kernel.state._period_tables import PERIOD_CELL, PERIOD_WAIT, PERIODS
 from sim.kernel.state._plan_tables import MAX_PIECES, PIECE, PLAN
 from sim.kernel.state.codes import PENDING
 from sim.kernel.state.log_tables import EPOCH, GROUP, PEER, PEER_MESSAGE, PROPOSAL, REPLICA
-from sim.kernel.state.metric_tables import LOAD_STATS, RANGES, RECENT, RECORD, REPORT, SIGNAL, STAT  # noqa: F401 (re-exported)
+from sim.kernel.state.metric_tables import RECORD, SIGNAL, STAT
 from sim.kernel.state.queue_tables import _DELIVERY, BROKER, CONSUMER, MESSAGE, ORIGIN, QUEUE
-from sim.kernel.state.request_tables import (  # noqa: F401 (re-exported)
+from sim.kernel.state.request_tables import (
     _NAMED_KEY,
     _PAYLOAD,
     _PROGRESS,
@@ -42,19 +42,17 @@ from sim.kernel.state.request_tables import (  # noqa: F401 (re-exported)
     EDGE,
     EVENT,
     HELD,
-    OUTCOME_COUNT,
     SOURCE,
     STEP,
     TASK,
     TIMER,
     USER,
 )
-from sim.kernel.state.service_tables import (  # noqa: F401 (re-exported)
+from sim.kernel.state.service_tables import (
     _RESPONSE_EXPIRY,
     CACHE,
     CELL,
     CHANNEL,
-    ENTRY,
     FILTER,
     FLIGHT,
     GO_CHANNEL,

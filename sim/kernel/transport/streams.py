@@ -23,7 +23,7 @@ from sim.kernel.state.events import schedule
 from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import _routes, _tracing, congestion, packets
-from sim.kernel.transport.congestion import MIN_WINDOW, grow_window, shrink_window, update_rtt  # noqa: F401 (re-exported)
+from sim.kernel.transport.congestion import grow_window, shrink_window, update_rtt
 
 OUT, BACK = 0, 1
 DUPLICATE_ACKS = 1
@@ -218,12 +218,6 @@ def queue_message(S, c, p, direction):
     send_backlog(S, c, direction)
     if flow.backlog_head != NONE:  # it keeps this label until it is the first in the backlog
         _tracing.trace_backlog(S, flow.backlog_tail, direction)
-
-
-@kernel(void, STATE, i8, i8, i8)
-def send_message(S, c, row, kind):
-    """Send a task's message as packets, through a connection that has no planned messages."""
-    queue_message(S, c, begin_message(S, c, row, kind), OUT if kind == codes.REQUEST else BACK)
 
 
 @kernel(void, STATE, i8)

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
-from sim.model.filters.filter import NO_OTHER, SEND, UNDER_WAY, Filter, register
+from sim.kernel.rpc.filters import NO_OTHER
+from sim.kernel.state.codes import UNDER_WAY
+from sim.model.filters.filter import SEND, Filter, register
 
 
 @kernel()

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from sim.core.distributions import Parameter
-from sim.kernel.state.codes import OK
-from sim.model.filters.filter import NO_OTHER, SEND, UNDER_WAY, Filter, register
+from sim.kernel.rpc.filters import NO_OTHER
+from sim.kernel.state.codes import OK, UNDER_WAY
+from sim.model.filters.filter import SEND, Filter, register
 
 TOKEN = 1000
 """One retry token in fixed-point units: tokens are counted in thousandths, as in gRPC's implementations."""

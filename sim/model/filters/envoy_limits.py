@@ -7,9 +7,10 @@ from collections.abc import Mapping
 from typing import Any
 
 from sim.core.distributions import Parameter
-from sim.kernel.state.codes import SHED
+from sim.kernel.rpc.filters import NO_OTHER
+from sim.kernel.state.codes import SHED, UNDER_WAY
 from sim.model import CallPolicy
-from sim.model.filters.filter import NO_OTHER, SEND, UNDER_WAY, Bound, Filter, refuse, register
+from sim.model.filters.filter import SEND, Bound, Filter, refuse, register
 
 
 @register

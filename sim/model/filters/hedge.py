@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from sim.core.distributions import Parameter
-from sim.kernel.state.codes import CANCELLED, OK, TIMEOUT
+from sim.kernel.rpc.filters import CANCEL_OTHERS, NO_OTHER
+from sim.kernel.state.codes import CANCELLED, OK, TIMEOUT, UNDER_WAY
 from sim.model import RETRIED
-from sim.model.filters.filter import CANCEL_OTHERS, NO_OTHER, UNDER_WAY, Filter, register
+from sim.model.filters.filter import Filter, register
 from sim.model.filters.response_times import HISTOGRAM_FIELDS, record_response_time, response_time_quantile
 
 MIN_SAMPLES = 100

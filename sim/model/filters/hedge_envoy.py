@@ -9,8 +9,10 @@ from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import kernel
 from sim.core.compiled.keys import BACKOFF_WORD
 from sim.core.distributions import Parameter
+from sim.kernel.rpc.filters import AS_PLANNED, CANCEL_OTHERS, NO_OTHER
+from sim.kernel.state.codes import UNDER_WAY
 from sim.model import CallPolicy
-from sim.model.filters.filter import AS_PLANNED, CANCEL_OTHERS, NO_OTHER, UNDER_WAY, Filter, register
+from sim.model.filters.filter import Filter, register
 
 BACKOFF_S, LONGEST_S = 0.025, 0.25
 

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from sim.core.distributions import Parameter
-from sim.kernel.state.codes import OK
-from sim.model.filters.filter import NO_OTHER, UNDER_WAY, Filter, register
+from sim.kernel.rpc.filters import NO_OTHER
+from sim.kernel.state.codes import OK, UNDER_WAY
+from sim.model.filters.filter import Filter, register
 
 MAX_ATTEMPTS = 4
 """Maximum number of attempts of one call."""

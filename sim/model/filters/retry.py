@@ -9,9 +9,10 @@ import numpy as np
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import kernel
 from sim.core.compiled.keys import BACKOFF_WORD
-from sim.kernel.state.codes import CANCELLED, OK, SHED
+from sim.kernel.rpc.filters import AS_PLANNED, CANCEL_OTHERS, NO_OTHER
+from sim.kernel.state.codes import CANCELLED, OK, SHED, UNDER_WAY
 from sim.model import Retry as Policy
-from sim.model.filters.filter import AS_PLANNED, CANCEL_OTHERS, NO_OTHER, UNDER_WAY, Filter, register
+from sim.model.filters.filter import Filter, register
 
 
 @kernel()

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from sim.core.errors import InputProblem
 from sim.core.parameters import SIZE, Parameter, Settings, choice_setting, required_setting, setting
 from sim.core.units import format_size
-from sim.model.forms.base import InputProblem
 from sim.model.forms.parameters import READERS, ValueReader, read_value, value_schema
 from sim.model.forms.schemas import any_of
 from sim.model.forms.settings import read_settings, settings_schema_reference

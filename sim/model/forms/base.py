@@ -24,8 +24,7 @@ from pydantic import (
 from pydantic.fields import FieldInfo
 from pydantic_core import ErrorDetails
 
-from sim.core.errors import InputProblem as InputProblem
-from sim.core.errors import Location as Location
+from sim.core.errors import InputProblem, Location
 from sim.core.readings import matching_names
 from sim.core.words import MOST_LISTED, listed, truncate_names
 from sim.model.forms.schemas import Rules, Schema, schema_reference

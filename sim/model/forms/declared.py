@@ -17,15 +17,13 @@ from typing import Annotated, Any
 from pydantic import ValidationInfo
 
 from sim.core.distributions import DISTRIBUTIONS, Constant, Distribution, Parameter, Percentiles
-from sim.core.errors import DsimError
+from sim.core.errors import DsimError, InputProblem, Location
 from sim.core.parameters import Parameterized
 from sim.core.readings import normalize_name
 from sim.core.traffic import ARRIVALS, KEYS, Arrivals, Keys
 from sim.core.units import UnitError, format_duration, format_rate, parse_duration, parse_rate
 from sim.core.words import listed
 from sim.model.forms.base import (
-    InputProblem,
-    Location,
     MistakeError,
     MistakesError,
     inside,

@@ -167,5 +167,4 @@ LABEL_SCHEMA = {"type": "string", "minLength": 1, "maxLength": 100}
 Label = Annotated[str, *custom_parser_metadata(read_label, LABEL_SCHEMA)]
 Draw = Annotated[Literal["attempt", "request"], *choice_field("attempt", "request")]
 Rest = Annotated[Literal["continue", "cancel"], *choice_field("continue", "cancel")]
-OwnRegistry = Annotated[Literal["static"], *choice_field("static")]
 read_number = partial(read_value, Parameter("number", above=0.0))

@@ -6,8 +6,9 @@ from collections.abc import Iterator
 from typing import Annotated, Any, ClassVar
 
 from sim.core.distributions import Parameter
+from sim.core.errors import InputProblem, Location
 from sim.core.words import listed
-from sim.model.forms.base import Form, InputProblem, Location, MistakeError, inside
+from sim.model.forms.base import Form, MistakeError, inside
 from sim.model.forms.fields import LABEL_SCHEMA, custom_parser_metadata, parameter_field, read_identifier, read_label
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA, READERS, ValueReader
 from sim.model.forms.schemas import Rules, exactly_one_key_set_rule, one_or_list_schema

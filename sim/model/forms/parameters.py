@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from sim.core.distributions import Parameter
-from sim.core.errors import DsimError
+from sim.core.errors import DsimError, InputProblem
 from sim.core.parameters import format_plain_limit, words
 from sim.core.readings import normalize_text, time_units
 from sim.core.units import (
@@ -31,7 +31,6 @@ from sim.core.units import (
 from sim.core.words import listed
 from sim.model import CONNECT_TIMEOUT, RETRIED
 from sim.model.forms.base import (
-    InputProblem,
     MistakeError,
     MistakesError,
     aliases_of,

@@ -5,14 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
+from sim.core.errors import InputProblem
 from sim.core.units import format_duration
 from sim.model import BalancerChoice, CallPolicy, PluginChoice, Retry, Transport
 from sim.model.clients import Tcp
 from sim.model.filters import FILTERS
-from sim.model.forms.base import (
-    InputProblem,
-    MistakesError,
-)
+from sim.model.forms.base import MistakesError
 from sim.model.forms.policy import (
     BACKOFF,
     DEFAULT_BALANCE,

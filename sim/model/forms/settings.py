@@ -7,9 +7,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from sim.core.errors import InputProblem
 from sim.core.parameters import Parameter, Settings
 from sim.core.words import listed
-from sim.model.forms.base import InputProblem, MistakeError, MistakesError, read_each, show
+from sim.model.forms.base import MistakeError, MistakesError, read_each, show
 from sim.model.forms.fields import parameter_field, read_identifier
 from sim.model.forms.parameters import (
     IDENTIFIER_SCHEMA,

@@ -6,26 +6,17 @@ from collections.abc import Mapping, Sequence
 
 import numpy as np
 
-UNREACHABLE = -1
 _EXACT = 2.0**53
 """Whole numbers up to this one are exact as floats."""
 
 
-def next_hops(sites: Sequence[str], links: Mapping[tuple[str, str], float]) -> np.ndarray:
-    """Return the next-hop table for lowest-latency routes, as int32 of shape (sites, sites).
-
-    `links` holds the finite, non-negative mean latency in seconds of each working link, by (sender, receiver). Entry
-    [s, t] is the index of the site after s on the route to t; it is t for s = t, and -1 if there is no route.
-
-    Ties go to the route with the fewest links, and then to the neighbour whose name sorts first, so the result does not
-    depend on the order of `sites` or `links`. Latencies are rounded to a power of ten that is at most 10^-14 of the
-    longest possible route, so that 0.1 ms + 0.2 ms equals 0.3 ms.
-    """
-    return _ShortestRoutes(sites, links).next_hops()
-
-
 class _ShortestRoutes:
-    """All routes with the lowest latency, and of these the ones with the fewest links. See `next_hops`."""
+    """All routes with the lowest latency, and of these the ones with the fewest links.
+
+    `links` holds the finite, non-negative mean latency in seconds of each working link, by (sender, receiver).
+    Latencies are rounded to a power of ten that is at most 10^-14 of the longest possible route, so that
+    0.1 ms + 0.2 ms equals 0.3 ms. The result does not depend on the order of `sites` or `links`.
+    """
 
     def __init__(self, sites: Sequence[str], links: Mapping[tuple[str, str], float]) -> None:
         number = {site: position for position, site in enumerate(sites)}
@@ -49,15 +40,6 @@ class _ShortestRoutes:
         return np.asarray(
             (distance[site] == self._weights[links, None] + distance[self.ends[links, 1]]) & np.isfinite(distance[site])
         )
-
-    def next_hops(self) -> np.ndarray:
-        hops = np.full(self._distance.shape, UNREACHABLE, np.int32)
-        for site, links in enumerate(self.leaving):
-            if links:
-                choices = self.choices(site)
-                hops[site] = np.where(choices.any(axis=0), self.ends[links, 1][choices.argmax(axis=0)], UNREACHABLE)
-            hops[site, site] = site
-        return hops
 
     def hop_counts(self, goals: int) -> np.ndarray:
         """Return the number of links from each site to the first `goals` sites, 0 without a route: (sites, goals)."""

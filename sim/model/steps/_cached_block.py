@@ -12,9 +12,9 @@ from math import inf
 from typing import Annotated, Any
 
 from sim.core._tuning import CACHE_TTL
+from sim.core.errors import InputProblem
 from sim.kernel.state.codes import FOUND_FRESH
 from sim.model.forms import Form, StepForm, Steps, StepScope
-from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Duration, Identifier, Probability, Size, TimeoutField, declare_optional, require
 from sim.model.steps import behaviour, cached, call, choose
 from sim.model.steps._keys import by_field

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 
 from sim.core.compiled.draws import name_hash
 from sim.core.compiled.jit import i8, kernel, void
+from sim.core.errors import InputProblem
 from sim.kernel.messaging.completion import find_completion_tracker
 from sim.kernel.metrics._flows import count_read
 from sim.kernel.rpc import versions
@@ -23,7 +24,6 @@ from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.version_tables import MISSED_OWN_WRITE, READS, STALE
 from sim.model import _waits
 from sim.model.forms import Form, StepForm, StepScope
-from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Identifier, declare_optional, require
 from sim.model.forms.schemas import exactly_one_key_rule
 from sim.model.steps import hooked

@@ -16,6 +16,7 @@ from pydantic import Field
 
 from sim.core.compiled.jit import i8, kernel, void
 from sim.core.distributions import Parameter
+from sim.core.errors import InputProblem
 from sim.core.parameters import words
 from sim.kernel.resources.io_jobs import _start_disk_operation
 from sim.kernel.state import _path_codes
@@ -23,7 +24,6 @@ from sim.kernel.state.codes import IN_IO, IO_JOB_PC
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import trace_event
 from sim.model.forms import Form, StepForm, StepScope
-from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Draw, Flag, Size
 from sim.model.forms.parameters import value_schema
 from sim.model.steps.draws import step_random_key

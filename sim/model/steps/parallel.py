@@ -9,13 +9,13 @@ from typing import Annotated, Any, ClassVar
 from pydantic import Field
 
 from sim.core.compiled.jit import i8, kernel, void
+from sim.core.errors import InputProblem
 from sim.kernel.metrics._answers import OPTIONAL_REPLY
 from sim.kernel.state.codes import IN_JOIN
 from sim.kernel.state.events import wake_task
 from sim.kernel.state.rows import new_branch
 from sim.kernel.state.tables import STATE
 from sim.model.forms import Branches, Form, StepForm, StepScope
-from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Count, Flag, Rest, count_field
 from sim.model.forms.steps import BRANCHES_SCHEMA
 from sim.model.steps.program import StepProgramBuilder

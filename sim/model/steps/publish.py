@@ -12,12 +12,12 @@ from dataclasses import dataclass, replace
 from pydantic import Field
 
 from sim.core.compiled.jit import b1, i8, kernel
+from sim.core.errors import InputProblem
 from sim.kernel.state.codes import BY_LIBRARY, IN_IO, PUBLISH_ASYNC, READY
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.tables import STATE
 from sim.model import CallPolicy, _waits
 from sim.model.forms import CallPolicyForm, Reference, StepForm, StepScope, inside
-from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import REFERENCE_SCHEMA, Flag, Identifier, declare_optional
 from sim.model.steps._keys import by_field
 from sim.model.steps.call import Call

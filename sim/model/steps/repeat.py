@@ -12,11 +12,11 @@ from pydantic import Field, PlainValidator, WithJsonSchema
 
 from sim.core.compiled.jit import i8, kernel, void
 from sim.core.distributions import Parameter
-from sim.core.errors import DsimError
+from sim.core.errors import DsimError, InputProblem
 from sim.kernel.state.codes import LOOP_DEPTH
 from sim.kernel.state.tables import STATE
 from sim.model.forms import Form, StepForm, Steps, StepScope, shares
-from sim.model.forms.base import InputProblem, MistakeError, read_each, show
+from sim.model.forms.base import MistakeError, read_each, show
 from sim.model.forms.parameters import read_value, value_schema
 from sim.model.forms.weights import WEIGHT_SCHEMA, read_weight
 from sim.model.steps.draws import draw_branch

@@ -11,8 +11,8 @@ from typing import Annotated
 
 from pydantic import Field
 
+from sim.core.errors import InputProblem
 from sim.model.forms import Form, StepForm, Steps, StepScope, inside
-from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Duration, Flag
 from sim.model.forms.names import Names
 from sim.model.steps.send import Send, SendCase

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from sim.core.errors import InputProblem
 from sim.core.units import format_size
 from sim.core.words import listed
 from sim.model import Component, Fault, Once, Service, Source
 from sim.model.forms import MistakeError, MistakesError, StepScope, inside
-from sim.model.forms.base import InputProblem
 from sim.model.steps._cached_block import CachedBlock, CachedSettingsForm
 from sim.model.steps._effects.reach import handlers_of, steps_with_keys
 from sim.model.steps.call import Call

@@ -13,12 +13,13 @@ from typing import Any
 from sim.core._user_code import definitions, install
 from sim.core.distributions import Constant, Distribution
 from sim.core.distributions.composed import Scaled
+from sim.core.errors import InputProblem
 from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
 from sim.core.words import listed
 from sim.model import CallPolicy, EventLoop, Ideal, Instance, Node, Tcp, Threads, _waits
 from sim.model.cache_protection import CacheProtection
 from sim.model.forms import CallPolicyForm, Form, MistakeError, MistakesError, StepForm
-from sim.model.forms.base import InputProblem, suggestion, unknown
+from sim.model.forms.base import suggestion, unknown
 from sim.model.steps._cached_block import CachedSettingsForm
 from sim.model.steps._effects.base import store_call
 from sim.model.steps._held_connection import HeldConnection, connection_timeout_s, session_policy

@@ -7,13 +7,13 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from sim.core.errors import Location
 from sim.core.words import listed
 from sim.model import BalancerChoice, CallPolicy, HealthCheck, Ideal, Mirror, PluginChoice, Service, Source, Transport
 from sim.model._default_health import HEALTH
 from sim.model.balancing import POLICIES
 from sim.model.calls import TIME_LIMIT_KEYS
 from sim.model.forms import CallPolicyForm, MistakesError, merge_policies
-from sim.model.forms.base import Location
 from sim.model.forms.policy import DEFAULT_BALANCE
 from sim.model.forms.policy_merging import IgnoredPolicyKey
 from sim.model.steps.step import EndpointName, Step, calls_in
@@ -128,13 +128,6 @@ class CallPolicyResolver:
         policy, ignored = self._merge_blocks(blocks, dict.fromkeys(service for service, _ in callees))
         self.resolved += [LayeredCall(("traffic", name), callee, policy, blocks, ignored) for callee in callees]
         return policy
-
-    def merge_layers(
-        self, layers: Sequence[CallPolicyForm], services: Iterable[str], wide: Sequence[CallPolicyForm] = ()
-    ) -> CallPolicy:
-        """Merge layers, from least to most specific. `wide` layers cover many calls, and apply only where they can."""
-        blocks = [PolicyBlock("", "", layer, any(layer is one for one in wide)) for layer in layers]
-        return self._merge_blocks(blocks, services)[0]
 
     def _merge_blocks(
         self, blocks: Sequence[PolicyBlock], services: Iterable[str]

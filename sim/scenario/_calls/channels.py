@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+from sim.core.errors import InputProblem
 from sim.core.words import listed
 from sim.model import ChannelWorkerPool, Service
 from sim.model.forms import MistakesError, StepScope, unknown
-from sim.model.forms.base import InputProblem
 from sim.model.steps.send import channel_endpoint
 from sim.model.steps.step import EndpointName
 from sim.scenario._sections.document import ScenarioForm

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from sim.core.errors import InputProblem
 from sim.core.words import listed
 from sim.model._regional_copies import RegionalCopies, stores_by_copy
 from sim.model.forms import STEP_FORMS, MistakeError, MistakesError
-from sim.model.forms.base import InputProblem, suggestion, unknown
+from sim.model.forms.base import suggestion, unknown
 from sim.model.steps._cached_block import CachedBlock, CachedSettingsForm
 from sim.scenario._sections.service_parts import EndpointParts
 from sim.scenario._sections.services import INLINE, ServiceForm

@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
+from sim.core.errors import InputProblem
 from sim.model.forms import Form, MistakeError, MistakesError, StepForm, StepScope, inside, unknown
-from sim.model.forms.base import InputProblem
 from sim.model.steps._keys import UseKey
 from sim.model.steps.parallel import Parallel
 from sim.model.steps.step import Step

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from sim.core.errors import Location
 from sim.model import CallPolicy
 from sim.model.forms import CallPolicyForm
-from sim.model.forms.base import Location, fields_by_key
+from sim.model.forms.base import fields_by_key
 from sim.model.forms.policy import RETRY, is_name_with_settings
 from sim.model.steps.step import EndpointName
 from sim.model.steps.transaction import TRANSACTION_ENDPOINT

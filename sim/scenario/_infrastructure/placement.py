@@ -9,11 +9,12 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from itertools import combinations
 
+from sim.core.errors import Location
 from sim.core.words import listed
 from sim.model import EventLoop, Instance, Node, Threads
 from sim.model._regional_counts import region_of_each
 from sim.model.forms import MistakeError, MistakesError, inside
-from sim.model.forms.base import Location, read_each, unknown
+from sim.model.forms.base import read_each, unknown
 from sim.model.machines import Cgroup
 from sim.scenario._infrastructure.regions import (
     NO_REGIONS,

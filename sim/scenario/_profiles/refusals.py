@@ -9,8 +9,9 @@ from fnmatch import fnmatchcase
 from functools import cache
 from pathlib import Path
 
+from sim.core.errors import Location
 from sim.model.forms import MistakeError, show, suggestion
-from sim.model.forms.base import Location, validate_form
+from sim.model.forms.base import validate_form
 from sim.model.forms.spellings import means_disabled
 from sim.scenario._profiles.catalog import profile_chain
 from sim.scenario._sections.call_layers import LayeredCall

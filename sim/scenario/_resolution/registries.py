@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from sim.core.errors import Location
 from sim.core.words import listed
 from sim.model import Component, Directory, Endpoint, Goroutines, HealthCheck, Instance, Probe, Service, Source
 from sim.model._default_health import HEALTH
 from sim.model.forms import MistakeError, MistakesError
-from sim.model.forms.base import Location
 from sim.model.machines import ReadinessProbe
 from sim.model.steps._cached_block import CachedBlock
 from sim.model.steps.cached import Cached
@@ -56,9 +56,6 @@ class RegistryContext:
 
     def readiness(self, service: str) -> ReadinessProbe | None:
         return self.described[service].readiness
-
-    def has_spare(self, service: str) -> bool:
-        return bool(self.described[service].elastic)
 
     def region_of(self, node: str) -> str:
         found = self.placement.nodes.get(node)

@@ -13,12 +13,13 @@ from typing import Any
 
 from pydantic import Field, ValidationError
 
+from sim.core.errors import InputProblem, Location
 from sim.core.plugins import PLUGIN_OPTION
 from sim.core.traffic.keys import assign_label_bits
 from sim.core.words import listed
 from sim.model import Model
 from sim.model.forms import Form, mistakes_in
-from sim.model.forms.base import READ, InputProblem, Location
+from sim.model.forms.base import READ
 from sim.scenario._profiles.merging import with_profiles
 from sim.scenario._resolution.repeated_errors import without_repeats
 from sim.scenario._resolution.resolver import resolve, resolve_with_shards

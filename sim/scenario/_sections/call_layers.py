@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from sim.core.errors import Location
 from sim.model import CallPolicy
 from sim.model.forms import CallPolicyForm
-from sim.model.forms.base import Location
 from sim.model.forms.policy_merging import IgnoredPolicyKey
 from sim.model.steps.step import EndpointName
 

@@ -9,12 +9,13 @@ from pydantic import BeforeValidator, PrivateAttr, ValidationInfo, WithJsonSchem
 
 import sim.systems.stores  # noqa: F401 — registers the kinds of stores
 from sim.core.distributions import Parameter
+from sim.core.errors import InputProblem
 from sim.core.parameters import words
 from sim.core.words import listed
 from sim.engine.measures import CLAIMED
 from sim.engine.measures._names import claim_name
 from sim.model.forms import CallPolicyForm, Form, MistakeError, inside, show, suggestion
-from sim.model.forms.base import InputProblem, read_each, validate_form
+from sim.model.forms.base import read_each, validate_form
 from sim.model.forms.fields import (
     Duration,
     DurationOrZero,

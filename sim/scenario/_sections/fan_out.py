@@ -6,9 +6,9 @@ from abc import abstractmethod
 from collections.abc import Iterator
 from typing import Annotated, Any
 
+from sim.core.errors import InputProblem
 from sim.core.parameters import Parameter
 from sim.model.forms import CallPolicyForm, DistributionField, MistakeError, Reference, StepForm, Steps, StepScope, show
-from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import (
     Flag,
     Identifier,

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Annotated, Any, ClassVar, Literal
 
+from sim.core.errors import InputProblem
 from sim.model import Link
 from sim.model.forms import DistributionField, Form, MistakeError
-from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import (
     PROBABILITY,
     BitRate,

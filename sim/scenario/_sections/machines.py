@@ -9,8 +9,9 @@ from typing import Annotated, Any
 from pydantic import PrivateAttr
 
 from sim.core.distributions import Parameter
+from sim.core.errors import InputProblem
 from sim.model.forms import Form, MistakeError, show
-from sim.model.forms.base import InputProblem, unknown
+from sim.model.forms.base import unknown
 from sim.model.forms.clients import TransportField
 from sim.model.forms.fields import (
     BitRate,

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Annotated
 
+from sim.core.errors import InputProblem
 from sim.core.parameters import Parameter
 from sim.model.forms import CallPolicyForm, Form, MistakeError, MistakesError, show, unknown
-from sim.model.forms.base import InputProblem, fields_by_key, rename_keys
+from sim.model.forms.base import fields_by_key, rename_keys
 from sim.model.forms.fields import (
     DURATION_OR_ZERO,
     Text,

@@ -9,12 +9,12 @@ from typing import Annotated, Any, NamedTuple, cast
 from pydantic import ValidationInfo
 
 from sim.core.distributions import Parameter
+from sim.core.errors import InputProblem
 from sim.core.words import listed
 from sim.model import PluginChoice
 from sim.model.claims import Claim
 from sim.model.forms import Form, MistakeError, show, suggestion
 from sim.model.forms._sharding import Reshard
-from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import DurationOrZero, Flag, Identifier, custom_parser_metadata, declare_optional, require
 from sim.model.forms.hooked import plugin_choice_schema, read_plugin_choice
 from sim.model.forms.parameters import READERS, ValueReader

@@ -10,6 +10,7 @@ from pydantic import ValidationInfo
 
 from sim.core._tuning import LEASE
 from sim.core.distributions import Distribution, Parameter
+from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER
 from sim.model._jobs import ItemBatch
 from sim.model.forms import (
@@ -24,7 +25,7 @@ from sim.model.forms import (
     suggestion,
 )
 from sim.model.forms._sizes import MessageSize
-from sim.model.forms.base import InputProblem, not_one_kind_message, rename_keys, resolve_name, validate_form
+from sim.model.forms.base import not_one_kind_message, rename_keys, resolve_name, validate_form
 from sim.model.forms.fields import (
     Count,
     Duration,

@@ -9,6 +9,7 @@ import numpy as np
 
 from sim.core._tuning import CONCURRENCY_CAP
 from sim.core.distributions import Parameter
+from sim.core.errors import InputProblem
 from sim.core.words import listed
 from sim.model import PluginChoice
 from sim.model._departures import CALLER_REACTIONS, CallerReaction
@@ -26,7 +27,6 @@ from sim.model.forms import (
 )
 from sim.model.forms._sharding import MEANING, Sharding
 from sim.model.forms._sizes import MessageSize
-from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import (
     MOST_LOAD,
     BitRate,

@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple
 from pydantic import ValidationInfo
 
 from sim.core.distributions import Constant
-from sim.core.errors import ScenarioErrors
+from sim.core.errors import InputProblem, ScenarioErrors
 from sim.core.words import listed
 from sim.model import Link
 from sim.model._sites import Site
 from sim.model.forms import Form, MistakeError, MistakesError, inside, show, suggestion, unknown
-from sim.model.forms.base import InputProblem, not_one_kind_message, validate_form
+from sim.model.forms.base import not_one_kind_message, validate_form
 from sim.model.forms.fields import (
     LABEL_SCHEMA,
     BitRate,
@@ -30,7 +30,6 @@ from sim.model.forms.fields import (
 from sim.model.forms.named_files import resolve_allowed_file
 from sim.model.forms.names import read_vertex
 from sim.model.forms.schemas import Rules, exactly_one_key_rule, one_key_schema
-from sim.model.network import EDGE_KEYS, GraphError, fat_tree, leaf_spine, read_graph, ring, star
 from sim.model.network._attributes import host_flag, hosts_among, number_pair, place_of
 from sim.model.network._geography import ALONG_EDGES, LatencyEstimator, Place
 from sim.model.network._maps import (
@@ -41,6 +40,7 @@ from sim.model.network._maps import (
 )
 from sim.model.network._other_tools import HOST_BANDWIDTH
 from sim.model.network.graphs import _as_network, _ignored_vertex_attributes, _unread_attributes, edges_of
+from sim.network import EDGE_KEYS, GraphError, fat_tree, leaf_spine, read_graph, ring, star
 from sim.scenario._sections.geography import Location, Position, read_place
 from sim.scenario._sections.links import EdgeForm, LinkForm, LinkKeys, merge_link_layers
 from sim.scenario._yaml.reader import parse_yaml_value

@@ -7,6 +7,7 @@ from typing import Annotated, Any, ClassVar
 
 from pydantic import ValidationInfo
 
+from sim.core.errors import InputProblem
 from sim.core.traffic import Keys, Trace
 from sim.core.traffic.keys import UniformKeys
 from sim.core.words import listed
@@ -22,7 +23,7 @@ from sim.model.forms import (
     show,
 )
 from sim.model.forms._request_fields import DrawnFields
-from sim.model.forms.base import InputProblem, read_each
+from sim.model.forms.base import read_each
 from sim.model.forms.declared import KEY, read_parameterized
 from sim.model.forms.fields import (
     REFERENCE_SCHEMA,

@@ -18,7 +18,7 @@ from sim.core._user_code import is_user_code, scenario_value
 from sim.core.errors import ScenarioErrors
 from sim.core.units import format_duration
 from sim.model.forms.scalar import to_inline_yaml
-from sim.model.network import from_graph
+from sim.network import from_graph
 from sim.scenario._yaml.layout import STEP, entry_lines
 from sim.scenario._yaml.reader import MAX_DEPTH
 from sim.scenario._yaml.spelling import is_stored_as_text

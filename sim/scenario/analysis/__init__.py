@@ -3,6 +3,6 @@
 from sim.scenario.analysis.explain import explain_scenario
 from sim.scenario.analysis.explanation import Explanation
 from sim.scenario.analysis.operational import explain
-from sim.scenario.analysis.ranges import SaturationRange, saturation_range
+from sim.scenario.analysis.ranges import saturation_range
 
-__all__ = ["Explanation", "SaturationRange", "explain", "explain_scenario", "saturation_range"]
+__all__ = ["Explanation", "explain", "explain_scenario", "saturation_range"]

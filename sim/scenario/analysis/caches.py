@@ -150,17 +150,6 @@ def _entry_count(model: Model, store: str, size_bytes: float) -> float:
     return (shard_map.stages[0].count if shard_map else 1) * settings.answers(size_bytes)
 
 
-def lru_hit_ratio(keys: Keys, entries: float, life: float) -> float:
-    """Return the hit ratio of an LRU cache by Che's approximation (Che, Tung & Wang, IEEE JSAC 20(7), 2002).
-
-    A key is cached if it was requested within the time in which `entries` other keys are.
-
-    Args:
-        life: the TTL of an entry, measured in requests.
-    """
-    return _che_hit_ratio(keys.ranges(), entries, life)
-
-
 def _mixed_ranges(keyed: Sequence[tuple[Keys, float]]) -> np.ndarray:
     """Return the `Keys.ranges` of several distributions together, each given with its request rate."""
     parts = [(keys.ranges().T, rate) for keys, rate in keyed]
@@ -173,6 +162,11 @@ def _mixed_ranges(keyed: Sequence[tuple[Keys, float]]) -> np.ndarray:
 
 
 def _che_hit_ratio(ranges: np.ndarray, entries: float, life: float) -> float:
+    """Return the hit ratio of an LRU cache by Che's approximation (Che, Tung & Wang, IEEE JSAC 20(7), 2002).
+
+    A key is cached if it was requested within the time in which `entries` other keys are. `life` is the TTL of an
+    entry, measured in requests.
+    """
     probability, _, count = ranges.T
     each = probability / count
     low, high = 0.0, 1.0

@@ -15,7 +15,7 @@ from sim.scenario.analysis import words
 from sim.scenario.analysis.explanation import (
     Explanation,
 )
-from sim.scenario.analysis.operational import Loads, OperationalAnalysis, analyse_loads, analyse_model, explain  # noqa: F401 (re-exported)
+from sim.scenario.analysis.operational import analyse_model, explain  # noqa: F401 (re-exported)
 
 if TYPE_CHECKING:
     from sim.scenario import ScenarioLike

@@ -22,10 +22,6 @@ class PathDelay:
     """Serialization time per bit, summed over the `first_come` links, since each stores and forwards a message."""
 
 
-Pairs = tuple[np.ndarray, ...]
-"""Index arrays of senders and of receivers."""
-
-
 class NetworkPaths:
     """The paths between the sites of nodes and clients, and the links between all sites, by site index."""
 
@@ -68,15 +64,6 @@ class NetworkPaths:
         packet loss. Each has shape (senders, receivers)."""
         grid = np.ix_(senders, receivers)
         return self._fair_s_per_bit[grid], self._slowest_s_per_bit[grid], -np.expm1(-self._loss_exponent[grid])
-
-    def link_busy_time_s(self, bits: np.ndarray) -> np.ndarray:
-        """Return how long messages occupy each link, with shape (all sites, all sites).
-
-        `bits` is the traffic between the sites of nodes and clients, with shape (ends, ends).
-        """
-        found = np.zeros_like(self.per_bit)
-        found[self._link_ends] = self._routes.link_loads(bits) * self._link_s_per_bit
-        return found
 
     def busy_time_by_gauge_s(self, bits: np.ndarray) -> dict[str, float]:
         """Return the same for the links in use, by the names of their gauges. Racks share the link of their zones,

@@ -129,14 +129,6 @@ class Stations:
             found[rows] += demands
         return found
 
-    def channel_demands(self, channel: BalancerFlow, spread: np.ndarray) -> np.ndarray:
-        """Return the resource demands that one load balancer's traffic causes, given each instance's share of that
-        traffic."""
-        found = np.zeros((len(self.places), self.sources))
-        rows, demands = self._used_stations(channel, spread)
-        found[rows] = demands
-        return found
-
     def _used_stations(self, channel: BalancerFlow, spread: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
         """Return the indices of the stations that a load balancer's traffic uses, and their `channel_demands`."""
         used = list(self.by_service[channel.service].station_demands(channel))

@@ -12,13 +12,12 @@ from sim.core.numbers import format_factor as format_factor
 from sim.core.numbers import format_number as format_number
 from sim.core.numbers import format_percentage as format_percentage
 from sim.core.numbers import format_rate as format_rate
-from sim.core.station_kinds import STATION_KINDS, resource_kind
+from sim.core.station_kinds import resource_kind
 from sim.core.units import format_duration
 from sim.core.words import listed, truncate_names
 from sim.model import Recorded, Renewal, When
 
 MAX_NAMES, MAX_PARTS = 3, 4
-CAPACITIES = {name: kind.capacity for name, kind in STATION_KINDS.items()}
 
 
 def capacity(kind: str, name: str, worker_noun: str = "worker") -> str:

@@ -19,11 +19,6 @@ class _Volumes(NamedTuple):
     across_regions_bytes: float
 
 
-def bytes_across_zones(model: Model) -> dict[str, float]:
-    """Return the mean bytes that one request sends between nodes in different zones, by traffic class."""
-    return {source: sum(volumes) for source, volumes in _volumes_by_source(model).items()}
-
-
 def _volumes_by_source(model: Model) -> dict[str, _Volumes]:
     """Return the data that crosses zones, by traffic class.
 

@@ -6,6 +6,7 @@ import math
 import re
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import Executor
+from datetime import timedelta
 
 from sim.core.errors import DsimError
 from sim.core.words import listed
@@ -38,7 +39,7 @@ def break_(
     claim: str | None = None,
     *,
     variant: str | None = None,
-    budget: int | str | None = None,
+    budget: int | str | timedelta | None = None,
     faults: str | Sequence[str] | None = None,
     exempt: str | Sequence[str] | None = None,
     replications: int | None = None,
@@ -47,20 +48,27 @@ def break_(
     executor: Executor | None = None,
     progress: Callable[[str], None] = lambda text: None,
 ) -> BreakingPoints | Counterexamples:
-    """Find the smallest faults that violate a claim. For a claim about a metric, this is `sim.breaking_points`.
+    """Find the smallest faults that violate a claim.
 
+    For a claim about a metric it finds the smallest fault, pair of faults or load spike, above all those from which the
+    system does not recover, and returns `BreakingPoints`. The scenario's own faults, rollouts and spikes are left out.
     For the guarantees of a workload it searches many short runs with faults of its own, and returns `Counterexamples`.
     Ctrl-C ends the search and returns what is known.
 
     Args:
         claim: such as `linearizable and live`, or `p99 < 300ms`. By default `live` and the guarantees that the scenario
-            expects, or else all that its workloads check; without a workload `errors < 1%`.
-        budget: runs, a wall time (`60s`) or a multiple (`5x`). For guarantees the default is 5,000 runs, or fewer if
-            they are long. Shrinking may take a few hundred more.
+            expects, or else all that its workloads check; without a workload `errors < 1%`. A metric is judged over the
+            whole run of a trial.
+        variant: by default the baseline.
+        budget: runs, a wall time (`60s`) or a multiple (`5x`). For metrics the default is 200 runs, including the
+            confirmations. For guarantees it is 5,000 runs, or fewer if they are long; shrinking may take a few hundred
+            more.
         faults: the kinds that a guarantee must survive: crash, partition, pause, loss, latency, clock_jump,
             clock_drift, failover, duplicate, reorder, drop and rollout, or `none`; by default all.
         exempt: for a guarantee, the services, stores and instances that get no faults.
-        variant, replications, seed, workers, executor, progress: as for `sim.breaking_points`.
+        replications: for a metric, the number of fresh runs that confirm each finding; by default 6.
+        seed, workers, executor: as for `sim.run`.
+        progress: called repeatedly with a line about the state of the search.
     Raises: DsimError if an argument is invalid.
     """
     scenario = scenario_of(scenario)

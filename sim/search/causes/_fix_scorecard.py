@@ -12,11 +12,10 @@ from sim.engine.measures import CLAIMED
 from sim.experiment import Results
 from sim.experiment._verdicts.comparison import compare
 from sim.experiment._verdicts.concerns import objectives
-from sim.experiment._verdicts.differences import Side
 from sim.experiment._verdicts.judging import judge_claim
 from sim.experiment._verdicts.scorecard.cells import Cell
 from sim.experiment._verdicts.scorecard.harm import harm_clauses
-from sim.experiment._verdicts.scorecard.verdict import OverallVerdict, first_look, without_repeats
+from sim.experiment._verdicts.scorecard.verdict import OverallVerdict, Side, first_look, without_repeats
 from sim.model import Model
 from sim.model.claims import Expectation
 from sim.search._rare_faults.claims import long_run_claims, unproven

@@ -11,11 +11,10 @@ from sim.accounting.phrases import counted
 from sim.core.numbers import format_quantity
 from sim.engine.measures import MEASURES
 from sim.experiment._verdicts.concerns import objectives
-from sim.experiment._verdicts.differences import Side
 from sim.experiment._verdicts.judging import judge_claim
 from sim.experiment._verdicts.scorecard.cells import Cell
 from sim.experiment._verdicts.scorecard.readings import STOPPED_RUNS
-from sim.experiment._verdicts.scorecard.verdict import Change, OverallVerdict, Word, first_look
+from sim.experiment._verdicts.scorecard.verdict import Change, OverallVerdict, Side, Word, first_look
 from sim.model import Model
 from sim.model.claims import Expectation
 from sim.search.objectives import claim_holds

@@ -168,10 +168,6 @@ class CauseSearch:
                 found.append(system)
         return found
 
-    def find_setting(self, named: Sequence[Step], culprits: Sequence[str]) -> Counterfactual | None:
-        """Return None: a setting is a cause only if it lies on the chain of the harmed requests."""
-        return None
-
     def _test_alone(self, step: Step) -> Counterfactual | None:
         """Return the counterfactual with only this step, if that removes most of the harm."""
         reruns, most = self.reruns, MIN_SHARE if step.is_trigger else 1.0 - CONTRIBUTION

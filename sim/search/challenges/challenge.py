@@ -22,7 +22,7 @@ from sim.scenario.loader import Overrides, ScenarioLike, load_untrusted_text
 from sim.search.challenges._lab_grading import grade_in_subprocess
 from sim.search.challenges._links import is_link, read_solution
 from sim.search.challenges.class_results import ClassResults, grade_submissions
-from sim.search.challenges.definition import ChallengeDefinition, catalog_files, read_challenge
+from sim.search.challenges.definition import ChallengeDefinition, read_challenge
 from sim.search.challenges.grading import Grade, GradedTest, _OnTest, grade_text, grading_seed
 from sim.search.challenges.predictions import PredictionCheck, check_prediction
 
@@ -199,8 +199,3 @@ class Challenge(NotebookDisplay):
 def load_challenge(name: str | Path) -> Challenge:
     """Load a design exercise by the name that `dsim challenge` lists, or from a challenge file. Raises: DsimError."""
     return Challenge(read_challenge(name))
-
-
-def list_challenges() -> list[Challenge]:
-    """Return the challenges that come with dsim, without the coding labs."""
-    return [load_challenge(name) for name in catalog_files()]

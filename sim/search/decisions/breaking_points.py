@@ -1,4 +1,4 @@
-"""The result of `sim.breaking_points`, and the sentences that state it."""
+"""The result of `sim.break_` for a metric, and the sentences that state it."""
 
 from __future__ import annotations
 
@@ -128,7 +128,10 @@ class BreakingPoint:
 
 @dataclass(frozen=True, repr=False)
 class BreakingPoints(NotebookDisplay):
-    """The result of `sim.breaking_points`. `findings` has the collapses first, and of each type the smallest first."""
+    """The result of `sim.break_` for a metric.
+
+    `findings` has the collapses first, and of each type the smallest first.
+    """
 
     system: LintedSystem
     claim: str

@@ -1,4 +1,4 @@
-"""`sim.breaking_points`: find the smallest faults that violate a claim, or from which a system does not recover.
+"""Find the smallest faults that violate a claim about a metric, or from which a system does not recover.
 
 The search screens every disturbance at its strongest with one run, tries pairs if no single one causes a collapse,
 minimizes the harmful ones on the same requests, and confirms each on runs with a new seed.
@@ -65,16 +65,7 @@ def find_breaking_points(
 ) -> BreakingPoints:
     """Find the smallest fault, pair of faults or load spike that violates a claim, above all without a recovery.
 
-    The scenario's own faults, rollouts and spikes are left out. Ctrl-C ends the search and returns what is known.
-
-    Args:
-        claim: `[source.]metric < quantity`, several joined by `and`. It is judged over the whole run of a trial.
-        variant: by default the baseline.
-        budget: runs (`200` or `200runs`), a wall time (`60s`) or a multiple (`5x`), including the confirmations.
-        replications: the number of fresh runs that confirm each finding; by default 6.
-        seed, workers, executor: as for `sim.run`.
-        progress: called repeatedly with a line about the state of the search.
-    Raises: DsimError if the claim or the budget is invalid.
+    `sim.break_` describes the arguments.
     """
     replications, seed = check_plan(replications, seed)
     runs = RunBudget.parse(budget, DEFAULT_BUDGET, check_workers(workers, executor), progress)

@@ -128,8 +128,3 @@ def overloading_slowdown(system: LintedSystem, service: str, to: float, for_s: f
     running = int(prescale_overrides(system, 1.0).get(f"services.{service}.instances", len(definition.instances)))
     factor = min(system.utilization(service) * definition.most / running / to, 0.95)
     return Disturbance("slowdown", service, for_s, 1.0 / float(plain_number(max(factor, 0.001), 2)))
-
-
-def slowdown_fault(system: LintedSystem, service: str, to: float) -> str:
-    """Return the fault of `overloading_slowdown` without its timing, for `fault_changes`."""
-    return overloading_slowdown(system, service, to, math.inf).fault_spec(system)

@@ -15,7 +15,6 @@ from sim.engine._processes.host import Life
 from sim.engine._processes.messages import CallError
 from sim.engine._processes.store_memory import StoreMemory
 from sim.engine._processes.unsupported import StrictCommands, end_run
-from sim.engine._processes.unsupported import UnsupportedCommandError as UnsupportedCommandError
 from sim.engine.cluster import Cluster
 from sim.model.forms import unknown
 from sim.systems.base import System

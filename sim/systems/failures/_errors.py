@@ -11,10 +11,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any
 
+from sim.core.errors import InputProblem
 from sim.core.units import plain_number
 from sim.model import Fault, TargetKind, Undo, all_of
 from sim.model.forms import inside
-from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Probability, custom_parser_metadata, declare_optional, require
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA
 from sim.model.forms.schemas import any_of, one_key_schema, one_or_list_schema

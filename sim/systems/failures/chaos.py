@@ -12,9 +12,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Annotated, Any, NamedTuple
 
+from sim.core.errors import InputProblem
 from sim.core.units import format_duration
 from sim.model.forms import Form, MistakeError, MistakesError, inside, show, suggestion
-from sim.model.forms.base import InputProblem, unknown, validate_form
+from sim.model.forms.base import unknown, validate_form
 from sim.model.forms.declared import PositiveDistribution
 from sim.model.forms.fields import Seed, custom_parser_metadata, declare_optional, read_number, require
 from sim.model.forms.schemas import WEIGHT, any_of, choices_schema, shared_schema, some_keys_schema

@@ -13,11 +13,12 @@ from typing import Annotated, Any, ClassVar, NamedTuple
 
 from pydantic import ValidationInfo
 
+from sim.core.errors import InputProblem, Location
 from sim.core.parameters import parameters_of
 from sim.core.words import listed
 from sim.model import Fault, Once, Renewal, When
 from sim.model.forms import Form, MistakeError, MistakesError, inside, show, suggestion
-from sim.model.forms.base import InputProblem, Location, example_value, fields_by_key, rename_keys, validate_form
+from sim.model.forms.base import example_value, fields_by_key, rename_keys, validate_form
 from sim.model.forms.declared import MeanInterval, PositiveDistribution
 from sim.model.forms.fields import (
     Duration,

@@ -11,10 +11,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
+from sim.core.errors import InputProblem, Location
 from sim.core.words import listed
 from sim.model import Fault, TargetKind, Undo, all_of
 from sim.model.forms import MistakeError, inside
-from sim.model.forms.base import InputProblem, Location
 from sim.model.forms.fields import declare_optional
 from sim.model.forms.schemas import Rules
 from sim.systems.failures._roles import TARGETED, NetworkRole, ends_with_roles, missing_role_reason

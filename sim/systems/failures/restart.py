@@ -16,9 +16,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
+from sim.core.errors import InputProblem
 from sim.model import Fault, Once, TargetKind, Undo, When
 from sim.model.forms import MistakeError
-from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Flag, declare_optional, require
 from sim.model.forms.schemas import Rules
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource

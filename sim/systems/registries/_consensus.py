@@ -18,7 +18,8 @@ from sim.model.steps.cpu import Cpu
 from sim.model.steps.replicate import Replicate
 from sim.systems._data.value_store import ValueStore
 from sim.systems._initial_leaders import leader_setting, with_pinned_leader
-from sim.systems.registries.form import Registry, RegistryScope
+from sim.systems.base import RegistryScope
+from sim.systems.registries.form import Registry
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

@@ -13,19 +13,16 @@ from typing import Annotated, Any, ClassVar
 
 from pydantic import ValidationInfo
 
+from sim.core.errors import InputProblem
 from sim.core.parameters import setting
 from sim.core.units import format_duration
 from sim.model.forms import MistakeError, MistakesError, unknown
-from sim.model.forms.base import InputProblem, read_named_kind, resolve_name
+from sim.model.forms.base import read_named_kind, resolve_name
 from sim.model.forms.fields import custom_parser_metadata
 from sim.model.forms.schemas import Schema, any_of, choices_schema, one_key_schema, shared_schema
 from sim.model.forms.settings import read_settings, settings_schema_reference
 from sim.model.forms.spellings import means_disabled, record_spelling
-from sim.systems.base import REGISTRIES as REGISTRIES
-from sim.systems.base import STORES as STORES
-from sim.systems.base import RegistryScope as RegistryScope
-from sim.systems.base import RegistryUser as RegistryUser
-from sim.systems.base import System
+from sim.systems.base import REGISTRIES, STORES, System
 
 MAX_SERVERS = 100
 """Limit on the servers of a registry, far above real deployments; each server talks to all others."""

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from sim.model.forms.base import InputProblem
+from sim.core.errors import InputProblem
 from sim.systems.registries.form import Registry
 
 

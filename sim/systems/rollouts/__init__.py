@@ -3,6 +3,6 @@
 from sim.systems.rollouts import kubernetes  # the first is the default
 
 from sim.systems.rollouts import flagger, in_place  # isort: skip
-from sim.systems.rollouts.strategy import STRATEGIES, Rollout, Strategy, register
+from sim.systems.rollouts.strategy import STRATEGIES, Rollout
 
-__all__ = ["STRATEGIES", "Rollout", "Strategy", "flagger", "in_place", "kubernetes", "register"]
+__all__ = ["STRATEGIES", "Rollout", "flagger", "in_place", "kubernetes"]

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
+from sim.core.errors import InputProblem, Location
 from sim.core.parameters import SIZE, setting
 from sim.model import Service
-from sim.model.forms.base import InputProblem, Location
 from sim.systems.stores.store import CacheStore, Store
 
 if TYPE_CHECKING:

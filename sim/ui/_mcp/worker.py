@@ -16,6 +16,8 @@ import sim
 MAX_ITEMS, MAX_CHARACTERS = 12, 1000
 PROGRESS_INTERVAL_S = 0.5
 METRICS = ("throughput_per_s", "availability", "latency_p50_s", "latency_p99_s")
+REPORT: Any = sim.report
+"""Type checkers do not know the attributes of a function, such as `sim.report.document`."""
 Answer = dict[str, Any]
 
 
@@ -47,7 +49,7 @@ class Worker:
         variant = variant or scenario.baseline
         results = self._simulate(scenario, [variant], replications)
         sim.why(results, progress=self._report)
-        document = sim.report.document(results)
+        document = REPORT.document(results)
         found = document["variants"][variant]
         return {
             "variant": variant,
@@ -68,7 +70,7 @@ class Worker:
         if len(scenario.variants) < 2:
             raise sim.DsimError(f"{scenario.name}: has one variant; give changes to compare it with")
         results = self._simulate(scenario, scenario.variants, replications)
-        document = sim.report.comparison_document(results, results.compare(variant))
+        document = REPORT.comparison_document(results, results.compare(variant))
         found = document["comparison"]
         return _select(found, "baseline", "replications", "overall", "verdicts") | {
             "across_unknowns": [entry["sentence"] for entry in found["across_unknowns"].values()],
@@ -84,7 +86,7 @@ class Worker:
             workers=1,
             progress=lambda state: self._report(state.text),
         )
-        return _select(sim.report.capacity_document(found), "answers", "notes", "variants", "ranges")
+        return _select(REPORT.capacity_document(found), "answers", "notes", "variants", "ranges")
 
     def fit(self, files: Sequence[str], out: str, rate: str | None) -> Answer:
         target = Path(out)
@@ -92,7 +94,7 @@ class Worker:
             raise sim.DsimError(f"out: got {out}; must be a file name that ends in .yaml")
         _check_new_file(target)
         fitted = sim.fit(files, name=target.stem, rate=rate, progress=lambda phase, _: self._report(phase))
-        document = sim.report.fit_document(fitted, out)
+        document = REPORT.fit_document(fitted, out)
         for path in (target, *map(target.with_name, fitted.files)):
             _check_new_file(path)
         fitted.save(target)

@@ -41,13 +41,13 @@ def states(
 ) -> None:
     """Simulate years of faults alone, to find how often how many instances are up."""
     with exit_status():
-        from sim.experiment.state_runs import weigh
-        from sim.experiment.states import failure_states
+        from sim.experiment.state_runs import simulate_requests
+        from sim.experiment.states import states as find_states
 
         enable_garbage_collector()
         scenario = options.load_command_scenario(file, changes, plugins, strict=strict)
-        found = failure_states(scenario, variant, years=years, replications=replications, seed=seed)
-        weighted = weigh(found) if requests else None
+        found = find_states(scenario, variant, years=years, replications=replications, seed=seed)
+        weighted = simulate_requests(found) if requests else None
         if as_json:
             print_json(_json_document(found, weighted))
         else:

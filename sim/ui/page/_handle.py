@@ -8,10 +8,9 @@ from typing import Self
 
 
 class PageHandle(ABC):
-    """A page that runs inside this program. It has no process id and no pipes."""
+    """A page that runs inside this program."""
 
     args = ("dsim", "play")
-    pid = stdin = stdout = stderr = None
 
     @abstractmethod
     def terminate(self) -> None:
@@ -35,18 +34,8 @@ class PageHandle(ABC):
             raise TimeoutExpired(self.args, timeout or 0.0)
         return 0
 
-    def communicate(self, input: str | None = None, timeout: float | None = None) -> tuple[str, None]:
-        """Wait like `wait`. The page has no output."""
-        self.wait(timeout)
-        return "", None
-
     def kill(self) -> None:
         self.terminate()
-
-    def send_signal(self, sig: int) -> None:
-        """Stop the page, unless the signal is 0."""
-        if sig:
-            self.terminate()
 
     def __repr__(self) -> str:
         return f"<Live page, which {'is running' if self.poll() is None else 'has stopped'}>"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Literal
+from typing import Any
 
 from sim.core.statistics.means import CONFIDENCE
 from sim.core.words import truncate_names
@@ -15,7 +15,6 @@ from sim.ui.page._long_run import NOT_ESTIMATED, is_pending
 from sim.ui.page.headline import StateResults
 from sim.ui.page.labels import AS_IT_IS, key_display_label, value_label
 
-Verdict = Literal["better", "worse", "trade-off", "equal", "undecided", "first look"]
 MAX_LISTED_CHANGES, MAX_FURTHER_CHANGES = 3, 2
 BOTH_STOP = "Both runs stop early, so they cannot be compared"
 NOTHING_COMMON = "The two scenarios have no traffic source in common"

@@ -11,7 +11,8 @@ from typing import Any, Literal
 from sim.answer._budget.rows import ALL_TRAFFIC
 from sim.answer._budget.wording import IN_RUNS, period_text, total_downtime_text
 from sim.answer._outcome import missed_objectives
-from sim.answer.answer import NOT_RECOVERED, Answer, brief_answer, primary_measure_text
+from sim.answer._remarks import NOT_RECOVERED, primary_measure_text
+from sim.answer.answer import Answer, brief_answer
 from sim.answer.outlier_groups import group_outcome_text
 from sim.answer.traffic import total_traffic
 from sim.answer.trends import BacklogGrowth

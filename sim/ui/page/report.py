@@ -37,8 +37,9 @@ from sim.ui.page.simplified import simplifications_used
 from sim.ui.report._causes import cause_html
 from sim.ui.report._detail_tables import services_grid
 from sim.ui.report.columns import _explain_dashes
-from sim.ui.report.summary import MOST_SERVICES
 
+MOST_SERVICES = 20
+"""The number of services that a report lists for each variant."""
 MOST_EVENTS = 200
 """Maximum number of control-plane events in the timeline table."""
 MAX_RESOLVED_SERVICES = 50

@@ -8,11 +8,8 @@ from typing import Any
 import numpy as np
 
 from sim.engine.observed import blame
-from sim.engine.observed.traces import AttemptSample, Traced, Tracing
-from sim.experiment._selection.breakdown.traced_request import RequestTraces
+from sim.engine.observed.traces import AttemptSample, Tracing
 from sim.model import Model
-from sim.ui.page._request_json import QUANTILES as QUANTILES
-from sim.ui.page._request_json import request_json
 from sim.ui.page.structure import SystemLayout
 
 CANDIDATE_REQUESTS = 10_000
@@ -37,17 +34,6 @@ def tracing_for_window(model: Model, at_s: float, window_s: float) -> Tracing:
 
 
 # One request --------------------------------------------------------------------------------------------------------
-
-
-def request_trace(
-    traced: Traced, at_s: float, window_s: float, slow: bool, model: Model | None = None
-) -> dict[str, Any]:
-    """Return the trace of one request that finished in [at_s, at_s + window_s), as JSON for the page.
-
-    It is the request at the p99 if `slow`, else at the median; failed requests count as infinitely slow. With the
-    `model`, the bars of stores are not called work, since spans do not separate that from waits for replicas or locks.
-    """
-    return request_json(RequestTraces(traced), at_s, window_s, slow, model)
 
 
 # All messages -------------------------------------------------------------------------------------------------------

@@ -145,12 +145,6 @@ def structure_of(scenario: ScenarioLike, variant: str | None = None) -> SystemLa
     return build_structure(scenario.resolve(variant or scenario.baseline))
 
 
-def structure(model: Model) -> dict[str, Any]:
-    """Return the layout of a model's machines and services as JSON for the page. The page adds its controls under
-    `knobs`."""
-    return build_structure(model).to_dict()
-
-
 def build_structure(model: Model) -> SystemLayout:
     calls = tuple(dict.fromkeys(_call_arrows(model)))
     columns = _service_columns(model, calls)

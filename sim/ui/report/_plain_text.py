@@ -12,13 +12,11 @@ from sim.answer._breakdown_tables import breakdown_tables
 from sim.answer.cause import RootCause
 from sim.answer.claims import checked_claim_lines
 from sim.core.grid import TextTable
-from sim.core.numbers import format_estimate
 from sim.experiment import Results
 from sim.experiment._selection.breakdown.breakdown import Breakdown
 from sim.experiment._selection.selection import Selection
 from sim.experiment._verdicts.comparison import Comparison
 from sim.experiment.checking import CheckResult
-from sim.experiment.state_runs import WeightedStates
 from sim.experiment.states import States
 from sim.experiment.sweep import Sweep
 from sim.importers._verification.result import Verification
@@ -65,12 +63,6 @@ def _calibration_lines(found: Calibration) -> Iterable[str]:
         yield _table(calibration.changes_grid(found, None))
 
 
-def _weighted_lines(found: WeightedStates) -> Iterable[str]:
-    for source, availability in found.availability.items():
-        yield f"Availability of {source} over all failure states: {format_estimate(availability, 'share')}"
-    yield from found.notes
-
-
 LINES: dict[type, Callable[[Any], Iterable[str]]] = {
     Calibration: _calibration_lines,
     Capacities: _capacity_lines,
@@ -93,7 +85,6 @@ LINES: dict[type, Callable[[Any], Iterable[str]]] = {
     States: lambda found: [*states_sentences(found), _table(states_grid(found))],
     Sweep: lambda found: [sweep_heading(found), *sweep_sentences(found), _table(sweep_grid(found))],
     Verification: lambda found: [*found.sentences, _table(found.table())],
-    WeightedStates: _weighted_lines,
 }
 
 

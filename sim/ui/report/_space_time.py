@@ -13,8 +13,8 @@ from typing import Any
 from matplotlib.axes import Axes
 
 from sim.core.errors import DsimError
-from sim.engine._event_log import Event
 from sim.engine._inspection.data_uses import Role
+from sim.engine._log_entries import Event
 from sim.engine._message_fates import Fate
 from sim.engine.daemons import RpcResult
 from sim.experiment._events import EventLog, shown_until_s
@@ -72,12 +72,6 @@ def space_time(log: EventLog) -> style.Picture:
         key += f" {selection.omissions}"
     style.footnote(figure, f"{shown} of {total:,} messages. Time runs down, in seconds, not to scale. {key}")
     return figure
-
-
-def select_events(log: EventLog) -> list[Event]:
-    """Return the events that the diagram shows."""
-    selection = _selection(log)
-    return [log.events[at] for at in (selection.positions() if selection else _first_positions(log))]
 
 
 def _selection(log: EventLog) -> CausalSelection | None:

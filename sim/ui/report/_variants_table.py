@@ -10,7 +10,7 @@ from typing import Any
 from sim.answer import Answer
 from sim.answer.verdicts import overall_verdict_by_variant
 from sim.core.grid import TextTable
-from sim.core.numbers import MISSING, _format_utilization
+from sim.core.numbers import MISSING
 from sim.engine.measures import MEASURES, Measure
 from sim.experiment._verdicts.comparison import Comparison
 from sim.ui.report.columns import Columns, Row, _explain_dashes, latency_caption, latency_columns, outcome_columns
@@ -55,14 +55,6 @@ def measure_cells(first: Answer) -> dict[str, Cell]:
     """Return the table cell formatters for the optional metrics, with costs last."""
     measures = sorted((MEASURES[name] for name in first.extras), key=lambda measure: measure.is_cost)
     return {measure.label: partial(_format_extra_measure, measure) for measure in measures}
-
-
-def measure_and_bottleneck_cells(first: Answer, busy: str) -> dict[str, Cell]:
-    """Add the cells for the bottleneck that earlier versions printed. `busy` is the header of its utilization."""
-    return measure_cells(first) | {
-        "bottleneck": lambda summary: MISSING if summary.bottleneck is None else summary.bottleneck.what,
-        busy: lambda summary: MISSING if summary.bottleneck is None else _format_utilization(summary.bottleneck.busy),
-    }
 
 
 def _format_extra_measure(measure: Measure, summary: Answer) -> str:

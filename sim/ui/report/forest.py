@@ -18,9 +18,10 @@ from sim.answer.verdicts import not_compared
 from sim.core.errors import DsimError
 from sim.core.numbers import MINUS, MISSING, DisplayUnit, format_estimate, format_quantity
 from sim.core.words import quoted
-from sim.experiment._verdicts.comparison import Comparison, Difference, Meaning
-from sim.experiment._verdicts.differences import difference_of_cell
+from sim.experiment._verdicts.comparison import Comparison
+from sim.experiment._verdicts.differences import Difference, difference_of_cell
 from sim.experiment._verdicts.scorecard.cells import Cell
+from sim.experiment._verdicts.scorecard.verdict import Meaning
 from sim.ui.report import style
 from sim.ui.report._scorecard import WHOLE_SYSTEM
 

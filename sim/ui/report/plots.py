@@ -18,29 +18,12 @@ from sim.ui.report.latency import latency_ccdf
 from sim.ui.report.network import network
 from sim.ui.report.overview import overview
 from sim.ui.report.sequence import sequence
-from sim.ui.report.style import Picture
 from sim.ui.report.system import system
 from sim.ui.report.time_series import time_series
 from sim.ui.report.topology import topology
 from sim.ui.report.views import views
 
-__all__ = [
-    "Picture",
-    "answer",
-    "availability",
-    "elections",
-    "forest",
-    "lag",
-    "latency_ccdf",
-    "network",
-    "over_time",
-    "overview",
-    "sequence",
-    "system",
-    "time_series",
-    "topology",
-    "views",
-]
+__all__ = ["network", "sequence", "topology"]
 
 
 class ResultPlots(SimpleNamespace):

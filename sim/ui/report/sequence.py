@@ -15,7 +15,6 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import Patch, Rectangle
 
 from sim.core.errors import DsimError
-from sim.core.moved import class_names
 from sim.engine._control.control_messages import MessageRecord
 from sim.engine._log_entries import Event
 from sim.engine.daemons import RpcResult
@@ -24,7 +23,6 @@ from sim.experiment._events import EventLog
 from sim.systems.protocols.raft.messages import LeaderMessage, VoteRequest
 from sim.ui.report import style
 from sim.ui.report._space_time import LANE_COLOR, LINE_IN, _Diagram, _natural_sort_key, message_label
-from sim.ui.report._space_time import message_kind_label as message_kind_label
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -58,7 +56,7 @@ def sequence(
     sent = [
         record
         for record in trace
-        if from_s <= record.sent_s < until_s and class_names(message_class(record.message)).isdisjoint(leave_out)
+        if from_s <= record.sent_s < until_s and message_class(record.message).__name__ not in leave_out
     ]
     if not sent:
         raise DsimError(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from html import escape
@@ -11,7 +11,7 @@ from html import escape
 from rich.console import Console
 from rich.text import Text
 
-from sim.answer import Answer, runs_sentence
+from sim.answer import runs_sentence
 from sim.answer._overview.overview import Overview
 from sim.answer.cause import RootCause
 from sim.answer.claims import claim_lines
@@ -29,8 +29,6 @@ from sim.ui.report._labelled_lines import (
 from sim.ui.report.screen import print_heading, print_paragraph, print_parts
 
 _FIGURE = re.compile(r"(?<![\w-])\d[\d.,]*(?: (?:[µm]?s|min)\b)?|, the last at \S+ s")
-MOST_SERVICES = 20
-"""The number of services that earlier versions listed without `--full`."""
 
 
 def print_summary(
@@ -68,28 +66,14 @@ def _print_claim(line: str, console: Console) -> None:
     print_paragraph(console, line[2:], line[:2], indent=2)
 
 
-def without_tested_causes(
-    results: Results, found: Sequence[Answer], pending: Collection[str]
-) -> tuple[tuple[Answer, ...], dict[str, RootCause]]:
-    """Return the summaries without the causes that reruns have tested or will test, and those tested already."""
-    done = results.causes.keys() - pending
-    tested = {one.variant: one.cause for one in found if one.cause and one.variant in done}
-    rest = tuple(replace(one, cause=None) if one.variant in {*done, *pending} else one for one in found)
-    return rest, {variant: tested[variant] for variant in results.variants if variant in tested}
-
-
 def print_causes(
     results: Results,
     causes: Mapping[str, RootCause],
     console: Console,
     *,
     full: bool = False,
-    _why_lines: int | None = None,
 ) -> None:
-    """Print the lines `Why` and `Fix`, once for variants whose chains differ only in their figures.
-
-    `_why_lines` is a released keyword without effect, since the chain is no longer shortened.
-    """
+    """Print the lines `Why` and `Fix`, once for variants whose chains differ only in their figures."""
     groups: dict[object, dict[str, RootCause]] = {}
     for variant, cause in causes.items():
         factors = tuple((one.mechanism, one.name) for one in cause.factors if one.role != "contributor")

@@ -4,7 +4,6 @@ below."""
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -35,14 +34,6 @@ LANES_SHOWN = 24
 TRUTH_TOP, TRUTH_BOTTOM, BELIEF_BOTTOM = 0.42, 0.26, -0.42
 """Vertical positions within an instance's row, in row heights above its middle: the top and bottom of the true-state
 strip, and the bottom of the area that shows which clients list the instance."""
-
-
-@dataclass(frozen=True, slots=True)
-class ListedShare:
-    """The share of clients that list an instance: `share[i]` from `edges_s[i]` to `edges_s[i + 1]`."""
-
-    edges_s: np.ndarray
-    share: np.ndarray
 
 
 class _ClientShares(NamedTuple):
@@ -108,19 +99,6 @@ def variants_with_views(results: Results) -> list[str]:
     if not has_discovery(results):
         return []
     return [variant for variant in results.variants if journals_of(results, variant)[0].views]
-
-
-def listed_share(journal: Journal, service: str, instance: str) -> ListedShare:
-    """Return the share of running clients that list an instance, over time."""
-    listed, up = [], []
-    for view in journal.views:
-        if view.service == service:
-            is_up = complement_spans(journal.history(view.client).down, journal.end_s)
-            up += is_up
-            listed += intersect_spans(view.spans_in_view(instance, journal.end_s), is_up)
-    edges_s = np.unique(np.array([0.0, journal.end_s, *(edge for span in (*listed, *up) for edge in span)]))
-    counts = [_count_spans_containing(spans, edges_s[:-1]) for spans in (listed, up)]
-    return ListedShare(edges_s, np.divide(counts[0], counts[1], out=np.zeros(len(edges_s) - 1), where=counts[1] > 0))
 
 
 def _client_shares(journal: Journal, cuts: NetworkCuts, service: str, instance: str) -> _ClientShares:

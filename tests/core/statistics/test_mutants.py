@@ -14,7 +14,6 @@ from sim.core.statistics.availability import exact_binomial_interval
 from tests.core.statistics import (
     test_bimodal,
     test_mser,
-    test_multiple,
     test_paired,
     test_quantiles,
 )
@@ -80,39 +79,6 @@ def the_bound_is_one_sided_on_both_sides(patch: Any) -> None:
         "exact_binomial_interval",
         lambda bad, n, confidence: exact_binomial_interval(bad, n, 2 * confidence - 1),
     )
-
-
-@caught_by(test_multiple.check_a_worked_example)
-def holm_goes_from_the_largest(patch: Any) -> None:
-    def wrong(p_values: list[float]) -> list[float]:
-        order = sorted(p_values, reverse=True)
-        return [min(1.0, (len(order) - order.index(p)) * p) for p in p_values]
-
-    patch.setattr(test_multiple, "holm", wrong)
-
-
-@caught_by(test_multiple.check_a_worked_example)
-def holm_may_fall(patch: Any) -> None:
-    def wrong(p_values: list[float]) -> list[float]:
-        order = sorted(p_values)
-        return [min(1.0, (len(order) - order.index(p)) * p) for p in p_values]
-
-    patch.setattr(test_multiple, "holm", wrong)
-
-
-@caught_by(test_multiple.check_false_alarms_and_power)
-def nothing_is_adjusted(patch: Any) -> None:
-    patch.setattr(test_multiple, "holm", lambda p_values: list(p_values))
-
-
-@caught_by(test_multiple.check_false_alarms_and_power)
-def every_interval_holds_by_itself(patch: Any) -> None:
-    patch.setattr(test_multiple, "simultaneous_confidence", lambda tests: 0.95)
-
-
-@caught_by(test_multiple.check_false_alarms_and_power)
-def all_are_multiplied_by_their_number(patch: Any) -> None:
-    patch.setattr(test_multiple, "holm", lambda p_values: [min(1.0, len(p_values) * p) for p in p_values])
 
 
 @caught_by(test_quantiles.check_tails_in_clusters_are_covered)

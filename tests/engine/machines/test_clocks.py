@@ -74,7 +74,7 @@ def test_clock_readings() -> None:
         yield simulation.env.at(8.0)
         read.append((clock.monotonic(), clock.wall()))
         clock.jump(-3.0)
-        yield simulation.env.timeout(clock.true_s(10.0))
+        yield simulation.env.timeout(10.0 / clock.rate)
         read.append((clock.monotonic(), clock.wall()))
 
     simulation.env.process(process())  # type: ignore[arg-type]

@@ -8,9 +8,9 @@ from typing import Any
 import numpy as np
 import pytest
 
+from sim.kernel.rpc.filters import AS_PLANNED
 from sim.kernel.state.codes import ERROR, OK, RESET
 from sim.model.filters import CANCEL_OTHERS, NO_OTHER, UNDER_WAY
-from sim.model.filters.filter import AS_PLANNED
 from sim.model.filters.hedge_envoy import EnvoyHedge
 from tests.model.filters.test_hedge import Told
 from tests.validation.reference.kernel_mutants import Mutant, planted

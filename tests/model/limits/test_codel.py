@@ -7,8 +7,8 @@ from types import SimpleNamespace
 import pytest
 
 from sim.engine import simulate
+from sim.kernel.state.codes import DROP_OLDEST, TAKE
 from sim.model.limits.codel import CoDel
-from sim.model.limits.limit import DROP_OLDEST, TAKE
 from sim.scenario import load_text
 
 pytestmark = pytest.mark.quick

@@ -11,7 +11,7 @@ import pytest
 import sim
 from sim.core.errors import ScenarioErrors
 from sim.model import Model
-from sim.model.network import GraphError, fat_tree, from_graph
+from sim.network import GraphError, fat_tree, from_graph
 from sim.scenario import Scenario
 
 SCENARIO = """

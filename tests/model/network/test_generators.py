@@ -5,7 +5,7 @@ from __future__ import annotations
 import networkx as nx
 import pytest
 
-from sim.model.network import fat_tree, leaf_spine, ring, star
+from sim.network import fat_tree, leaf_spine, ring, star
 
 
 def hosts(graph: nx.Graph) -> list[str]:

@@ -9,7 +9,7 @@ import pytest
 
 from sim.core.distributions import Constant
 from sim.model import Link
-from sim.model.network import GraphError, from_graph, leaf_spine, read_graph
+from sim.network import GraphError, from_graph, leaf_spine, read_graph
 from sim.scenario import load_text
 
 pytestmark = pytest.mark.quick

@@ -9,7 +9,7 @@ import pytest
 
 import sim
 from sim.core.errors import ScenarioErrors
-from sim.model.network import from_graph
+from sim.network import from_graph
 from sim.scenario import Scenario
 
 SCENARIO = """

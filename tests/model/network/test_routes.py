@@ -8,9 +8,23 @@ import networkx as nx
 import numpy as np
 import pytest
 
-from sim.model.network.routes import UNREACHABLE, next_hops
+from sim.model.network.routes import _ShortestRoutes
 
 Links = dict[tuple[str, str], float]
+
+
+UNREACHABLE = -1
+
+
+def next_hops(sites: list[str], links: Links) -> np.ndarray:
+    """Return for each site and goal the next site of the first shortest route."""
+    routes, hops = _ShortestRoutes(sites, links), np.full((len(sites), len(sites)), UNREACHABLE)
+    for site, leaving in enumerate(routes.leaving):
+        if leaving:
+            choices = routes.choices(site)
+            hops[site] = np.where(choices.any(axis=0), routes.ends[leaving, 1][choices.argmax(axis=0)], UNREACHABLE)
+        hops[site, site] = site
+    return hops
 
 
 def random_links(seed: int, count: int = 60, degree: float = 4.0) -> Links:

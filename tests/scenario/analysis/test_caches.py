@@ -9,17 +9,17 @@ import pytest
 from sim.core.traffic.keys import UniformKeys, ZipfKeys
 from sim.scenario import load, load_text
 from sim.scenario.analysis import explain_scenario
-from sim.scenario.analysis.caches import FOREVER, lru_hit_ratio
+from sim.scenario.analysis.caches import FOREVER, _che_hit_ratio
 
 
 def test_with_uniform_keys_the_hit_ratio_is_the_cached_share() -> None:
-    assert lru_hit_ratio(UniformKeys(1000), 250, FOREVER) == pytest.approx(0.25)
-    assert lru_hit_ratio(ZipfKeys(1000), 1000, FOREVER) == pytest.approx(1.0)
+    assert _che_hit_ratio(UniformKeys(1000).ranges(), 250, FOREVER) == pytest.approx(0.25)
+    assert _che_hit_ratio(ZipfKeys(1000).ranges(), 1000, FOREVER) == pytest.approx(1.0)
 
 
 def test_an_entry_is_fetched_once_per_ttl() -> None:
     """Each key comes every 100 requests, and one fetch serves the 300 requests after it: 3 hits for each miss."""
-    assert lru_hit_ratio(UniformKeys(100), 100, 300) == pytest.approx(3 / 4)
+    assert _che_hit_ratio(UniformKeys(100).ranges(), 100, 300) == pytest.approx(3 / 4)
 
 
 def test_explain_counts_what_reaches_the_services_behind_a_cache() -> None:

@@ -22,7 +22,7 @@ import pandas as pd
 import pytest
 
 import sim
-from sim.answer.answer import primary_measure_text
+from sim.answer._remarks import primary_measure_text
 from sim.core import distributions, traffic
 from sim.core.distributions import Parameter
 from sim.core.parameters import Settings

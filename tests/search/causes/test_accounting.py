@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer.diagnosis import candidates_of
 from sim.answer.harm import Harm
 from sim.core.errors import DsimError
 from sim.scenario import Scenario
 from sim.search.causes.reruns import Step, overrides
 from tests.scenario.language.test_inert import FORM_CASES, PARAMETERS, folder, load_case, overrides_of  # noqa: F401
+from tests.search.causes.candidates import candidates_of
 from tests.validation.ordinary.systems import system, text_of
 
 pytestmark = pytest.mark.slow

@@ -5,9 +5,9 @@ import json
 import pytest
 
 import sim
-from sim.answer.diagnosis import candidates_of
 from sim.answer.harm import find_harm
 from sim.answer.queues import summarize_queues
+from tests.search.causes.candidates import candidates_of
 from tests.search.causes.planted import system
 
 UNRELATED = {"nodes": {"count": 1}, "stores": "redis", "services": {"cpu": "1ms"}}

@@ -9,11 +9,11 @@ import pytest
 import sim
 from sim.accounting import registry
 from sim.answer import answer
-from sim.answer.diagnosis import candidates_of
 from sim.answer.harm import Harm
 from sim.core.station_kinds import INSTANCE_CAPACITIES, STATION_KINDS
 from tests.answer.limit_cases import CASES
 from tests.marks import slow_for
+from tests.search.causes.candidates import candidates_of
 from tests.search.causes.test_planted import built_in
 
 WITHOUT_STATION = {

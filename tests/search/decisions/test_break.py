@@ -34,7 +34,7 @@ dsim = Command("break")
 
 def search(text=STORM, claim="errors < 1%", **options):
     plan = SMALL | ({} if "executor" in options else {"workers": 1})
-    return sim.breaking_points(sim.load_text(text, "storm.yaml"), claim, **plan | options)
+    return sim.break_(sim.load_text(text, "storm.yaml"), claim, **plan | options)
 
 
 def trials_of(text, claim="errors < 1%"):
@@ -147,7 +147,7 @@ def test_an_executor_gives_the_same_answer(storm):
 
 @pytest.mark.slow
 def test_it_finds_a_pair_where_no_single_fault_causes_a_collapse():
-    found = sim.breaking_points("stuck-breaker", replications=3, workers=1)
+    found = sim.break_("stuck-breaker", replications=3, workers=1)
     assert len(found.collapses[0].plan) == 2 and found.collapses[0].plan[1].follows
 
 
@@ -175,7 +175,7 @@ def test_invalid_input(arguments, message):
 
 @pytest.mark.slow
 def test_a_lasting_slowdown_is_reported_as_a_lasting_violation():
-    found = sim.breaking_points("failover-far-away", "p50 < 100ms", variant="quick", replications=2, workers=1)
+    found = sim.break_("failover-far-away", "p50 < 100ms", variant="quick", replications=2, workers=1)
     assert "were still violating p50 < 100ms" in found.sentences[0]
 
 

@@ -24,7 +24,7 @@ def test_searches_give_the_same_answers_on_dask(monkeypatch, tmp_path):
     def answers(**where):
         return [
             sim.advise(scenario, "p99 < 2s", "services.db.instances", replications=10, **where).sentences,
-            sim.breaking_points(scenario, budget=40, replications=3, **where).sentences,
+            sim.break_(scenario, budget=40, replications=3, **where).sentences,
             sim.rank(scenario, "p50", budget=40, **where).sentences,
         ]
 

@@ -6,11 +6,11 @@ import pytest
 
 import sim
 from sim.ui.report._data_selection import MOST_DATA_EVENTS
-from sim.ui.report._space_time import select_events
 from sim.workloads import Violation, Workload
 from tests.marks import slow_for
 from tests.systems.data.buggy_applications import BUGS, scenario
 from tests.systems.data.programs import STORE_ENDPOINTS
+from tests.ui.report.shown_events import select_events
 
 CAUSES = {
     "stale fill": ["get('prices', 7)", "prices[7] = {'cents': 2}", "delete('price:7')", "set('price:7', 1)"],

@@ -2,7 +2,6 @@
 
 import asyncio
 import gc
-import pickle
 from collections import Counter
 
 import pytest
@@ -272,19 +271,3 @@ def test_a_resharding_loses_the_moved_keys_of_memcached_and_is_refused_for_rows(
     assert 10 <= added <= 30 and values == {"1"}
     with pytest.raises(sim.DsimError, match="cannot move the rows"):
         simulated(lambda process: process.postgres("db"), {"db": {"postgres": {"shards": 2}}}, 1, rollouts=rollouts)
-
-
-@pytest.mark.filterwarnings("ignore:.*the old name still works:DeprecationWarning")
-@pytest.mark.parametrize(
-    "module, name",
-    [
-        ("consul.client", "ConsulError"),
-        ("etcd.locks", "EtcdError"),
-        ("postgres.errors", "UniqueViolation"),
-        ("redis.errors", "WatchError"),
-    ],
-)
-def test_a_pickle_finds_an_error_under_its_earlier_module(module, name):
-    """A pickle names the module that defined a class, which in 0.5.0 was below `sim.systems._data`."""
-    pickled = f"csim.systems._data.{module}\n{name}\n.".encode()
-    assert pickle.loads(pickled) is getattr(sim.data, name)

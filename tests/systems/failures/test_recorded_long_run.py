@@ -31,7 +31,7 @@ DOWN_SHARE = 5 / (7 * 24 * 60)
     ],
 )
 def test_independent_targets_need_a_column(tmp_path: Path, content: str, keys: str, all_down_share: float) -> None:
-    states = sim.failure_states(load(tmp_path, content, f"unit: h, length: 10h, {keys}"))
+    states = sim.states(load(tmp_path, content, f"unit: h, length: 10h, {keys}"))
     assert states.at_least("api", 1).value == pytest.approx(0.9) and states.independent is not None
     any_up = states.independent.at_least("api", 1)
     assert abs(1.0 - any_up.value - all_down_share) <= 1.8 * any_up.half_width

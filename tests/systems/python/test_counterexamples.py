@@ -11,10 +11,10 @@ from matplotlib.figure import Figure
 
 import sim
 from sim.answer.claims import claim_lines
-from sim.ui.report._space_time import select_events
 from sim.workloads import Counter, KeyValue, UniqueIds
 from tests.systems.python import stores
 from tests.systems.python.stores import Replicated, Spreading, lab
+from tests.ui.report.shown_events import select_events
 
 
 def test_a_stale_read_shrinks_to_two_operations_that_replay():

@@ -7,8 +7,8 @@ import pytest
 from redis.asyncio import Redis, RedisError
 
 import sim
-from sim.ui.report._space_time import select_events
 from sim.workloads import Workload
+from tests.ui.report.shown_events import select_events
 
 IGNORED_EXPIRY_S, LONG_EXPIRY_S = 3600, 600
 

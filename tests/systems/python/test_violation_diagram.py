@@ -10,9 +10,9 @@ import sim
 from sim.engine import _event_log
 from sim.engine.observed._workloads import CheckOutcome
 from sim.experiment._events import replay_violation
-from sim.ui.report._space_time import select_events
 from sim.workloads import UniqueIds
 from tests.systems.python.stores import lab
+from tests.ui.report.shown_events import select_events
 
 SCRIPT = "0.1s c1@kv-1 generate()"
 

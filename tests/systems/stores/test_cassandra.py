@@ -9,7 +9,6 @@ from collections import Counter
 import pytest
 
 import sim
-from sim._legacy.cassandra.keyspace import Keyspace
 from sim.answer.answer import answer
 from sim.core.errors import ScenarioErrors
 from sim.engine import Simulation
@@ -19,7 +18,6 @@ from sim.systems.stores.cassandra import Cassandra
 from sim.systems.stores.cassandra._compiled import tables
 from sim.systems.stores.cassandra.consistency import required_responses
 from sim.systems.stores.cassandra.failures import COORDINATED
-from sim.systems.stores.cassandra.keyspace import Location
 from tests.systems.stores.test_stale_reads import assert_share, counts_of
 
 WRITE_THEN_READ = "services: {api: {steps: [{call: db.write}, {call: db.read}]}}"
@@ -58,10 +56,14 @@ def test_the_responses_that_a_level_needs(level: int | str, expected: int) -> No
 
 
 def test_each_region_has_its_replicas_in_different_zones_and_all_servers_get_a_share() -> None:
-    locations = {f"{r}{z}{n}": Location(r, r + z) for r in "eu" for z in "abc" for n in (1, 2)}
-    keyspace = Keyspace(locations, 3, 400)
-    placed = [keyspace.replicas_of(partition) for partition in range(400)]
-    assert {(len(replicas), len({locations[one] for one in replicas})) for replicas in placed} == {(6, 6)}
+    zones = [region + zone for region in "eu" for zone in "abc"]
+    system = f"nodes: {{data: {{count: 12, zones: {zones}}}}}\nnetwork: {{regions: {{e: {zones[:3]}, u: {zones[3:]}}}}}"
+    traffic = "users: {to: db.read, arrivals: constant(1000/s)}"
+    simulation = simulation_of("members: 12, nodes: data, partitions: 400", traffic, system)
+    simulation.run()
+    arrays = simulation.cluster.component("db").arrays
+    placed = arrays["placement"].reshape(400, 6)
+    assert placed.min() == 0 and {len(set(arrays["server"]["zone"][replicas])) for replicas in placed} == {6}
     assert all(160 < count < 240 for count in Counter(one for replicas in placed for one in replicas).values())
 
 

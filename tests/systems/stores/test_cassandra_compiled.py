@@ -1,16 +1,16 @@
-"""Cassandra's compiled request path: its tables, and its agreement with the implementation in Python."""
+"""Cassandra's compiled request path: its tables, and its agreement with a reference implementation."""
 
 from __future__ import annotations
 
+from collections import Counter
+from pathlib import Path
+
 import numpy as np
+import pandas as pd
 import pytest
 
-from sim._legacy.cassandra.deployment import CassandraDeployment
-from sim._legacy.cassandra.keyspace import Keyspace
-from sim._legacy.cassandra.steps import Coordinate
-from sim.engine.cluster import Cluster
+from sim.core.compiled.draws import draw, name_hash
 from sim.engine.sampling.eligibility import sampling_obstacle
-from sim.systems.stores import cassandra
 from sim.systems.stores.cassandra._compiled import tables
 from sim.systems.stores.cassandra._compiled.coordinator import latency_quantile
 from sim.systems.stores.cassandra.keyspace import Location
@@ -28,6 +28,22 @@ failures:
   cut: {at: 7s, for: 3s, partition: [{zone: a}, {zone: b}]}
 """
 READS = "users: {to: db.read, arrivals: constant(100/s)}"
+REFERENCE = Path(__file__).with_name("cassandra_reference.csv")
+"""The figures of twelve seeds in an independent implementation in Python, which commit a2e0a5e2 has."""
+
+
+def expected_replicas(locations: dict[str, Location], partition: int, factor: int) -> tuple[str, ...]:
+    """Each region takes its first servers in the partition's order, and repeats no zone until it has used all."""
+    hashes = {server: int(name_hash(f"server {number}")) for number, server in enumerate(locations)}
+    in_zone, in_region, ranked, chosen = Counter(), Counter(), [], []
+    for position, server in enumerate(sorted(locations, key=lambda server: draw(hashes[server], partition))):
+        in_zone[locations[server]] += 1
+        ranked.append((in_zone[locations[server]], position, server))
+    for _, _, server in sorted(ranked):
+        in_region[locations[server].region] += 1
+        if in_region[locations[server].region] <= factor:
+            chosen.append(server)
+    return tuple(chosen)
 
 
 def test_replicas_are_placed_as_in_python() -> None:
@@ -36,9 +52,10 @@ def test_replicas_are_placed_as_in_python() -> None:
     simulation.run()
     nodes = {node.name: Location(node.region, node.zone) for node in simulation.model.nodes}
     hosts = [f"db-{number}" for number in range(1, 13)]
-    expected = Keyspace({host: nodes[simulation.cluster.node_of(host)] for host in hosts}, 3, 40)
+    locations = {host: nodes[simulation.cluster.node_of(host)] for host in hosts}
+    expected = [expected_replicas(locations, partition, factor=3) for partition in range(40)]
     placed = simulation.cluster.component("db").arrays["placement"].reshape(40, 6)
-    assert [tuple(hosts[server] for server in row) for row in placed] == list(map(expected.replicas_of, range(40)))
+    assert [tuple(hosts[server] for server in row) for row in placed] == expected
 
 
 @pytest.mark.parametrize("count, share", [(100, 0.99), (137, 0.5), (1000, 0.9), (1000, 1.0)])
@@ -65,45 +82,13 @@ def test_tables_grow_during_faults_and_are_empty_after_them() -> None:
     assert not rows["references"].any()
 
 
-def test_the_released_keyspace_shows_and_changes_the_live_rows() -> None:
-    traffic = "users: {to: db.write, arrivals: constant(10/s), key: uniform(1)}"
-    simulation = simulation_of("", traffic, "failures: {x: {at: 1s, crash: db-3}}", "4s")
-    rows = []
-
-    def watch():
-        yield simulation.env.timeout(0.5)
-        rows.extend(map(simulation.cluster.component("db").keyspace.row_of, range(3000)))  # the tables grow
-
-    simulation.env.process(watch())
-    written = results_of(simulation.run())["ok"]
-    keyspace, row = simulation.cluster.component("db").keyspace, rows[0]
-    assert keyspace.row_of(0) is row and tuple(row.versions) == keyspace.replicas_of(keyspace.partition_of(0))
-    assert 0 < row.versions["db-3"] <= 10 < row.versions["db-1"] == row.acknowledged == written
-    keyspace.apply_write(row, "db-3", keyspace.next_timestamp())
-    assert row.versions == {"db-1": written, "db-2": written, "db-3": written + 1}
-    assert keyspace.row_of(2**64 - 1).acknowledged == written + 1
-
-
-def test_a_handler_in_python_coordinates_as_the_compiled_step_does(monkeypatch: pytest.MonkeyPatch) -> None:
-    def figures() -> tuple:
-        traffic = "users: {to: {db.read: 1, db.write: 1}, arrivals: poisson(50/s), key: uniform(5)}"
-        faults = "failures: {x: {at: 1s, for: 4s, crash: [db-2, db-3]}, y: {at: 4s, for: 1s, crash: db-1}}"
-        run = run_of("down_after: 2s", traffic, faults)
-        users = run.scope("source", "users")
-        return results_of(run), counts_of(run), users.total.outcomes, users.latency.mean_s
-
-    compiled = figures()
-    monkeypatch.setattr(cassandra, "_Coordinate", Coordinate)
-    assert figures() == compiled and compiled[0]["ok"] and compiled[0]["timeout"]
-
-
 def test_runs_are_not_sampled() -> None:
     assert "Cassandra" in sampling_obstacle(simulation_of("", READS).model)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("settings", [levels(1, 1), levels(2, 1), f"{levels(2, 2)}, speculative_retry: all"])
-def test_results_under_faults_agree_with_python(settings: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_results_under_faults_agree_with_the_reference(settings: str) -> None:
     def figures(seed: int) -> list[float]:
         store = f"members: 5, nodes: data, down_after: 2s, write_io: exponential(20ms), {settings}"
         traffic = "users: {to: {db.read: 2, db.write: 1}, arrivals: poisson(50/s), key: uniform(5)}"
@@ -111,14 +96,9 @@ def test_results_under_faults_agree_with_python(settings: str, monkeypatch: pyte
         latency, results = run.scope("source", "users").latency, results_of(run)
         return [latency.mean_s, latency.quantile_s(0.5), counts_of(run).stale, results["ok"], results["timeout"]]
 
-    def start_in_python(store: cassandra.Cassandra, cluster: Cluster) -> None:
-        cluster.components[store.name] = CassandraDeployment(cluster, store)
-
-    seeds = range(12)
-    compiled = np.array([figures(seed) for seed in seeds])
-    monkeypatch.setattr(cassandra, "_Coordinate", Coordinate)
-    monkeypatch.setattr(cassandra.Cassandra, "start", start_in_python)
-    differences = compiled - [figures(seed) for seed in seeds]
+    reference = pd.read_csv(REFERENCE, index_col=["settings", "seed"]).loc[settings]
+    seeds = reference.index
+    differences = np.array([figures(seed) for seed in seeds]) - reference.to_numpy()
     errors = differences.std(axis=0, ddof=1) / np.sqrt(len(seeds))
     assert differences.any()
     assert (abs(differences.mean(axis=0)) <= 4.5 * errors).all()  # Student's t: 0.1 % for each figure

@@ -18,7 +18,7 @@ import sim
 from sim.scenario import Scenario, load_text
 from sim.ui.cli import app
 from sim.ui.page._canvas import Gesture, draw
-from sim.ui.page.structure import structure
+from sim.ui.page.structure import build_structure
 from tests.ui.browser.canvas import Canvas
 from tests.ui.browser.tab import Server, chromium, opened, try_changes, wait_for_runs, wait_until
 
@@ -76,7 +76,7 @@ def test_every_bundled_scenario_is_drawn_and_keeps_its_bytes(canvas: Canvas, bun
     shown = canvas.tab.evaluate(OPEN_EACH, json.dumps(replies))
     assert len(shown) > 50
     for (file, scenario), (text, cards, arrows, variant) in zip(bundled.items(), shown, strict=True):
-        system = structure(scenario.resolve(variant))
+        system = build_structure(scenario.resolve(variant)).to_dict()
         assert text.encode() == file.read_bytes()
         form = scenario.forms[variant]
         parts = {SHARD.sub("", name) for name in (*form.services, *form.stores, *form.traffic)}

@@ -15,7 +15,7 @@ from playwright.sync_api import Browser, Page
 
 from sim.scenario import Scenario, load_text
 from sim.ui.page._canvas import drawing_of
-from sim.ui.page.structure import structure
+from sim.ui.page.structure import build_structure
 from tests.ui.browser.picture import (
     NAME_PX,
     PHONE,
@@ -206,7 +206,7 @@ def test_no_text_covers_another_or_leaves_its_card(tab: Page, bundled: dict[Path
     by_graph = defaultdict(list)
     for scenario in (*bundled.values(), *generated_systems()):
         for variant, design in drawing_of(scenario)["variants"]:
-            drawn = structure(scenario.resolve(variant)) | {"knobs": []}
+            drawn = build_structure(scenario.resolve(variant)).to_dict() | {"knobs": []}
             looks = json.dumps([drawn["columns"], drawn["calls"], sorted({row["zone"] for row in drawn["rows"]})])
             content = {"common": {}, "variants": [[variant, design]]}
             by_graph[looks].append((f"{scenario.name} {variant}", drawn, content))

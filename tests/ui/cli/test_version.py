@@ -100,6 +100,6 @@ def test_the_check_detects_loaded_modules() -> None:
 def test_an_unknown_name_lists_the_valid_ones() -> None:
     with pytest.raises(
         AttributeError,
-        match=r"it offers .*Results, .*advise, .*breaking_points, calibrate, capacity, .*load, .*run, .*$",
+        match=r"it offers .*Results, .*advise, .*break_, calibrate, capacity, .*load, .*run, .*$",
     ):
         _ = sim.lauch

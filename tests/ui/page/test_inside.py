@@ -12,8 +12,9 @@ from sim.model import Model
 from sim.ui.page._inside import LogWindow, event_log_json
 from sim.ui.page._moments import moments, network_faults
 from sim.ui.page.injected_faults import scenario_of_state
-from sim.ui.page.request_path import animated_messages, request_trace
+from sim.ui.page.request_path import animated_messages
 from sim.ui.page.structure import build_structure
+from tests.ui.page.traced_requests import request_trace
 
 DEAD_HOST = """
 run: {duration: 6s, warmup: 0s, drain: 2s}

@@ -21,12 +21,13 @@ from sim.model import _waits
 from sim.scenario import load_text
 from sim.ui.page._request_json import request_json
 from sim.ui.page._request_sentence import LEAST, PHRASES
-from sim.ui.page.request_path import animated_messages, request_trace, tracing_for_window
+from sim.ui.page.request_path import animated_messages, tracing_for_window
 from sim.ui.page.structure import build_structure
 from tests.experiment.breakdown.plants import PLANTS, planted_system
 from tests.kernel.fingerprint import everything
 from tests.marks import slow_for
 from tests.ui.page.systems import tree
+from tests.ui.page.traced_requests import request_trace
 
 SHOP = """
 scenario: shop

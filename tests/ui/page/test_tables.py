@@ -20,10 +20,11 @@ from sim.experiment import Results
 from sim.ui._site.pool import InProcessPool
 from sim.ui.cli import app
 from sim.ui.page._dispatch import PageRequest, dispatch, to_json
-from sim.ui.page.request_path import request_trace, tracing_for_window
+from sim.ui.page.request_path import tracing_for_window
 from sim.ui.page.session import Line, PageSession, TabQuery
 from sim.ui.page.source_file import WatchedFile
 from tests.ui.page.test_report import held
+from tests.ui.page.traced_requests import request_trace
 
 FILE = Path(__file__).with_name("reviewed.yaml")
 

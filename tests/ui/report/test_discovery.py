@@ -18,7 +18,7 @@ from sim.experiment._metrics.registry import journal_of
 from sim.ui.report import document, print_comparison, print_summary
 from sim.ui.report.discovery import discovery_grids
 from sim.ui.report.elections import elections, leaderships, variants_with_elections
-from sim.ui.report.views import STALE, listed_share, variants_with_views, views
+from sim.ui.report.views import STALE, variants_with_views, views
 from tests.experiment.journals import results
 from tests.experiment.metrics.test_coordination import LOCK
 from tests.experiment.metrics.test_discovery import KILL
@@ -91,12 +91,6 @@ def test_violations_are_described_in_sentences(made: Results) -> None:
     assert text.count("Violated (base, replication 0): two leaders in term 3") == 5
     assert "and 2 more violations" in text
     assert document(broken)["violations"] == {"base": ["two leaders in term 3"] * 7}
-
-
-def test_the_share_of_clients_that_list_an_instance(made: Results) -> None:
-    found = listed_share(journal_of(made, "base", 0), "api", "api-1")
-    at = [found.share[np.searchsorted(found.edges_s, at_s, side="right") - 1] for at_s in (1.0, 5.2, 7.0, 8.7, 10.0)]
-    assert at == [1.0, 0.5, 0.0, 0.5, 1.0]
 
 
 def area(figure: Figure, colour: str) -> float:

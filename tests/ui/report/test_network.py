@@ -11,7 +11,7 @@ from matplotlib.figure import Figure
 from matplotlib.text import Text
 
 from sim.core.errors import DsimError
-from sim.model.network import fat_tree, leaf_spine, ring, star
+from sim.network import fat_tree, leaf_spine, ring, star
 from sim.scenario import load, load_text
 from sim.ui.report.arrangement import graph_layout, zone_layout
 from sim.ui.report.network import network

@@ -11,7 +11,7 @@ from matplotlib.colors import to_hex
 from matplotlib.figure import Figure
 
 import sim
-from sim.model.network import fat_tree, from_graph, leaf_spine, ring, star
+from sim.network import fat_tree, from_graph, leaf_spine, ring, star
 from sim.ui.report import plots, style
 from sim.ui.report._load_content import MOST_VERTICES, load_content
 from sim.ui.report._map_layout import map_layout, spread

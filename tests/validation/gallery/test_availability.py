@@ -13,7 +13,7 @@ import sim
 from sim.core.statistics import Estimate, mean_estimate
 from sim.engine.observed.outline import FaultOutline
 from sim.engine.observed.run import Run
-from sim.experiment.state_runs import WeightedStates
+from sim.experiment.state_runs import WeightedStates, simulate_requests
 from sim.experiment.states import States
 from tests.validation.gallery.gallery import FOLDER, available, results
 
@@ -47,12 +47,12 @@ def closed_form(zones: int, host: float = HOST, zone: float = ZONE) -> np.ndarra
 
 @cache
 def states(file: str, variant: str) -> States:
-    return sim.failure_states(sim.load(FOLDER / f"{file}.yaml"), variant)
+    return sim.states(sim.load(FOLDER / f"{file}.yaml"), variant)
 
 
 @cache
 def weighted(file: str, variant: str) -> WeightedStates:
-    return sim.weigh(states(file, variant), replications=3)
+    return simulate_requests(states(file, variant), replications=3)
 
 
 def answered(file: str, variant: str) -> dict[int, float]:

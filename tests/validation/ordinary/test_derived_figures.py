@@ -10,6 +10,7 @@ import pytest
 import sim
 from sim.answer.effects import find_fault_side_effects
 from sim.engine.fault_free import FaultFreeRun
+from sim.experiment.state_runs import simulate_requests
 from sim.experiment.store import load_results
 from sim.ui.page.time_series import traffic_series
 from sim.ui.report.groups import plot_groups
@@ -176,10 +177,12 @@ def test_saved_results_keep_the_fault_free_run(tmp_path):
 @pytest.mark.slow
 def test_a_state_is_as_available_as_a_direct_run_of_it():
     """The failover takes 50 s, give or take a lease period of 10 s, which is a third of 10 / 600 of the requests."""
-    states = sim.failure_states(sim.load_text(NODE_FAILURES, "test"), years=20, replications=3)
+    states = sim.states(sim.load_text(NODE_FAILURES, "test"), years=20, replications=3)
     one_down = NODE_FAILURES.partition("failures:")[0] + "failures: {node: {at: 60s, crash: app-1, for: 10min}}"
     direct = run(one_down, "run.duration=11min", "run.warmup=60s").measured("baseline")["availability"]
-    assert sim.weigh(states).runs[1].availability["users"].value == pytest.approx(direct.value, abs=10 / 600 / 3)
+    assert simulate_requests(states).runs[1].availability["users"].value == pytest.approx(
+        direct.value, abs=10 / 600 / 3
+    )
 
 
 @pytest.mark.slow
@@ -197,7 +200,7 @@ def test_weighted_states_lose_as_many_requests_as_a_direct_run():
             "traffic.staff={to: admin, arrivals: poisson(2/s), timeout: 1s}",
             "traffic.devices={to: api, arrivals: {closed: {users: 10, think: 2s}}, timeout: 2s}",
         )
-        weighted = sim.weigh(sim.failure_states(sim.load_text(NODE_FAILURES, "test", overrides), years=0.1))
+        weighted = simulate_requests(sim.states(sim.load_text(NODE_FAILURES, "test", overrides), years=0.1))
         direct = run(NODE_FAILURES, *overrides, f"run.duration={100 * mttr_s}s", "run.sampling=none", replications=12)
         for source, derived in weighted.availability.items():
             true = direct.measured("baseline", source)["availability"]

@@ -17,7 +17,7 @@ import pandas as pd
 import pytest
 
 from sim.engine import Run, Simulation
-from sim.model.network import from_graph
+from sim.network import from_graph
 from sim.scenario import load_text
 
 NEVER = 3600.0

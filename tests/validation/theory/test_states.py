@@ -9,13 +9,14 @@ import numpy as np
 import pytest
 from scipy import stats
 
+import sim
 from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.engine._lifecycle.episodes import fault_episodes
 from sim.experiment import run_scenario
 from sim.experiment._long_run.instance_counts import InstanceCounter
-from sim.experiment.state_runs import weigh
-from sim.experiment.states import _down_crossings, failure_states
+from sim.experiment.state_runs import simulate_requests
+from sim.experiment.states import _down_crossings
 from sim.scenario import Scenario, load_text
 
 REPAIRS = {
@@ -56,7 +57,7 @@ def test_k_of_n(cell: tuple[int, int, float], repair: str) -> None:
     n, k, well = cell
     true = float(stats.binom.sf(k - 1, n, well))
     assert true == pytest.approx(CELLS[cell], abs=6e-7)
-    found = failure_states(group(n, well, REPAIRS[repair])).at_least("api", k)
+    found = sim.states(group(n, well, REPAIRS[repair])).at_least("api", k)
     reach = found.half_width / stats.t.ppf(0.975, 19) * stats.t.ppf(0.999, 19)
     assert abs(found.value - true) <= reach
     assert reach < 0.6 * (1.0 - true), "too few episodes to tell"
@@ -64,7 +65,7 @@ def test_k_of_n(cell: tuple[int, int, float], repair: str) -> None:
 
 def test_every_state_has_its_binomial_probability_and_its_duration() -> None:
     """Exponential times: with j of 3 up, something changes at the rate j·λ + (3 - j)·μ."""
-    found = failure_states(group(3, 0.9)).states
+    found = sim.states(group(3, 0.9)).states
     assert [state.up["api"] for state in found] == [3, 2, 1, 0]
     for state in found:
         up = state.up["api"]
@@ -88,7 +89,7 @@ def test_the_episodes_are_those_of_a_simulation() -> None:
 def test_uptime_is_the_complement_of_the_episodes() -> None:
     """By the definition, slowly: one component, then two that overlap in any way."""
     scenario = group(2, 0.6)
-    states = failure_states(scenario, years=1e-4, replications=2)
+    states = sim.states(scenario, years=1e-4, replications=2)
     model = scenario.resolve("baseline")
     for number, seen in enumerate(states.seen):
         grid = np.linspace(0.0, states.duration_s, 400_001)
@@ -117,7 +118,7 @@ failures:
   stalls: {pause: api-1, mtbf: exponential(90s), mttr: exponential(10s)}
   limps: {slow: app-2, factor: 0.5, mtbf: exponential(90s), mttr: exponential(10s)}
 """
-    found = failure_states(load_text(text, "n.yaml"), replications=10)
+    found = sim.states(load_text(text, "n.yaml"), replications=10)
     probability = {(s.up["web"], s.up["api"]): s.probability for s in found.states}
     expected = {(2, 4): 0.81, (1, 2): 0.1, (2, 3): 0.09}  # api-1 is on app-1: its pause hides behind the crash
     assert set(probability) == set(expected)
@@ -143,7 +144,7 @@ failures: {{{faults}}}
 
 @pytest.mark.parametrize("target", ["{leader: db}", "{node: {leader: db}}"])
 def test_a_crash_of_the_leader_is_one_instance_fewer(target: str) -> None:
-    found = failure_states(database(f"dies: {{crash: {target}, mtbf: 9h, mttr: 1h}}"), years=10)
+    found = sim.states(database(f"dies: {{crash: {target}, mtbf: 9h, mttr: 1h}}"), years=10)
     assert [state.up for state in found.states] == [{"db": 2}, {"db": 1}] and found.notes == ()
     both = found.at_least("db", 2)
     assert abs(both.value - 0.9) <= 1.8 * both.half_width
@@ -152,7 +153,7 @@ def test_a_crash_of_the_leader_is_one_instance_fewer(target: str) -> None:
 @pytest.mark.parametrize("replicas, expected", [(1, {2: 0.7, 1: 0.2, 0: 0.1}), (0, {1: 0.7, 0: 0.3})])
 def test_the_leader_counts_besides_a_named_member(replicas: int, expected: dict[int, float]) -> None:
     faults = "member: {crash: db-1, at: 10s, for: 20s}, leader: {crash: {leader: db}, at: 20s, for: 20s}"
-    found = failure_states(database(faults, replicas))
+    found = sim.states(database(faults, replicas))
     assert {state.up["db"]: state.probability.value for state in found.states} == pytest.approx(expected)
     assert any("may be rarer than shown" in note for note in found.notes) == (replicas > 0)
     counter = InstanceCounter(found.model)
@@ -160,7 +161,7 @@ def test_the_leader_counts_besides_a_named_member(replicas: int, expected: dict[
 
 
 def test_a_leader_that_is_only_slow_is_not_in_the_states() -> None:
-    found = failure_states(database("limps: {slow: {leader: db}, factor: 0.5, mtbf: 9h, mttr: 1h}"))
+    found = sim.states(database("limps: {slow: {leader: db}, factor: 0.5, mtbf: 9h, mttr: 1h}"))
     assert found.instances == {} and "“limps”" in found.notes[0]
 
 
@@ -175,7 +176,7 @@ failures:
   one: {crash: api-1, mtbf: constant(10s), mttr: constant(10s)}
   two: {crash: api-2, mtbf: constant(20s), mttr: constant(10s)}
 """
-    found = failure_states(load_text(text, "f.yaml"), years=59.9 / (365 * 86400), replications=2)
+    found = sim.states(load_text(text, "f.yaml"), years=59.9 / (365 * 86400), replications=2)
     states = {state.up["api"]: state for state in found.states}
     assert {up: round(state.probability.value * 59.9) for up, state in states.items()} == {2: 20, 1: 30, 0: 10}
     assert {up: state.visits // 2 for up, state in states.items()} == {2: 2, 1: 1, 0: 1}
@@ -189,7 +190,7 @@ def test_falls_below_k_are_counted_once_each() -> None:
 
 def test_an_unobserved_event_gets_a_bound() -> None:
     """A tenth of a year of seven good instances: never was the fourth down. The truth lies within the bound."""
-    found = failure_states(group(7, 0.999), years=0.1, replications=2)
+    found = sim.states(group(7, 0.999), years=0.1, replications=2)
     none = found.at_least("api", 4)
     assert none.value == 1.0 and none.high == 1.0
     assert 0.0 < 1.0 - none.low == pytest.approx(3.0 / found.total_s * 10.0, rel=0.01)
@@ -199,23 +200,23 @@ def test_an_unobserved_event_gets_a_bound() -> None:
 
 
 def test_a_service_that_no_fault_reaches() -> None:
-    found = failure_states(group(2, 0.9), years=0.01)
+    found = sim.states(group(2, 0.9), years=0.01)
     assert found.at_least("db", 2).value == 1.0
     assert dict(found.instances) == {"api": 2}
 
 
 def test_a_mutant_with_repairs_a_tenth_longer_is_noticed() -> None:
-    found = failure_states(group(3, 0.99, "exponential(11s)")).at_least("api", 2)
+    found = sim.states(group(3, 0.99, "exponential(11s)")).at_least("api", 2)
     assert found.high < CELLS[3, 2, 0.99]
 
 
 @pytest.mark.parametrize(
     "call, sentence",
     [
-        (lambda s: failure_states(s, years=0.0), "years: got 0.0; must be above 0"),
-        (lambda s: failure_states(s, replications=1), "replications: got 1; must be at least 2"),
-        (lambda s: failure_states(s, years=0.01).at_least("api", 3), "k: got 3; must be from 1 to 2"),
-        (lambda s: failure_states(s, years=0.01).at_least("web", 1), "service: got 'web'; must be one of api, db"),
+        (lambda s: sim.states(s, years=0.0), "years: got 0.0; must be above 0"),
+        (lambda s: sim.states(s, replications=1), "replications: got 1; must be at least 2"),
+        (lambda s: sim.states(s, years=0.01).at_least("api", 3), "k: got 3; must be from 1 to 2"),
+        (lambda s: sim.states(s, years=0.01).at_least("web", 1), "service: got 'web'; must be one of api, db"),
     ],
 )
 def test_bad_numbers_are_refused(call: object, sentence: str) -> None:
@@ -235,10 +236,12 @@ failures:
   two: {at: 15d, for: 10d, crash: api-2}
   three: {at: 20d, for: 10d, crash: api-3}
 """
-    found = failure_states(load_text(text, "f.yaml"))
+    found = sim.states(load_text(text, "f.yaml"))
     two_up = found.at_least("api", 2)
     assert (two_up.low, two_up.value, two_up.high) == pytest.approx([0.9] * 3)
-    assert weigh(found).availability["users"].value == pytest.approx(0.9, abs=0.01), "a third of 30 %, without retries"
+    assert simulate_requests(found).availability["users"].value == pytest.approx(0.9, abs=0.01), (
+        "a third of 30 %, without retries"
+    )
 
 
 @pytest.mark.slow
@@ -257,7 +260,7 @@ failures:
   providers: {errors: [payment, login], mtbf: 999h, mttr: exponential(1h)}
 """
     scenario = load_text(text, "f.yaml")
-    total = weigh(failure_states(scenario, years=200)).availability["users"]
+    total = simulate_requests(sim.states(scenario, years=200)).availability["users"]
     assert total.value == pytest.approx(0.9999 * 0.999**2, abs=5e-5)
     assert total == run_scenario(scenario)._long_run("baseline").estimate_of("availability", "users")
 
@@ -283,7 +286,7 @@ def test_requests_in_each_state_agree_with_a_direct_simulation() -> None:
     """States last 5 to 60 s, requests less than 1 s: 8 x 6000 s directly, and 8 x 400 s in each of four states."""
     slow = ("exponential(180s)", "exponential(20s)")
     direct = run_scenario(requests(*slow, "6000s", "none")).estimates("baseline", "users")["availability"]
-    found = weigh(failure_states(requests(*slow, "400s", "none"))).availability["users"]
+    found = simulate_requests(sim.states(requests(*slow, "400s", "none"))).availability["users"]
     error = math.hypot(direct.half_width / stats.t.ppf(0.975, 7), found.half_width / 2.0)
     assert abs(found.value - direct.value) <= 3.0 * error
     assert error < 0.1 * (1.0 - found.value), "too few requests to tell"
@@ -296,6 +299,6 @@ def test_states_that_pass_within_a_request_agree_too() -> None:
     again = "{attempts: 2, backoff: {initial: 1s, jitter: none}}"
     fast = requests("exponential(0.9s)", "exponential(0.1s)", "400s", again, 1)
     direct = run_scenario(fast).estimates("baseline", "users")["availability"]
-    found = weigh(failure_states(fast)).availability["users"]
+    found = simulate_requests(sim.states(fast)).availability["users"]
     assert direct.low > 0.95
     assert abs(found.value - direct.value) <= 1.5 * math.hypot(found.half_width, direct.half_width)

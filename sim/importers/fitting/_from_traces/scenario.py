@@ -24,7 +24,6 @@ from sim.importers.fitting._limits.policies import InferredPolicy, infer_policie
 from sim.importers.fitting._spans.recording import Recording
 from sim.importers.fitting._spans.traffic import TracedTraffic, run_duration_s
 from sim.importers.fitting._writing.distributions import format_duration
-from sim.importers.fitting._writing.writer import ServiceSummaryRow
 from sim.importers.fitting._writing.yaml_text import count_with_noun
 from sim.importers.fitting.assumptions import (
     MAX_QUESTIONS,
@@ -48,7 +47,7 @@ from sim.importers.known import (
     SystemPart,
 )
 
-__all__ = ["MAX_QUESTIONS", "ServiceSummaryRow", "TraceScenarioBuilder", "run_duration_s"]
+__all__ = ["TraceScenarioBuilder"]
 
 ZONES_WITHOUT_NETWORK = {"untraced": "untraced", "pool": "inside"}
 """The zone that is assigned, by role, to services whose recorded times already include the network. No link leads to

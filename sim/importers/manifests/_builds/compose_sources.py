@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 
+from sim.importers.command_lines import Variable
 from sim.importers.manifests._calls.dependencies import (
     add_database_engine,
     add_expected_addresses,
@@ -16,7 +17,7 @@ from sim.importers.manifests._calls.dependencies import (
     store_drivers,
 )
 from sim.importers.manifests._calls.store_addresses import guess_store_product, store_addresses
-from sim.importers.manifests._roles.containers import Container, Variable
+from sim.importers.manifests._roles.containers import Container
 from sim.importers.manifests._roles.source_code import search_source_code
 from sim.importers.manifests._syntax.variables import read_variables
 

@@ -6,6 +6,7 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable
 
+from sim.importers.command_lines import Variable
 from sim.importers.known import ServiceLink, SystemPart
 from sim.importers.manifests._calls.calls import (
     _NOT_A_CALL,
@@ -17,7 +18,7 @@ from sim.importers.manifests._calls.calls import (
 )
 from sim.importers.manifests._calls.store_addresses import store_addresses
 from sim.importers.manifests._roles.application_files import resolve_placeholders
-from sim.importers.manifests._roles.containers import Container, Variable
+from sim.importers.manifests._roles.containers import Container
 from sim.importers.manifests._roles.source_code import INJECTED, STUB, CodeAddress, setting_name
 from sim.importers.manifests._syntax.config_syntax import normalized
 from sim.importers.products import name_suggests, name_words

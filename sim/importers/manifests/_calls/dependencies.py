@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from sim.core._confinement import is_readable
+from sim.importers.command_lines import Variable
 from sim.importers.manifests._calls.calls import address_stem
 from sim.importers.manifests._calls.store_addresses import (
     _LOOPBACK,
@@ -17,7 +18,7 @@ from sim.importers.manifests._calls.store_addresses import (
     guess_store_product,
     store_addresses,
 )
-from sim.importers.manifests._roles.containers import Container, Variable
+from sim.importers.manifests._roles.containers import Container
 from sim.importers.manifests._roles.source_code import _read_small_file
 from sim.importers.products import PRODUCTS
 

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, MutableMapping
 from typing import NamedTuple
 
 from sim.core.words import listed, service_name_stem, truncate_names
+from sim.importers.command_lines import Variable
 from sim.importers.known import Basis, Fact, ServiceLink, SystemPart
 from sim.importers.manifests._calls.calls import (
     HostResolver,
@@ -18,7 +19,7 @@ from sim.importers.manifests._calls.calls import (
     is_queue_variable,
     parts_named_in,
 )
-from sim.importers.manifests._roles.containers import Container, Variable, describe_store
+from sim.importers.manifests._roles.containers import Container, describe_store
 from sim.importers.manifests._roles.source_code import setting_name
 from sim.importers.manifests._roles.store_settings import is_dynamodb
 from sim.importers.products import PRODUCTS, name_words, product_pattern

@@ -8,6 +8,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Set
 
 from sim.core.words import listed, truncate_names
+from sim.importers.command_lines import Variable
 from sim.importers.known import SystemFacts, SystemPart
 from sim.importers.manifests._calls.calls import (
     _LINK_FOR_BROWSERS,
@@ -30,7 +31,7 @@ from sim.importers.manifests._calls.store_addresses import (
     store_addresses,
 )
 from sim.importers.manifests._roles.address_origins import AddressOrigin
-from sim.importers.manifests._roles.containers import Container, Variable
+from sim.importers.manifests._roles.containers import Container
 from sim.importers.manifests._roles.source_code import STUB, setting_name
 
 _NOT_A_CALLEE = re.compile(r"|APP|BASE|HTTP|GRPC|SERVER|(.*_)?(BIND|LISTEN|SELF|MAX)(_.*)?")

@@ -10,7 +10,13 @@ from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.core.words import listed, truncate_names
-from sim.importers.command_lines import _join_arguments, expand_shell_variables, one_line_command, short_image_name
+from sim.importers.command_lines import (
+    Variable,
+    _join_arguments,
+    expand_shell_variables,
+    one_line_command,
+    short_image_name,
+)
 from sim.importers.known import SystemFacts, SystemPart
 from sim.importers.manifests._builds.compose_builds import BuildReader, add_settings_files, apply_build
 from sim.importers.manifests._builds.compose_sources import (
@@ -39,7 +45,6 @@ from sim.importers.manifests._roles.address_origins import AddressOrigin
 from sim.importers.manifests._roles.application_files import read_application_files, read_env_files
 from sim.importers.manifests._roles.containers import (
     Container,
-    Variable,
     describe_container,
     is_store_image,
     is_tool,

@@ -9,10 +9,10 @@ from dataclasses import dataclass, field
 
 from sim.importers.command_lines import (
     CommandLine,
+    Variable,
     infer_server,
     short_image_name,
 )
-from sim.importers.command_lines import Variable as Variable
 from sim.importers.known import Basis, Fact, QueueConsumer, SystemPart
 from sim.importers.manifests._roles.address_origins import AddressOrigin
 from sim.importers.manifests._roles.concurrency import add_concurrency

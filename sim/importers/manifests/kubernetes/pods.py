@@ -9,7 +9,13 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from sim.core.units import format_duration
-from sim.importers.command_lines import GUNICORN_FILE, _join_arguments, expand_shell_variables, one_line_command
+from sim.importers.command_lines import (
+    GUNICORN_FILE,
+    Variable,
+    _join_arguments,
+    expand_shell_variables,
+    one_line_command,
+)
 from sim.importers.input_limits import check_service_count
 from sim.importers.known import Basis, Fact, Role, SystemPart
 from sim.importers.manifests._builds.project_folders import ProjectFolders
@@ -20,13 +26,7 @@ from sim.importers.manifests._calls.dependencies import (
 )
 from sim.importers.manifests._calls.store_addresses import guess_store_product
 from sim.importers.manifests._roles.address_origins import AddressOrigin
-from sim.importers.manifests._roles.containers import (
-    Container,
-    Variable,
-    describe_container,
-    is_store_image,
-    is_tool,
-)
+from sim.importers.manifests._roles.containers import Container, describe_container, is_store_image, is_tool
 from sim.importers.manifests._syntax.documents import ManifestMap
 from sim.importers.manifests.kubernetes._scaled_jobs import consuming_jobs
 from sim.importers.manifests.kubernetes._store_hints import identify_store_by_port, products_of_secrets

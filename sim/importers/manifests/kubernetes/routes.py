@@ -44,14 +44,6 @@ IN_MESH: Keys = {
     "balance": Fact("envoy_least_request", "the default of Istio", Basis.ASSUMED),
 }
 NGINX = "nginx.ingress.kubernetes.io/"
-UNREAD_NGINX_ANNOTATIONS = (
-    "proxy-read-timeout",
-    "proxy-next-upstream-tries",
-    "limit-rps",
-    "limit-rpm",
-    "limit-connections",
-)
-"""Kept for code written against earlier releases. `unread.py` now names every annotation that is not read."""
 UNLIMITED = 1_000_000
 """Represents "no limit", which is Istio's default for pools. Envoy's own defaults are limited."""
 

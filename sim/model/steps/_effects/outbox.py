@@ -8,11 +8,11 @@ from functools import partial
 from typing import Annotated, Any
 
 from sim.core._tuning import BATCH_SIZE
+from sim.core.errors import InputProblem
 from sim.core.names import Endpoint
 from sim.kernel.state import _effect_tables as fx
 from sim.model import BalancerChoice, CallPolicy, Service
 from sim.model.forms import Form, Reference, StepForm, Steps, StepScope, inside
-from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Duration, Identifier, choice_field, count_field, declare_optional, require
 from sim.model.forms.policy import DEFAULT_BALANCE
 from sim.model.steps._effects.base import EffectStep, check_database, emit, emit_try, store_call

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from sim.core.errors import Location
 from sim.model.calls import TIME_LIMIT_KEYS
-from sim.model.forms.base import Location
 from sim.model.forms.policy import BACKOFF, RETRY, is_name_with_settings
 from sim.scenario._sections.call_layers import LayeredCall
 from sim.scenario._yaml.tree import SourceMark, YamlMapping, locate_mark, value_at

@@ -6,9 +6,10 @@ from collections.abc import Iterator, Mapping
 from typing import Annotated, Any
 
 from sim.core.distributions import Parameter
+from sim.core.errors import InputProblem
 from sim.core.words import listed
 from sim.model.forms import Form, MistakeError, show
-from sim.model.forms.base import InputProblem, read_each
+from sim.model.forms.base import read_each
 from sim.model.forms.fields import (
     Duration,
     Flag,

@@ -3,6 +3,6 @@
 from sim.systems.protocols.raft.config import RaftConfig
 from sim.systems.protocols.raft.hashicorp import HashicorpRaft
 from sim.systems.protocols.raft.messages import HardState, Message, Ready
-from sim.systems.protocols.raft.raft import Entries, Raft
+from sim.systems.protocols.raft.raft import Raft
 
-__all__ = ["Entries", "HardState", "HashicorpRaft", "Message", "Raft", "RaftConfig", "Ready"]
+__all__ = ["HardState", "HashicorpRaft", "Message", "Raft", "RaftConfig", "Ready"]

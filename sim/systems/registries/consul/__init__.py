@@ -19,18 +19,19 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core._tuning import FAILURE_THRESHOLD, INTERVAL, LEASE, PROBE_INTERVAL, PROBE_TIMEOUT
+from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, choice_setting, setting
 from sim.core.units import format_duration
 from sim.model import Endpoint, Probe, ReplicatedLog, Service
 from sim.model._auxiliaries import AuxiliaryService
-from sim.model.forms.base import InputProblem
 from sim.model.services import _LEADER_ROLE as LEADER_ROLE
 from sim.model.steps.replicate import Replicate
 from sim.systems._data.value_store import ValueEndpoints
+from sim.systems.base import RegistryScope
 from sim.systems.registries._consensus import ConsensusRegistry
 from sim.systems.registries.consul._dns.settings import ConsulDns
 from sim.systems.registries.consul.consistency import Consistency
-from sim.systems.registries.form import MAX_SERVERS, RegistryScope, check_outlasts_renewal
+from sim.systems.registries.form import MAX_SERVERS, check_outlasts_renewal
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

@@ -22,12 +22,13 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
 from sim.core._tuning import INTERVAL
+from sim.core.errors import InputProblem
 from sim.core.parameters import choice_setting, setting, words
 from sim.model import HealthCheck, Probe, Service
 from sim.model._auxiliaries import AuxiliaryService
-from sim.model.forms.base import InputProblem
+from sim.systems.base import RegistryScope
 from sim.systems.registries.dns.constants import DOTS, FOR_EVER_S, SEARCH_DOMAINS
-from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope
+from sim.systems.registries.form import MAX_SERVERS, Registry
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

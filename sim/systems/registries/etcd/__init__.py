@@ -22,16 +22,17 @@ from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
 from sim.core._tuning import INTERVAL, LEASE
 from sim.core.distributions import Constant
+from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, choice_setting, setting
 from sim.core.units import format_duration
 from sim.model import Endpoint, ReplicatedLog, Service
-from sim.model.forms.base import InputProblem
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.replicate import Replicate
 from sim.systems._data.value_store import ValueEndpoints
+from sim.systems.base import RegistryScope
 from sim.systems.registries._consensus import ConsensusRegistry
 from sim.systems.registries.etcd.state import minimum_ttl_s
-from sim.systems.registries.form import MAX_SERVERS, RegistryScope
+from sim.systems.registries.form import MAX_SERVERS
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

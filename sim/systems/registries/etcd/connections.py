@@ -13,8 +13,7 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Literal
 
-from sim.engine._connections.keep_alives import PING_BYTES as PING_BYTES
-from sim.engine._connections.keep_alives import Ping, TcpKeepAlive
+from sim.engine._connections.keep_alives import PING_BYTES, Ping, TcpKeepAlive
 from sim.engine._connections.tcp import Call, TcpConnection
 from sim.engine.daemons import Daemon, Outcome, RpcResult
 from sim.systems.registries.etcd.server import ConnectionHello
@@ -108,16 +107,6 @@ class Connection:
             then = partial(self._on_result, self._ping, then)
             on_push = on_push and partial(self._on_push, self._ping, on_push)
         return self.tcp.request(message, then, timeout_s, is_periodic=is_periodic, on_push=on_push)
-
-    def check_reply_for_breakage(self, answer: RpcResult) -> None:
-        """Close the connection if a request that has travelled beside it has found the member's process dead."""
-        if answer.outcome in ("refused", "reset"):
-            self.on_broken()
-
-    def on_broken(self) -> None:
-        """Close a ready connection, which ends its streams and dials again."""
-        if self.state == "ready":
-            self.tcp.close()
 
     def _on_result(self, ping: _GrpcPing, then: Callable[[RpcResult], None], result: RpcResult) -> None:
         if result.outcome == "ok":

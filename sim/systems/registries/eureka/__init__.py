@@ -18,10 +18,11 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core._tuning import INTERVAL, LEASE
+from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, setting
 from sim.model import Service
-from sim.model.forms.base import InputProblem
-from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope, check_outlasts_renewal
+from sim.systems.base import RegistryScope
+from sim.systems.registries.form import MAX_SERVERS, Registry, check_outlasts_renewal
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
+from sim.systems.base import RegistryUser
 from sim.systems.registries.eureka.server import READ_TIMEOUT_S, EurekaResponse, FetchRegistry, LeaseRequest, Members
-from sim.systems.registries.form import RegistryUser
 
 if TYPE_CHECKING:
     from sim.systems.registries.eureka import Eureka

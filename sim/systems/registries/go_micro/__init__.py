@@ -17,10 +17,11 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core._tuning import INTERVAL, LEASE, PROBE_INTERVAL
+from sim.core.errors import InputProblem
 from sim.core.parameters import setting
 from sim.model import Service
-from sim.model.forms.base import InputProblem
-from sim.systems.registries.form import Registry, RegistryScope, check_outlasts_renewal
+from sim.systems.base import RegistryScope
+from sim.systems.registries.form import Registry, check_outlasts_renewal
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
-from sim.systems.registries.form import RegistryUser
+from sim.systems.base import RegistryUser
 
 if TYPE_CHECKING:
     from sim.systems.registries.go_micro import GoMicro

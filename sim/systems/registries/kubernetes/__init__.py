@@ -28,13 +28,14 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core._tuning import FAILURE_THRESHOLD, INTERVAL, LEASE, PROBE_INTERVAL, PROBE_TIMEOUT
+from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, setting
 from sim.model import Probe, ReplicatedLog, Service
 from sim.model._auxiliaries import AuxiliaryService
-from sim.model.forms.base import InputProblem
 from sim.model.machines import ReadinessProbe
 from sim.systems._initial_leaders import draw_leading_server, leader_setting, with_pinned_leader
-from sim.systems.registries.form import MAX_SERVERS, Registry, RegistryScope, check_outlasts_renewal
+from sim.systems.base import RegistryScope
+from sim.systems.registries.form import MAX_SERVERS, Registry, check_outlasts_renewal
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

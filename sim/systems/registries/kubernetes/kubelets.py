@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from sim.model import BalancerChoice, CallPolicy, Component, Probe, Service
 from sim.model._auxiliaries import AuxiliaryService
-from sim.systems.registries.form import RegistryScope
+from sim.systems.base import RegistryScope
 from sim.systems.registries.kubernetes.names import KUBELETS
 
 if TYPE_CHECKING:

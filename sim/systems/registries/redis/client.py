@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
-from sim.systems.registries.form import RegistryUser
+from sim.systems.base import RegistryUser
 from sim.systems.registries.redis import sentinel, server
 from sim.systems.registries.redis.server import Command, CommandReply, DelCommand, ScanCommand, SetCommand
 

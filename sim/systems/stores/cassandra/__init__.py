@@ -20,16 +20,18 @@ from typing import TYPE_CHECKING, Any
 
 from sim.core._tuning import CONCURRENCY_CAP, LEASE
 from sim.core.distributions import Constant, Distribution
+from sim.core.errors import InputProblem
 from sim.core.parameters import Settings, choice_setting, setting
 from sim.model import BalancerChoice, CallPolicy, Endpoint, Probe, Service
 from sim.model._auxiliaries import AuxiliaryService
 from sim.model.forms._initial_data import data_setting
-from sim.model.forms.base import InputProblem, MistakesError
+from sim.model.forms.base import MistakesError
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
 from sim.model.steps.step import Step
 from sim.systems._data.value_store import ValueEndpoints, ValueStore
-from sim.systems.registries.form import MAX_SERVERS, RegistryScope
+from sim.systems.base import RegistryScope
+from sim.systems.registries.form import MAX_SERVERS
 from sim.systems.roles import PartitionedOperation, PartitionLayout
 from sim.systems.stores._placement import PlacedStore
 from sim.systems.stores.cassandra import failures  # noqa: F401 (registers its measure)

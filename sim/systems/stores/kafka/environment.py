@@ -6,18 +6,7 @@ from __future__ import annotations
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.state.rows import is_instance_up
 from sim.kernel.state.tables import STATE
-from sim.systems.stores.environment import (  # noqa: F401 (re-exported)
-    CONTROL_MESSAGE_BYTES,
-    KINDS,
-    NEVER,
-    RESEND_S,
-    RESENDS,
-    STAMPS,
-    are_mutually_reachable,
-    is_running,
-    make_environment,
-    next_event_version,
-)
+from sim.systems.stores.environment import are_mutually_reachable, is_running, make_environment
 from sim.systems.stores.kafka.tables import KAFKA
 
 schedule_event, schedule_after_work, schedule_after_instance_write, record_in_journal, draw_uniform, message_delay = (

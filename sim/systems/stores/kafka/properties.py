@@ -6,7 +6,8 @@ import re
 from collections.abc import Iterator, MutableMapping
 from typing import Any
 
-from sim.model.forms.base import InputProblem, show
+from sim.core.errors import InputProblem
+from sim.model.forms.base import show
 
 BROKER = "a broker; put it beside topics"
 TOPIC = "a topic or its producers; put it into each topic: topics: {orders: {…}}"

@@ -19,18 +19,18 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core.distributions import Constant
+from sim.core.errors import InputProblem
 from sim.core.parameters import SIZE, setting
 from sim.core.units import format_size
 from sim.model import Service
 from sim.model.forms._initial_data import data_setting
 from sim.model.forms._sharding import Sharding, shards_setting
-from sim.model.forms.base import InputProblem
 from sim.model.machines import Threads
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
 from sim.model.steps.step import Step
 from sim.systems._data.value_store import ValueEndpoints, ValueStore
-from sim.systems.registries.form import RegistryScope
+from sim.systems.base import RegistryScope
 from sim.systems.stores._placement import RegionalCache
 from sim.systems.stores.memcached import _entries  # noqa: F401 (registers its hook)
 from sim.systems.stores.memcached.commands import MemcachedDelete, MemcachedGet, MemcachedSet

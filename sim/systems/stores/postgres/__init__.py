@@ -23,6 +23,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Literal, Self, get_args
 
 from sim.core._tuning import CONCURRENCY_CAP, INTERVAL, LEASE
 from sim.core.distributions import Constant, Distribution
+from sim.core.errors import InputProblem
 from sim.core.parameters import SIZE, choice_setting, setting
 from sim.core.units import format_duration
 from sim.model import Endpoint, Log, Service, _waits
@@ -30,14 +31,14 @@ from sim.model._auxiliaries import AuxiliaryService
 from sim.model.clients import MAX_COUNT, ServerConnectionLimits
 from sim.model.forms._initial_data import data_setting
 from sim.model.forms._sharding import Sharding, shards_setting
-from sim.model.forms.base import InputProblem
 from sim.model.machines import Threads
 from sim.model.services import _NEAREST_ROLE
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
 from sim.model.steps.replicate import Replicate
 from sim.systems._data.value_store import ValueEndpoints, ValueStore
-from sim.systems.registries.form import MAX_SERVERS, RegistryScope
+from sim.systems.base import RegistryScope
+from sim.systems.registries.form import MAX_SERVERS
 from sim.systems.stores._placement import PlacedStore, ServerRegion
 from sim.systems.stores.postgres import _replicas, row_versions, wal
 from sim.systems.stores.postgres._tables import Table

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from sim.core.errors import InputProblem
 from sim.core.parameters import Parameter, Settings, setting
 from sim.model.forms import MistakeError, show
-from sim.model.forms.base import InputProblem
 from sim.model.forms.parameters import READERS, ValueReader
 
 

@@ -33,26 +33,13 @@ from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import HOOK, state_at
 from sim.kernel.state.rows import is_instance_up
 from sim.kernel.state.tables import STATE
-from sim.systems.stores.postgres.wal_commits import (  # noqa: F401 (re-exported)
+from sim.systems.stores.postgres.wal_commits import (
     COMMIT_APPLY,
-    COMMIT_FLUSH,
-    COMMIT_LOCAL,
-    COMMIT_OFF,
     COMMIT_WRITE,
-    acknowledge_commit,
     acknowledge_commits,
     append_commit_record,
-    is_confirmed,
 )
-from sim.systems.stores.postgres.wal_writer import (  # noqa: F401 (re-exported)
-    FLUSH_AFTER_PAGES,
-    IDLE_ROUNDS,
-    PAGE_BYTES,
-    RING_BYTES,
-    WRITER_DELAY_S,
-    choose_flush_position,
-    may_flush,
-)
+from sim.systems.stores.postgres.wal_writer import WRITER_DELAY_S, choose_flush_position, may_flush
 
 STATUS, CONNECT = 1, 2
 """Kinds of standby messages: a position report, and a request to restart streaming from that position."""

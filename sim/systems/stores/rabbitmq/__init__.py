@@ -24,12 +24,12 @@ from typing import Any, ClassVar
 
 from sim.core._tuning import INTERVAL, LEASE
 from sim.core.distributions import Constant
+from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, SIZE, required_setting, setting
 from sim.model import Endpoint, Service
-from sim.model.forms.base import InputProblem
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.enqueue import Enqueue
-from sim.systems.registries.form import RegistryScope
+from sim.systems.base import RegistryScope
 from sim.systems.stores._placement import PlacedStore
 from sim.systems.stores.rabbitmq.rules import _MAX_MESSAGE_BYTES, MessageQueue, QuorumQueues
 from sim.systems.stores.store import BrokerStore

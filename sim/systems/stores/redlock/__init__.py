@@ -14,10 +14,11 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core._tuning import INTERVAL
+from sim.core.errors import InputProblem
 from sim.core.parameters import setting
 from sim.model import Service
-from sim.model.forms.base import InputProblem
-from sim.systems.registries.form import MAX_SERVERS, RegistryScope
+from sim.systems.base import RegistryScope
+from sim.systems.registries.form import MAX_SERVERS
 from sim.systems.stores._placement import PlacedStore
 
 if TYPE_CHECKING:

@@ -17,9 +17,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from sim.core.errors import InputProblem
 from sim.core.parameters import required_setting, setting
 from sim.model import Endpoint, Service
-from sim.model.forms.base import InputProblem
 from sim.model.steps.enqueue import Enqueue
 from sim.systems.base import RegistryScope
 from sim.systems.roles import BrokerCounter

@@ -10,16 +10,16 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.core.compiled.draws import derive, uniform
+from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.metrics._flows import count_read
 from sim.kernel.resources.timeouts import apply_clock_drift
 from sim.kernel.rpc import versions
 from sim.kernel.rpc.call_completion import resume_task
 from sim.kernel.state._payloads import request_bytes, response_bytes
-from sim.kernel.state.codes import _SIGNAL_STORE, ERROR, NONE, OK
+from sim.kernel.state.codes import _SIGNAL_STORE, NONE
 from sim.kernel.state.requests import _key_in_table, _table_of
-from sim.kernel.state.rows import signal_control_plane, signal_operation_ended
+from sim.kernel.state.rows import signal_control_plane
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.version_tables import MISSED_OWN_WRITE, READS, STALE
 from sim.model.steps._commands import APPENDED
@@ -79,10 +79,7 @@ def respond(S, store, r, result):
         store.results[result] += S.cohort_start <= request.begun_s <= S.cohort_end
         if result == tables.SUCCEEDED:
             record_success(S, store, r)
-        if request.signal == NONE:
-            resume_task(S, request.task, result == tables.SUCCEEDED)
-    if request.signal != NONE:
-        signal_operation_ended(S, request.signal, OK if result == tables.SUCCEEDED else ERROR)
+        resume_task(S, request.task, result == tables.SUCCEEDED)
 
 
 @kernel(f8, tables.SERVER, f8)
@@ -190,8 +187,8 @@ def describe_value(S, request, task_row):
         request.value_bytes = request_bytes(S, task_row) if is_write else response_bytes(S, task_row)
 
 
-@kernel(void, STATE, STORE, i8, i8, i8)
-def coordinate(S, store, task_row, operation, signal):
+@kernel(void, STATE, STORE, i8, i8)
+def coordinate(S, store, task_row, operation):
     """Start a read or a write of a task's key at the server that runs the task."""
     task, level = S.task[task_row], store.operation[operation]
     server = store.first_coordinator + task.instance - tables.servers(store)[store.first_coordinator].instance
@@ -200,11 +197,8 @@ def coordinate(S, store, task_row, operation, signal):
     r = open_request(S, store, server, operation, row_of(S, store, key, partition), step_random_key(S, task_row))
     request, live = tables.requests(store)[r], rank_replicas(store, server, partition, level.max_distance)
     request.task, request.generation, request.needed = task_row, task.generation, level.needed
-    request.signal = signal
     if S.links_unit:
         describe_value(S, request, task_row)
-    if signal != NONE:  # a handler in Python may make several requests in one step
-        request.key = derive(request.key, np.uint64(signal))
     has_token = take_token(S, store, partition, operation)
     if not has_token or live < level.needed:
         respond(S, store, r, tables.UNAVAILABLE if has_token else tables.THROTTLED)

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Generator, Mapping
-from functools import cached_property
+from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 from weakref import WeakValueDictionary
 
@@ -12,7 +11,6 @@ import numpy as np
 
 from sim.core.compiled.addresses import address_in_python, release_addresses
 from sim.core.compiled.draws import name_hash, stream_key
-from sim.core.errors import DsimError
 from sim.engine import loop
 from sim.engine._control import control_messages
 from sim.engine._recording.stale_reads import StaleReadLog
@@ -20,7 +18,6 @@ from sim.engine._tables.devices import check_table_capacity
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import MESSAGE_BYTES, Daemon
 from sim.kernel.state.codes import IN_PROCESS, NONE
-from sim.model._reasons import Reason
 from sim.systems.stores.cassandra._compiled import entry, tables
 from sim.systems.stores.cassandra._compiled.hints import BATCH
 from sim.systems.stores.cassandra._compiled.inspection import StoreInspector
@@ -30,11 +27,7 @@ from sim.systems.stores.cassandra.keyspace import Location
 from sim.systems.stores.cassandra.liveness import COORDINATOR, FailureDetector, _start_drivers
 
 if TYPE_CHECKING:
-    import simpy
-
-    from sim._legacy.cassandra.keyspace import Keyspace
     from sim.engine._inspection.writer import EventWriter
-    from sim.engine.behaviours import Request
     from sim.systems.stores.cassandra import Cassandra
 
 REPLICA = "replica"
@@ -54,7 +47,6 @@ class CompiledDeployment:
         nodes = {node.name: Location(node.region or "", node.zone) for node in self._kernel.model.nodes}
         locations = {host: nodes[cluster.node_of(host)] for host in (*settings.data_hosts, *settings.hosts)}
         self._server_rows = {host: row for row, host in enumerate(locations)}
-        self._data_locations = {host: locations[host] for host in settings.data_hosts}
         self.store: Any = np.zeros(1, tables.STORE)[0]
         self.arrays: WeakValueDictionary[str, np.ndarray] = WeakValueDictionary()
         """The store's tables. The kernel's tables own them, so that both are freed together."""
@@ -74,25 +66,6 @@ class CompiledDeployment:
 
     def _inspect(self, writer: EventWriter) -> None:
         StoreInspector(writer, self._settings.name, list(self._server_rows), self.store, self.arrays)
-
-    @cached_property
-    def keyspace(self) -> Keyspace:
-        """The placement and the versions of the store's keys."""
-        from sim._legacy.cassandra._view import KeyspaceView
-
-        return KeyspaceView(self, self._data_locations)
-
-    def coordinate(self, request: Request, operation: str) -> Generator[simpy.Event, Any]:
-        """Run a `read` or a `write` of the request's key at the server that received it, for a handler in Python."""
-        if request.instance not in self._settings.hosts:
-            name = self._settings.name
-            raise DsimError(f"{request.instance} is not a coordinator of {name}; call {name}.{operation} instead")
-        env, done = self._cluster.env, request.env.event()
-        start = entry.START_READ if operation == "read" else entry.START_WRITE
-        signal = env.await_kernel_signal(done.succeed)
-        env.apply_control_action(loop.TELL_MEMBER, self.store.first_member, signal, request.task_row, start)
-        if (yield done) != OK:
-            request._fail(Reason("not_committed"))
 
     def pin_row(self, key: int, partition: int) -> int:
         """Return the number of a key's row, which is then never forgotten."""

@@ -6,8 +6,6 @@ of the store's tables as its key. The other members are the servers.
 
 from __future__ import annotations
 
-import numpy as np
-
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, u8, void
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.state import codes
@@ -19,7 +17,7 @@ from sim.kernel.state.tables import STATE
 from sim.systems.stores.cassandra._compiled import coordinator, hints, replica, requests, rows, tables
 from sim.systems.stores.cassandra._compiled.tables import STORE, schedule_event
 
-STARTED, CRASHED, MARK_DOWN, MARK_UP, REHASH, PIN_ROW, START_READ, START_WRITE = range(64, 72)
+STARTED, CRASHED, MARK_DOWN, MARK_UP, REHASH, PIN_ROW = range(64, 70)
 """Operations of the control plane."""
 
 
@@ -104,16 +102,13 @@ def crash(S, store, server):
 
 @kernel(void, STATE, STORE, i8, i8, i8, u8)
 def control(S, store, server, operation, other, key):
-    """Apply a control operation. `other` is a server; for PIN_ROW it is the partition of `key`, and for START_READ and
-    START_WRITE a task that waits for the signal `key`."""
+    """Apply a control operation. `other` is a server; for PIN_ROW it is the partition of `key`."""
     first_peer = server * store.data_servers
     if operation == REHASH:
         rows.rehash(store)
     elif operation == PIN_ROW:
         store.pinned_row = rows.row_of(S, store, key, other)
         tables.rows(store)[store.pinned_row].references += 1
-    elif operation >= START_READ:
-        coordinator.coordinate(S, store, other, operation - START_READ, np.int64(key))
     elif operation == CRASHED:
         crash(S, store, server)
     elif operation == STARTED:
@@ -134,8 +129,6 @@ def handle_cassandra_operation(address, row, key, value, unused, operation):
     S = state_at(address)
     is_step = operation != codes.TICK and operation < STARTED
     group = S.service[S.instance[S.task[row].instance].service].group if is_step else S.replica[row].group
-    if group == NONE:  # the store was started by `sim._legacy.cassandra`
-        return 0
     store = tables.store_at(S.replica[S.group[group].first].key)
     if operation == codes.TICK:
         handle_event(
@@ -144,7 +137,7 @@ def handle_cassandra_operation(address, row, key, value, unused, operation):
     elif not is_step:
         control(S, store, row - store.first_member, operation, value, key)
     elif operation != NONE:
-        coordinator.coordinate(S, store, row, tables.WRITE if operation == codes.PROPOSE else tables.READ, NONE)
+        coordinator.coordinate(S, store, row, tables.WRITE if operation == codes.PROPOSE else tables.READ)
     else:
         respond_to_coordinator(S, store, row)
     return 0

@@ -68,7 +68,6 @@ REQUEST = row(
     ("phase", "i4"),
     ("task", "i4"),
     ("generation", "i4"),  # of that task
-    ("signal", "i4"),  # operation number for which that task waits in Python; -1: it waits in a compiled step
     ("hint", "i4"),  # that it delivers
     ("row", "i4"),
     ("messages", "i4"),  # the last one, linked by `sibling`

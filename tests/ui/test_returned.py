@@ -1,28 +1,21 @@
-"""What the functions of the releases from 3e33b6a4 to 0.8.0 return: members, and the columns and dtypes of tables.
-
-`returned.txt.xz` has one entry per line: `call:member`, or `call:method() column dtype`. To add a release:
-
-    cd RELEASE && PYTHONPATH=. python …/tests/compatibility/returned.py
-"""
+"""The objects that the functions of `sim` return print as their answer."""
 
 from __future__ import annotations
 
-import inspect
-import lzma
-from collections.abc import Callable, Iterator
-from contextlib import suppress
+import re
+import subprocess
+from collections.abc import Callable
 from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from types import SimpleNamespace
 from typing import Any
 
-import pandas as pd
+import pytest
 
 import sim
-from sim.core._listing import internal_members
-from sim.core.errors import DsimError
+from tools.reference.api import _returned_class
 
-RECORD = Path(__file__).with_name("returned.txt.xz")
 SYSTEM = """
 run: {duration: 8s, warmup: 1s, replications: 2}
 services: {web: {instances: 2, cpu: exponential(10ms)}}
@@ -56,7 +49,7 @@ def stopped_page() -> Any:
 
 CALLS: dict[str, Callable[[], Any]] = {
     "advise": lambda: sim.advise(scenario(), CLAIM, "services.web.instances=1..3", budget=30, workers=1),
-    "breaking_points": lambda: sim.breaking_points(scenario(), "availability > 99%", budget=40, workers=1),
+    "breaking_points": lambda: sim.break_(scenario(), "availability > 99%", budget=40, workers=1),
     "calibrate": lambda: with_files(sim.calibrate, yaml=SYSTEM, csv=LOAD_TEST),
     "capacity": lambda: sim.capacity(scenario(), CLAIM, budget=20, workers=1),
     "capacity.of": lambda: returned("capacity").of("baseline"),
@@ -88,7 +81,6 @@ CALLS: dict[str, Callable[[], Any]] = {
     "sweep": lambda: sim.sweep(scenario(), {"services.web.instances": [1, 2]}, workers=1),
     "trace": lambda: sim.trace(scenario()),
     "verify": lambda: with_files(sim.verify, yaml=SYSTEM, csv=LOAD_TEST),
-    "weigh": lambda: sim.weigh(returned("states")),
     "why": lambda: sim.why(returned("run").only(["two"]))["two"],
 }
 
@@ -98,37 +90,53 @@ def returned(call: str) -> Any:
     return CALLS[call]()
 
 
-@cache
-def recorded_entries() -> list[str]:
-    return lzma.decompress(RECORD.read_bytes()).decode().splitlines() if RECORD.exists() else []
+ANSWERS = {
+    "capacity": "p50 < 100",
+    "capacity.of": "p50 < 100",
+    "check": "✓",
+    "compare": "better  three",
+    "follow": "requests succeeded",
+    "run": "Outcome",
+    "sweep": "p99",
+    "why": "web-1",
+}
 
 
-def entries_of(call: str) -> Iterator[str]:
-    result = returned(call)
-    for member in (
-        name for name in sorted({*dir(result), *internal_members(type(result))}) if not name.startswith("_")
-    ):
-        yield f"{call}:{member}"
-        if _returns_table(getattr(type(result), member, None)):
-            table = getattr(result, member)
-            with suppress(DsimError):  # a period has no error budget; a released table would lack its columns
-                for column, values in (table() if callable(table) else table).items():
-                    yield f"{call}:{member}() {column} {_dtype(values)}"
+@pytest.mark.parametrize("call", CALLS)
+def test_a_result_prints_as_its_answer(call: str) -> None:
+    for text in str(returned(call)), repr(returned(call)):
+        assert 10 < len(text) < 5000 and not re.search(r"[A-Z]\w+\(\w+=| at 0x", text), text[:200]
+    assert ANSWERS.get(call, "") in str(returned(call))
 
 
-def _returns_table(method: Any) -> bool:
-    """Return whether a method or property returns a DataFrame, and needs no arguments."""
-    method = getattr(method, "fget", getattr(method, "func", method))
-    if not inspect.isfunction(method) or method.__annotations__.get("return") != "pd.DataFrame":
-        return False
-    return all(one.default is not one.empty for one in list(inspect.signature(method).parameters.values())[1:])
+def test_every_class_that_a_function_returns_is_covered() -> None:
+    functions = {name: getattr(sim, name) for name in sim.__all__}
+    classes = {name: _returned_class(one) for name, one in functions.items() if hasattr(one, "__globals__")}
+    others = set(filter(None, classes.values())) - {classes.get(call) for call in CALLS}
+    assert [kind.__name__ for kind in others] == ["MaelstromResult"]  # it needs a program, and has no table
+    assert all("__str__" in vars(kind) for kind in others)
 
 
-def _dtype(values: pd.Series[Any]) -> str:
-    """Return the name of a dtype. Text is `object` before pandas 3, and `str` since."""
-    return "text" if values.dtype.name in ("object", "str") else values.dtype.name
+def test_a_swept_column_is_plain_text() -> None:
+    column = returned("sweep").to_frame()["services.web.instances"]
+    assert list(column.map(int) * 30) == [30, 60] and column.apply(float).sum() == 3.0
+    assert list(column + " pods") == ["1 pods", "2 pods"] and list(column.replace({"1": "one"})) == ["one", "2"]
+    assert column.map({"1": 9, "2": 5}).min() == 5
 
 
-if __name__ == "__main__":
-    lines = sorted({*recorded_entries(), *(entry for call in CALLS for entry in entries_of(call))})
-    RECORD.write_bytes(lzma.compress("\n".join(lines).encode()))
+@pytest.mark.parametrize("in_cell", [True, False])
+def test_a_page_is_controlled_like_a_process(
+    in_cell: bool, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    pytest.importorskip("anywidget")
+    for module in "sim.ui._functions", "sim.ui._notebook.page":
+        monkeypatch.setattr(f"{module}.notebook_shell", lambda: SimpleNamespace(execution_count=1))
+    monkeypatch.setattr("sim.ui._notebook.page.MIN_SERVED_WAIT_S", 0.01)
+    with sim.play(scenario(), browser=in_cell) as page:
+        assert hasattr(page, "scenario") == hasattr(page, "changes") == in_cell
+        assert page.poll() is page.returncode is None
+        with pytest.raises(subprocess.TimeoutExpired):
+            page.wait(timeout=0.01)
+        assert capsys.readouterr().out.count("is ready at http://") == 1
+        page.kill()
+        assert page.wait() == page.poll() == page.returncode == 0
