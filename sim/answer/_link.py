@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from sim.core.stored_names import StoredRecord, stored_names
+
 
 @dataclass(frozen=True, slots=True)
 class Link:
@@ -21,3 +23,6 @@ class Link:
     """The setting that timed it, such as `lease: 10s`."""
     is_recovery: bool = False
     """Whether it only ends a fault or an earlier state change."""
+
+
+LINK = StoredRecord(Link, stored_names("text time_s event subject cause_s setting is_recovery"))

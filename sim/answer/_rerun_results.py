@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from sim.core.stored_names import StoredRecord, stored_names
+
 
 @dataclass(frozen=True, slots=True)
 class Rerun:
@@ -21,6 +23,9 @@ class Rerun:
     """Whether the factors of the cause rest on it."""
     remark: str = ""
     """What qualifies the figures, such as other harm that grew."""
+
+
+RERUN = StoredRecord(Rerun, stored_names("changes measure before after runs is_decisive remark"), has_tuples=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,3 +47,6 @@ class FixScorecard:
         """The remaining harm, the cost and the claims, without full stops."""
         remaining = [f"Harm that remains: {'; '.join(self.remaining)}"] if self.remaining else []
         return [*remaining, f"Cost: {self.cost}", *self.claims]
+
+
+FIX_SCORECARD = StoredRecord(FixScorecard, stored_names("verdict rows remaining cost claims"), has_tuples=True)

@@ -10,12 +10,13 @@ from typing import TYPE_CHECKING, Any
 from sim.accounting.culprits import Culprit
 from sim.accounting.phrases import duration, percent
 from sim.accounting.window_counts import TracedRequests
-from sim.answer._link import Link
-from sim.answer._rerun_results import FixScorecard, Rerun
+from sim.answer._link import LINK, Link
+from sim.answer._rerun_results import FIX_SCORECARD, RERUN, FixScorecard, Rerun
 from sim.answer.backlog_text import backlog_sentence
 from sim.answer.cause_text import problem_sentence
 from sim.answer.harm import Backlog, Harm
 from sim.core._shell import quote_argument
+from sim.core.stored_names import StoredRecord, stored_names
 from sim.core.words import listed
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
@@ -69,6 +70,11 @@ class Factor:
         return f"{label[0].upper()}{label[1:]}: {self.text}"
 
 
+_FACTOR = StoredRecord(
+    Factor, stored_names("mechanism role name services text holder utilization waiting_s rejections"), has_tuples=True
+)
+
+
 @dataclass(frozen=True, slots=True)
 class Observation:
     """What happened to one group of harmed requests, and the chain that led there."""
@@ -94,6 +100,11 @@ class Observation:
         return f"{self.sentence}: {chain}" if chain else self.sentence
 
 
+_OBSERVATION = StoredRecord(
+    Observation, stored_names("sentence share links replication"), nested={"links": LINK}, has_tuples=True
+)
+
+
 @dataclass(frozen=True, slots=True)
 class Fix:
     """A change of the design, and the harm without and with it, as means over `runs` paired runs."""
@@ -115,7 +126,7 @@ class Fix:
     gives_up: str = ""
     """What those remedies give up, also if the runs do not show it."""
     scorecard: FixScorecard | None = None
-    """The fix as a variant: its `verdict`, `rows`, `remaining` harm, `cost` and `claims`. Version 0.6 saved none."""
+    """The fix as a variant: its `verdict`, `rows`, `remaining` harm, `cost` and `claims`."""
 
     @property
     def _drawbacks(self) -> str:
@@ -129,6 +140,14 @@ class Fix:
     def options(self) -> str:
         """Return the changes as command-line options, quoted for a POSIX shell."""
         return " ".join(f"--change {quote_argument(change)}" for change in self.changes)
+
+
+_FIX = StoredRecord(
+    Fix,
+    stored_names("sentence changes before after runs remedy verdict price names gives_up scorecard"),
+    nested={"scorecard": FIX_SCORECARD},
+    has_tuples=True,
+)
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -172,30 +191,23 @@ class RootCause(_PrintsAnswer):
 
     @classmethod
     def from_data(cls, data: Mapping[str, Any]) -> RootCause:
-        """Rebuild a cause from the result of `asdict`, or from its JSON."""
-        factors = tuple(Factor(**_with_tuples(factor)) for factor in data["factors"])
-        fix = _fix_from_data(data["fix"]) if data["fix"] else None
-        observations = [
-            Observation(**{**one, "links": tuple(Link(**link) for link in one["links"])})
-            for one in data.get("observations", ())
-        ]
-        fixes = [_fix_from_data(one) for one in data.get("fixes", ())]
-        tried = [Rerun(**_with_tuples(one)) for one in data.get("tried", ())]
-        nested = {"observations": observations, "fixes": fixes, "tried": tried}
-        return cls(**_with_tuples({**data, **nested, "factors": factors, "fix": fix}))
+        """Rebuild a cause from the result of `to_data`, or from its JSON."""
+        return _ROOT_CAUSE.read(data)
+
+    def to_data(self) -> dict[str, Any]:
+        """Return the cause as plain data, under the names that results folders store."""
+        return _ROOT_CAUSE.write(self)
 
 
-def _fix_from_data(data: Mapping[str, Any]) -> Fix:
-    scorecard = FixScorecard(**_with_tuples(data["scorecard"])) if data.get("scorecard") else None
-    return Fix(**_with_tuples({**data, "scorecard": scorecard}))
-
-
-def _with_tuples(data: Mapping[str, Any]) -> dict[str, Any]:
-    return {key: _as_tuple(value) for key, value in data.items()}
-
-
-def _as_tuple(value: object) -> object:
-    return tuple(map(_as_tuple, value)) if isinstance(value, list) else value
+_ROOT_CAUSE = StoredRecord(
+    RootCause,
+    stored_names(
+        "sentence culprits chain share is_trouble is_confirmed factors fix reruns summary no_fix observations "
+        "replication evidence fixes fix_table tried"
+    ),
+    nested={"factors": _FACTOR, "fix": _FIX, "observations": _OBSERVATION, "fixes": _FIX, "tried": RERUN},
+    has_tuples=True,
+)
 
 
 def find_symptom(outline: Outline, runs: Sequence[Run], harm: Harm) -> RootCause | None:

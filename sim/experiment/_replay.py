@@ -12,6 +12,7 @@ from sim.engine.observed.run import Run
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._running.jobs import ReplicationJob, simulate_job
 from sim.experiment._running.user_code import code_version
+from sim.experiment._saving.saved_scenario import GIVE_SCENARIO
 from sim.experiment._storage.origin import software_versions
 from sim.model import Model
 
@@ -21,7 +22,7 @@ TOLERANCE = 1e-9
 
 def replay_model(results: Replications, run: Run, action: str) -> Model:
     """Return the model of a run, with the seed and the warm-up that it had. Raises: DsimError, naming `action`."""
-    scenario = results._fresh_scenario or (results._saved.scenario() if results._saved else None)
+    scenario = results._fresh_scenario or (results._saved.scenario_to_replay() if results._saved else None)
     if scenario is None:
         raise DsimError(f"{action}: no scenario describes these results; run the scenario again")
     if results._code not in (None, code_version(map(scenario.resolve, results.variants))):
@@ -48,13 +49,25 @@ def confirm_saved_run(results: Replications, run: Run, model: Model, action: str
 def check_same_run(results: Replications, run: Run, again: Run, action: str) -> None:
     """Raise DsimError unless a replay has the counts, latencies and control-plane events of the original run."""
     if difference := next(_differences(run, again), None):
-        then = results.origin.versions
-        changed = [f"{name} {then[name]}" for name, now in software_versions().items() if then.get(name, now) != now]
-        remedy = f"install {', '.join(changed)}" if changed else "use the same dsim and Python code as then"
         raise DsimError(
             f"{action}: the replay of {run.variant}, replication {run.replication}, differs from the original run in "
-            f"{difference}; {remedy}, or run the scenario again"
+            f"{difference}: {_reason_and_remedy(results, run.variant)}"
         )
+
+
+def _reason_and_remedy(results: Replications, variant: str) -> str:
+    if results._saved is None:
+        return "its Python code depends on something that has changed; run the scenario again"
+    if results._saved.original is not None:
+        reason = "the given scenario is not the one that was run, or this version of dsim simulates it differently"
+        return "; ".join(filter(None, [reason, results._saved.difference_text(variant), GIVE_SCENARIO]))
+    then = results.origin.versions
+    changed = [f"{name} {then[name]}" for name, now in software_versions().items() if then.get(name, now) != now]
+    remedy = f"install {', '.join(changed)}" if changed else "use the same dsim and Python code as then"
+    return (
+        "this version of dsim simulates the scenario differently from the version that saved it. The saved numbers "
+        f"are still shown as they were; to replay them, {remedy}, or run the scenario again"
+    )
 
 
 def _differences(run: Run, again: Run) -> Iterator[str]:

@@ -10,6 +10,8 @@ from typing import Any
 from pydantic import TypeAdapter, ValidationError
 
 from sim.core.errors import DsimError
+from sim.core.stored_names import StoredRecord, stored_names
+from sim.experiment._saving.records import KEY_RANGE
 from sim.experiment._storage.origin import software_versions
 from sim.experiment.store import (
     FORMAT,
@@ -37,12 +39,20 @@ class SweepManifest:
     """Whether the runs of some points see too few faults, and their long-run availability was not estimated."""
 
 
+_SWEEP = StoredRecord(
+    SweepManifest,
+    stored_names("title ranges variants runs stored lacks_long_runs"),
+    nested={"ranges": KEY_RANGE},
+    has_tuples=True,
+)
+
+
 def point_folder(folder: Path, number: int) -> Path:
     return folder / "points" / str(number)
 
 
 def write_sweep_manifest(manifest: SweepManifest, folder: Path) -> None:
-    facts = {"format": FORMAT, "versions": software_versions(), **asdict(manifest)}
+    facts = {"format": FORMAT, "versions": software_versions(), **_SWEEP.write(manifest)}
     facts["points"] = [dict(zip(("variant", "values", "invalid"), point, strict=True)) for point in manifest.points]
     text = json.dumps(_with_finite_numbers(facts), indent=2, ensure_ascii=False)
     (folder / SWEEP_MANIFEST).write_text(text + "\n", encoding="utf-8")
@@ -56,14 +66,14 @@ def read_sweep_manifest(folder: Path) -> SweepManifest:
     facts = _read_versioned(path)
     try:
         return _from_facts(facts)
-    except (KeyError, TypeError, ValueError) as error:
+    except (AttributeError, KeyError, TypeError, ValueError) as error:
         raise DsimError(f"{path}: is damaged ({error!r}); {REPAIR}") from error
 
 
 def _from_facts(facts: dict[str, Any]) -> SweepManifest:
     points = [(point["variant"], point["values"], point["invalid"]) for point in facts["points"]]
     try:
-        manifest = TypeAdapter(SweepManifest).validate_python(facts | {"points": points})
+        manifest = TypeAdapter(SweepManifest).validate_python(asdict(_SWEEP.read(facts, points=points)))
     except ValidationError as error:
         first = error.errors()[0]
         raise ValueError(f"{'.'.join(map(str, first['loc']))}: {first['msg']}") from error

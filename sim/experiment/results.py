@@ -411,11 +411,9 @@ def add_replications(results: Results, replications: int) -> Results:
 
 
 def build_results(scenario: Scenario, experiment: Experiment, wall_s: float) -> Results:
-    from sim.scenario.resolved import (
-        model_to_plain_data,  # imported here, since workers do not need the scenario language
-    )
+    from sim.scenario.description import describe_with_digests  # workers do not need the scenario language
 
-    models = {model.variant: model_to_plain_data(model) for model in experiment.models}
+    models = {model.variant: describe_with_digests(model) for model in experiment.models}
     packages = packages_used_by(experiment.models).union(*(run._packages for run in experiment.runs))
     versions = software_versions() | library_versions(packages)
     origin = ResultProvenance(

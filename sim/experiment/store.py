@@ -17,35 +17,32 @@ import json
 import math
 import shutil
 from collections.abc import Iterable, Mapping
-from dataclasses import asdict, fields, replace
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from sim.core.errors import DsimError
 from sim.core.plugins import load_plugin
-from sim.engine.observed._failure_origins import FailureOrigin
 from sim.engine.observed.outline import build_outline
-from sim.engine.observed.run import Blame, Run, SampledPeriod, _HandlerTime
+from sim.engine.observed.run import Run
 from sim.engine.observed.series import series_from_frame
 from sim.experiment._long_run.budget import LongRun
 from sim.experiment._long_run.estimates import LongRuns
-from sim.experiment._running.warmup import Warmup
+from sim.experiment._saving import records
 from sim.experiment._saving.periods import read_periods, write_periods
 from sim.experiment._saving.saved_scenario import SavedScenario
 from sim.experiment._storage import tidy
 from sim.experiment._storage.digests import check_tables, table_digests
 from sim.experiment._storage.folder import atomic_output_folder
 from sim.experiment._storage.migrations import OLDEST, upgrade_manifest
-from sim.experiment._storage.origin import ResultProvenance
 from sim.experiment._storage.tables import read_table
 from sim.experiment.results import Results
-from sim.model.claims import Claim, Expectation
 from sim.scenario import ScenarioLike, scenario_of
 
 if TYPE_CHECKING:
     from sim.experiment._saving.recipe import Inputs, Recipe
 
-FORMAT = 8
+FORMAT = 9
 """Version of the folder format. Increase it for any change that an older reader would misread, and add a migration."""
 MANIFEST, FAULT_FREE = "manifest.json", "fault_free.parquet"
 SWEEP_MANIFEST = "sweep.json"
@@ -141,14 +138,13 @@ def build_manifest(results: Results) -> dict[str, Any]:
         "wall_s": results.wall_s,
         "events": sum(run.events for run in results.runs),
         "unstable": results.unstable(),
-        "warmup": None if results.warmup is None else asdict(results.warmup),
+        "warmup": None if results.warmup is None else records.WARMUP.write(results.warmup),
         "runs": [_run_manifest_entry(run) for run in results.runs],
-        **vars(results.origin),
+        **records.PROVENANCE.write(results.origin),
         "has_periods": True,
         "recipe": _recipe_and_inputs(results)[0],
         "plugins": results._plugin_digests or {},
         "outlooks": {variant: found.to_json() for variant in results.variants if (found := results.outlook(variant))},
-        "expectations": [asdict(expectation) for expectation in results.origin.expectations],
         **({"causes": results.causes} if results.causes else {}),
         **({"long_runs": long_runs} if long_runs else {}),
     }
@@ -176,8 +172,8 @@ def load_results(
     original = None if scenario is None else scenario_of(scenario)
     tables = {name: read_table(folder / f"{name}.parquet", columns) for name, columns in TABLES.items()}
     try:
-        check_tables(folder, facts.get("table_digests", {}), REPAIR)  # folders up to 0.7.0 have none
         facts = upgrade_manifest(facts, FORMAT)
+        check_tables(folder, facts.get("table_digests", {}), REPAIR)
         keys = [(entry["variant"], entry["replication"]) for entry in facts["runs"]]
         measured = tidy.tidy_tables_to_run_fields(tables, keys)
         runs = [
@@ -191,14 +187,8 @@ def load_results(
         if facts["has_periods"]:
             read_periods(runs, folder, REPAIR)
         models = {variant: build_outline(facts["models"][variant]) for variant in facts["variants"]}
-        given: dict[str, Any] = {field.name: facts[field.name] for field in fields(ResultProvenance)}
-        given["overrides"] = tuple(given["overrides"])
-        given["expectations"] = tuple(
-            Expectation(tuple(Claim(**claim) for claim in entry.pop("claims")), **entry)
-            for entry in given["expectations"]
-        )
-        origin = ResultProvenance(**given)
-        warmup = None if facts["warmup"] is None else Warmup(**facts["warmup"])
+        origin = records.PROVENANCE.read(facts)
+        warmup = None if facts["warmup"] is None else records.WARMUP.read(facts["warmup"])
         outlooks = {variant: Outlook.from_json(data) for variant, data in facts.get("outlooks", {}).items()}
         plans = {variant: outline.run for variant, outline in models.items()}
         digests, long_runs = dict(facts["plugins"]), facts.get("long_runs", {})
@@ -231,37 +221,26 @@ def is_results_folder(path: Path) -> bool:
     return (path / MANIFEST).is_file()
 
 
-FACTS = (
-    "variant", "replication", "warmup_s", "duration_s", "stopped", "stopped_at_s", "events", "wall_s", "violations",
-)  # fmt: skip
-"""The fields of a run that are copied to the manifest unchanged."""
-
-
 def _run_manifest_entry(run: Run) -> dict[str, Any]:
     faults = [{"name": n, "start_s": s, "end_s": e if math.isfinite(e) else None} for n, s, e in run.faults]
     requests = None if run.requests is None else run.requests.name
-    blame = [asdict(entry) for entry in run.blame]
-    entry = {**{name: getattr(run, name) for name in FACTS}, "requests": requests, "faults": faults, "blame": blame}
-    entry |= {"failure_origins": list(map(asdict, run.failure_origins))} if run.failure_origins else {}
-    entry["handler_times"] = [one._asdict() for one in run._handler_times]
-    return entry | ({"sampled": [period._asdict() for period in run.sampled]} if run.sampled else {})
+    return records.RUN.write(run) | {"requests": requests, "faults": faults}
 
 
 def _rebuild_run(
     folder: Path, facts: Mapping[str, Any], run_facts: Mapping[str, Any], measured: Mapping[str, Any]
 ) -> Run:
-    return Run(
+    run = records.RUN.read(
+        run_facts,
         scenario=facts["scenario"],
         seed=facts["seed"],
         requests=None if run_facts["requests"] is None else _requests_path(folder, run_facts["requests"]),
         faults=[(f["name"], f["start_s"], math.inf if f["end_s"] is None else f["end_s"]) for f in run_facts["faults"]],
-        blame=[Blame(**given) for given in run_facts.get("blame", ())],
-        failure_origins=tuple(FailureOrigin(**given) for given in run_facts.get("failure_origins", ())),
-        sampled=tuple(SampledPeriod(**given) for given in run_facts.get("sampled", ())),
-        _handler_times=tuple(_HandlerTime(**given) for given in run_facts.get("handler_times", ())),
-        **{name: run_facts[name] for name in FACTS},
         **measured,
     )
+    run.failure_origins, run.sampled = tuple(run.failure_origins), tuple(run.sampled)
+    run._handler_times = tuple(run._handler_times)
+    return run
 
 
 def _requests_path(folder: Path, name: str) -> Path:

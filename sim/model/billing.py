@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
+from sim.core.stored_names import StoredRecord, stored_names
 from sim.core.words import listed
 
 HOURS_PER_MONTH = 365.0 * 24.0 / 12.0
@@ -24,6 +25,9 @@ class BilledNodes:
     def has_node(self, node: str) -> bool:
         """Return whether a node, such as `app-3`, belongs to this group."""
         return node.rpartition("-")[0] == self.name
+
+
+BILLED_NODES = StoredRecord(BilledNodes, stored_names("name count cores monthly_price"))
 
 
 @dataclass(frozen=True)
@@ -65,6 +69,17 @@ class Billing:
     @staticmethod
     def egress_key(caller: str, service: str, endpoint: str) -> str:
         return f"{caller} → {service}.{endpoint}"
+
+
+BILLING = StoredRecord(
+    Billing,
+    stored_names(
+        "nodes providers has_prices currency instance_prices request_prices traffic_prices unpriced egress_prices "
+        "storage_prices unpriced_usage lock_stores"
+    ),
+    nested={"nodes": BILLED_NODES},
+    has_tuples=True,
+)
 
 
 def cost_caveats(billings: Iterable[Billing]) -> list[str]:

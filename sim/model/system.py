@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from sim.core.names import _RegionalUsers
+from sim.core.stored_names import StoredRecord, stored_names
 from sim.model._auxiliaries import AuxiliaryService
 from sim.model._effect_rules import EffectRules
 from sim.model._regional_copies import RegionalCopies
@@ -73,6 +74,16 @@ class RunPlan:
         if after_s is None and before_s is None:
             return None
         return self.warmup_s if after_s is None else after_s, self.duration_s if before_s is None else before_s
+
+
+RUN_PLAN = StoredRecord(
+    RunPlan,
+    stored_names(
+        "duration_s warmup_s drain_s window_s seed replications record record_share max_in_flight depth_limit "
+        "warmup_auto spans judged_by judged_as sampling"
+    ),
+    has_tuples=True,
+)
 
 
 @dataclass(frozen=True, slots=True)

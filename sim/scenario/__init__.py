@@ -15,6 +15,7 @@ saturation load. `diagnostics` lists settings that have no effect.
 - `_choices`: Which keys are design choices, and which are facts of the world.
 - `collection`: Collect the scenarios of a project that have an `expect` section.
 - `_defaults`: What applies if a key is left out, in words: for the reference, and in the schema for the page's forms.
+- `description`, `description_names`: Describe a model to the readers of its results, under stored names.
 - `findings`: Collect the errors and notes of a scenario, each with its location and reported once.
 - `gallery`: The gallery: scenarios that come with dsim.
 - `_links`: The encoding of links: gzipped JSON in URL-safe base64, in the fragment of a URL. `link.ts` is its

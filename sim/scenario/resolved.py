@@ -39,7 +39,7 @@ _Dumper.add_implicit_resolver("tag:yaml.org,2002:float", re.compile(r"[-+.0-9_]+
 
 def model_to_plain_data(model: Model) -> dict[str, Any]:
     """Return a model as plain data."""
-    result = _to_plain_data(model)
+    result = to_plain_data(model)
     assert isinstance(result, dict)
     return result
 
@@ -49,16 +49,16 @@ def model_to_yaml(model: Model, width: int, *, unicode: bool = True) -> str:
     return yaml.dump(model_to_plain_data(model), Dumper=_Dumper, width=width, allow_unicode=unicode, sort_keys=False)
 
 
-def _to_plain_data(value: Any) -> Any:
+def to_plain_data(value: Any) -> Any:
     if type(value) in PLAIN:
         return value
     match value:
         case str():
             return str(value)
         case tuple() | list():
-            return [_to_plain_data(item) for item in value]
+            return [to_plain_data(item) for item in value]
         case dict():
-            return {str(key): _to_plain_data(item) for key, item in value.items()}
+            return {str(key): to_plain_data(item) for key, item in value.items()}
         case np.generic():
             return value.item()
         case np.ndarray():
@@ -69,36 +69,36 @@ def _to_plain_data(value: Any) -> Any:
             return _plain_recorded(value)
         case Network():  # pairs of sites do not fit a plain key: a list of links
             links = [{"from": sender, "to": to, **_plain_link(link)} for (sender, to), link in value.links.items()]
-            same_node, sites = _to_plain_data(value.same_node), _to_plain_data(value.sites)
+            same_node, sites = to_plain_data(value.same_node), to_plain_data(value.sites)
             routing = {"routed": value.routed, "convergence_s": value.convergence_s}
             return {"links": links, "same_node": same_node, **routing, "sites": sites, "subnet": value.subnet}
     if not is_dataclass(value) or isinstance(value, type):
         assert value is None or isinstance(value, bool | int | float), f"no plain form of {type(value).__name__}"
         return value
-    written = {name: _to_plain_data(getattr(value, name)) for name in _field_names(type(value))}
+    written = {name: to_plain_data(getattr(value, name)) for name in _field_names(type(value))}
     if isinstance(value, Fault):
-        written |= {"condition": value.condition, "takes_down": _to_plain_data(value.takes_down)}
+        written |= {"condition": value.condition, "takes_down": to_plain_data(value.takes_down)}
         if not isinstance(when := value.when, Once):
-            written |= {"outages_per_s": _rounded(when.per_s), "outage_mean_s": _rounded(when.mean_s)}
-    return {_kind_name(type(value)): written} if isinstance(value, KINDS) else written
+            written |= {"outages_per_s": rounded_mean(when.per_s), "outage_mean_s": rounded_mean(when.mean_s)}
+    return {kind_name(type(value)): written} if isinstance(value, KINDS) else written
 
 
 def _plain_link(link: Link) -> dict[str, Any]:
     """Export a link with the means of its delays (None if infinite), which plain distributions do not always show."""
-    written: dict[str, Any] = _to_plain_data(link)
+    written: dict[str, Any] = to_plain_data(link)
     for name, delay in (("latency_mean_s", link.latency), ("jitter_mean_s", link.jitter)):
-        written[name] = _rounded(delay.mean() if delay else 0.0)
+        written[name] = rounded_mean(delay.mean() if delay else 0.0)
     return written
 
 
-def _rounded(mean: float) -> float | None:
+def rounded_mean(mean: float) -> float | None:
     """Round a mean, so that saved models do not depend on the last bits of the platform's mathematical functions."""
     return float(f"{mean:.12g}") if math.isfinite(mean) else None
 
 
 def _plain_recorded(schedule: Recorded) -> dict[str, Any]:
     """Export recorded outages as their count and hash. They are also listed if they are few."""
-    written = {name: _to_plain_data(getattr(schedule, name)) for name in _field_names(Recorded) if name != "spans_s"}
+    written = {name: to_plain_data(getattr(schedule, name)) for name in _field_names(Recorded) if name != "spans_s"}
     spans_s = np.array(schedule.spans_s, dtype="<f8")
     written |= {"spans_s_count": len(spans_s), "digest": hashlib.blake2b(spans_s.tobytes(), digest_size=16).hexdigest()}
     if len(spans_s) <= MOST_SPANS_LISTED:
@@ -117,7 +117,7 @@ def _plain_parameterized(value: Parameterized) -> dict[str, Any]:
         if isinstance(item, np.ndarray) and from_file:
             written[f"{field.name}_count"] = len(item)
         else:
-            written[name] = _to_plain_data(item)
+            written[name] = to_plain_data(item)
     return {value.name: written}
 
 
@@ -127,6 +127,6 @@ def _field_names(cls: Any) -> tuple[str, ...]:
 
 
 @cache
-def _kind_name(cls: type) -> str:
+def kind_name(cls: type) -> str:
     """Return a class name in snake case: `event_loop` for `EventLoop`."""
     return re.sub(r"(?<!^)(?=[A-Z])", "_", cls.__name__).lower()

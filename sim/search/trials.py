@@ -10,7 +10,7 @@ from sim.engine.observed.outline import Outline, build_outline
 from sim.model import Model
 from sim.scenario import Scenario
 from sim.scenario._variants.unknowns import Corner
-from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.description import describe_model
 
 
 def trial_model(
@@ -38,4 +38,4 @@ def with_plan(model: Model, **plan: Any) -> Model:
 
 def outline_of(model: Model) -> Outline:
     """Return the outline that measures need to read the model's runs."""
-    return build_outline(model_to_plain_data(model))
+    return build_outline(describe_model(model))

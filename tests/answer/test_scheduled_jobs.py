@@ -9,7 +9,7 @@ import pytest
 import sim
 from sim.answer import Answer, answer
 from sim.engine.observed.outline import build_outline
-from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.description import describe_model
 
 USERS = "users: {to: api, arrivals: constant(2/s), slo: {latency: 1s}}"
 
@@ -47,7 +47,7 @@ def answer_of(given: sim.Scenario) -> Answer:
 )
 def test_the_model_and_its_outline_agree(arrivals: str, is_scheduled: bool) -> None:
     model = scenario(arrivals=arrivals).resolve("baseline")
-    outline = pickle.loads(pickle.dumps(build_outline(model_to_plain_data(model))))
+    outline = pickle.loads(pickle.dumps(build_outline(describe_model(model))))
     assert model.sources[0]._is_scheduled == outline.sources[0]._is_scheduled == is_scheduled
 
 

@@ -1,7 +1,7 @@
 """Folders of results that older versions wrote open, and offer all that those of today do.
 
 `format4` and `format5` hold the same small system with the same random numbers: what is read of them is equal.
-`format6` to `format8` are `format5`, loaded and saved again.
+`format6` to `format9` are `format5`, loaded and saved again.
 The folders in `RELEASES` are that system as those releases wrote it; `summaries` has the numbers that they gave.
 `sweeps` has a saved sweep of that system.
 """
@@ -9,7 +9,6 @@ The folders in `RELEASES` are that system as those releases wrote it; `summaries
 from __future__ import annotations
 
 import json
-import lzma
 from collections.abc import Callable
 from functools import cache
 from pathlib import Path
@@ -23,7 +22,6 @@ from sim import load_sweep
 from sim.answer import answers
 from sim.core.statistics import _pooling
 from sim.experiment import Results, load_results
-from sim.experiment._running.run_store import RunStore
 from sim.experiment._storage.migrations import OLDEST, STEPS, upgrade_manifest
 from sim.experiment.store import FORMAT
 from sim.ui.cli import app
@@ -105,18 +103,6 @@ def test_old_results_give_the_periods_and_the_breakdown_of_their_release(release
 @pytest.mark.parametrize("release", RELEASES_WITH_PERIODS)
 def test_an_old_sweep_gives_the_numbers_of_its_release(release: str) -> None:
     assert_recorded_numbers(load_sweep(FOLDER.with_name("sweeps") / release).to_frame(), f"{release}-sweep")
-
-
-@pytest.mark.parametrize("release", RELEASES)
-def test_an_old_run_store_gives_the_numbers_of_its_results(release: str, tmp_path: Path) -> None:
-    (tmp_path / "a").mkdir()
-    (tmp_path / "a" / "b").write_bytes(lzma.decompress(FOLDER.with_name(f"stored-run-{release}.xz").read_bytes()))
-    stored = RunStore(tmp_path).load_run("ab")
-    saved = loaded(FOLDER / release).of(stored.variant)[stored.replication]
-    found, expected = (run.scope("source", "users") for run in (stored, saved))
-    assert found.cohort.outcomes == expected.cohort.outcomes
-    for share in (0.5, 0.9, 0.99):
-        assert found.latency.quantile_s(share) == expected.latency.quantile_s(share) > 0
 
 
 @pytest.mark.parametrize("name", ["format4", "format5", *RELEASES_WITHOUT_PERIODS])

@@ -31,7 +31,7 @@ from sim.model import (
     Target,
 )
 from sim.model.claims import Claim, Expectation
-from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.description import describe_model
 
 ENDPOINTS = (Endpoint("main", ()),)
 POLICY = CallPolicy(BalancerChoice("random"))
@@ -53,7 +53,7 @@ def model(variant: str = "base", run: RunPlan = PLAN) -> Model:
 
 def outlined(variant: str = "base", run: RunPlan = PLAN) -> Outline:
     """What results need of that model."""
-    return build_outline(model_to_plain_data(model(variant, run)))
+    return build_outline(describe_model(model(variant, run)))
 
 
 def scope(

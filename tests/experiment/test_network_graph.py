@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import math
 from copy import deepcopy
 from dataclasses import replace
@@ -15,6 +16,7 @@ import sim
 from sim.core.errors import DsimError
 from sim.engine.observed.series import Series, SeriesBlock
 from sim.experiment import Results
+from tests.experiment.test_store import change_manifest
 
 LINE = """
 run: {duration: 5s, warmup: 1s, window: 1s}
@@ -97,13 +99,15 @@ def test_loaded_results_give_the_same_graph(tmp_path: Path) -> None:
         assert new.network_graph().edges["b", "a"] == old.network_graph().edges["b", "a"]
 
 
-def test_results_without_sites_and_means_give_a_graph() -> None:
-    results = results_of(LINE)
-    models = deepcopy(results.origin.models)
+def test_a_folder_without_sites_and_means_gives_a_graph(tmp_path: Path) -> None:
+    results_of(LINE).save(tmp_path / "saved")
+    models = json.loads((tmp_path / "saved" / "manifest.json").read_bytes())["models"]
     del models["healthy"]["network"]["sites"]
     for link in models["healthy"]["network"]["links"]:
-        del link["latency_mean_s"], link["jitter_mean_s"]
-    graph = replace(results, origin=replace(results.origin, models=models)).network_graph()
+        link["latency"] = {"constant": {"value_s": link.pop("latency_mean_s")}}
+        del link["jitter_mean_s"]
+    change_manifest(tmp_path / "saved", format=8, models=models)
+    graph = sim.load_results(tmp_path / "saved").network_graph()
     assert graph.edges["b", "c"]["latency_s"] == 0.001 and graph.edges["b", "a"]["carried_bps"] == CARRIED_BPS
 
 

@@ -104,7 +104,8 @@ def assert_refused(results: sim.Results, reason: str) -> None:
 def test_other_data_is_refused_and_the_original_is_accepted() -> None:
     sim.run("main/shop.yaml", workers=1).save("out")
     Path("out/inputs/parts/times.csv").write_text(FILES["parts/times.csv"].replace("0.05", "0.06"), "utf-8")
-    assert_refused(sim.load_results("out"), "differs from the one that was run, at sources.users.arrivals")
+    assert_refused(sim.load_results("out"), "a data file has changed since these runs; give the original")
+    assert sim.load_results("out").scenario is None
     shutil.rmtree("out/inputs")
     assert sim.load_results("out").scenario is None
     assert_refused(sim.load_results("out"), "scenario=")
@@ -118,7 +119,9 @@ def test_other_numbers_are_refused() -> None:
     results.runs[0].scope("source", "users").latency.mean_s *= 1.0001
     results.save("out")
     change_manifest(Path("out"), versions={"dsim": "0.0.1"})
-    assert_refused(sim.load_results("out"), "the latency of the source users; install dsim 0.0.1")
+    assert_refused(
+        sim.load_results("out"), "the latency of the source users: this version of dsim .* install dsim 0.0.1"
+    )
 
 
 def test_code_runs_only_on_request_and_only_if_it_is_unchanged() -> None:

@@ -25,7 +25,7 @@ from sim.experiment._storage.folder import atomic_output_folder
 from sim.experiment._storage.origin import ResultProvenance
 from sim.experiment.store import FORMAT, save_results
 from sim.scenario import load, load_text
-from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.description import describe_with_digests
 from sim.ui.report import document
 from tests.experiment import fakes, journals
 from tests.experiment.metrics.test_discovery import KILL
@@ -113,7 +113,7 @@ def test_the_document_is_the_same(fresh_and_loaded: tuple[Results, Results]) -> 
 def test_the_control_planes_log_is_kept_with_what_is_read_of_it(tmp_path: Path) -> None:
     runs = [replace(journals.run(KILL, replication=r), violations=["two leaders"][:r]) for r in range(2)]
     runs.append(fakes.run("base", 2))
-    origin = ResultProvenance(models={"base": model_to_plain_data(fakes.model("base"))})
+    origin = ResultProvenance(models={"base": describe_with_digests(fakes.model("base"))})
     fresh = Results({"base": fakes.outlined()}, runs, wall_s=0.1, origin=origin)
     save_results(fresh, tmp_path)
     loaded = load_results(tmp_path)
@@ -126,7 +126,7 @@ def test_the_control_planes_log_is_kept_with_what_is_read_of_it(tmp_path: Path) 
 
 def saved(folder: Path, **changes: Any) -> Path:
     runs = [fakes.run(v, r, **changes) for v in ("base", "other") for r in range(2)]
-    origin = ResultProvenance(models={v: model_to_plain_data(fakes.model(v)) for v in ("base", "other")})
+    origin = ResultProvenance(models={v: describe_with_digests(fakes.model(v)) for v in ("base", "other")})
     models = {variant: build_outline(model) for variant, model in origin.models.items()}
     save_results(Results(models, runs, wall_s=0.1, origin=origin, warmup=WARMUP), folder)
     return folder
@@ -163,7 +163,7 @@ def test_tables_are_tidy(tmp_path: Path) -> None:
 
 @pytest.mark.quick
 def test_what_results_know_of_a_model() -> None:
-    known, model = build_outline(model_to_plain_data(fakes.model())), fakes.model()
+    known, model = build_outline(describe_with_digests(fakes.model())), fakes.model()
     assert (known.scenario, known.run) == (model.scenario, model.run)
     assert [source.name for source in known.sources] == ["users", "robots"]
     instances = {service.name: [instance.name for instance in service.instances] for service in known.services}
@@ -172,7 +172,7 @@ def test_what_results_know_of_a_model() -> None:
     assert not known.tells_clients
     for key, tells in (("registry: dns", True), ("registry: static", False)):
         resolved = load_text(f"{SCENARIO}{key}\n", "stored.yaml").resolve("plain")
-        assert build_outline(model_to_plain_data(resolved)).tells_clients is tells
+        assert build_outline(describe_with_digests(resolved)).tells_clients is tells
 
 
 def refused(folder: Path) -> str:

@@ -13,7 +13,7 @@ from sim.engine import Simulation
 from sim.engine.observed.outline import build_outline
 from sim.engine.observed.run import Run
 from sim.scenario.analysis import explain
-from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.description import describe_model
 
 ONE_A_SECOND = "users: {to: api, arrivals: {every: {period: 1s, at: 100ms}}, key: uniform(100)}"
 SECONDS = 10
@@ -114,7 +114,7 @@ def test_stale_reads_are_still_found() -> None:
 
 def test_the_bottleneck_does_not_assume_the_endpoints_own_cost() -> None:
     model = scenario("{call: db, server_cpu: 20ms}", "db: {cpu: 1ms}").resolve("baseline")
-    assert math.isnan(build_outline(model_to_plain_data(model)).service("db").cpu_s["db.main"])
+    assert math.isnan(build_outline(describe_model(model)).service("db").cpu_s["db.main"])
 
 
 def test_the_accounting_names_the_query_and_relaxes_it() -> None:

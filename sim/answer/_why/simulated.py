@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from dataclasses import replace
 
 from sim.core.errors import DsimError
 from sim.experiment import Results
+from sim.scenario.description import DIGESTS, first_difference, model_digests
 from sim.scenario.loader import Scenario, load_untrusted_text
-from sim.scenario.resolved import model_to_plain_data
 
 
 def simulated_scenario(results: Results, variant: str) -> Scenario | None:
@@ -21,16 +22,7 @@ def simulated_scenario(results: Results, variant: str) -> Scenario | None:
         return None
     if (simulated := origin.models.get(variant)) is None:
         return scenario
-    resolved = model_to_plain_data(scenario.models[variant])
-    return scenario if all(_agrees(resolved[key], simulated.get(key)) for key in resolved.keys() - {"run"}) else None
-
-
-def _agrees(resolved: object, simulated: object) -> bool:
-    """Return whether a model, as plain data, equals a saved one, apart from fields that were added since."""
-    if resolved == simulated:
-        return True
-    if isinstance(resolved, dict) and isinstance(simulated, dict):
-        return bool(simulated) and all(key in resolved and _agrees(resolved[key], simulated[key]) for key in simulated)
-    if isinstance(resolved, list) and isinstance(simulated, list):
-        return len(resolved) == len(simulated) and all(map(_agrees, resolved, simulated, strict=True))
-    return False
+    model = replace(scenario.models[variant], run=results.models[variant].run)
+    if results._fresh_scenario is None:  # another version may have saved the results
+        return None if first_difference(simulated, model) else scenario
+    return scenario if model_digests(model) == simulated[DIGESTS] else None

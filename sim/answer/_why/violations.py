@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from sim.answer._link import Link
 from sim.answer.claims import space_before_unit
+from sim.core.stored_names import StoredRecord, stored_names
 from sim.core.units import format_duration
 from sim.core.words import listed
 from sim.engine.observed._effects import TIMELINE
@@ -35,9 +36,12 @@ class Timeline(NamedTuple):
         return [Link(f"Timeline of {self.request}, which has {self.violation}"), *links]
 
 
+_TIMELINE = StoredRecord(Timeline, stored_names("started_s violation events missing"))
+
+
 def first_timeline(runs: Sequence[Run]) -> Timeline | None:
     lines = ((run, line) for run in runs for line in run.logged(TIMELINE))
-    return next((Timeline(run, line.subject, **json.loads(line.detail)) for run, line in lines), None)
+    return next((_TIMELINE.read(json.loads(line.detail), run=run, request=line.subject) for run, line in lines), None)
 
 
 def timeline_sentence(runs: Sequence[Run]) -> str:

@@ -134,7 +134,8 @@ class EffectRecorder:
             violations = verdicts[: self.control(entry.CHECK_REQUESTS, value=times_address, array=verdicts_address)]
         self._log_counts(log, violations, times_s)
         for name, totals in zip(model.effects.names, annex(state)["effect_totals"], strict=False):
-            self._record(observed.TOTALS, name, {key: int(totals[key]) for key in observed.EffectTotals._fields})
+            counts = observed.EffectTotals(*(int(totals[key]) for key in observed.EffectTotals._fields))
+            self._record(observed.TOTALS, name, observed.EFFECT_TOTALS.write(counts))
         if len(violations):
             self._record(observed.TIMELINE, *Timeline(self._tables, log, self.control).of(violations[0]))
         release_addresses(self._log)
@@ -146,7 +147,9 @@ class EffectRecorder:
         """Log the counts of all traffic and of each class, in the measured interval and in each span."""
         run, sources = self._tables.model.run, self._tables.model.sources
         whole, *spans = dict.fromkeys([(run.warmup_s, run.duration_s), *run.spans])
-        self._record(observed.COUNTS, observed.ALL_TRAFFIC, _count(*whole, violations, times_s)._asdict())
+        self._record(
+            observed.COUNTS, observed.ALL_TRAFFIC, observed.EFFECT_COUNTS.write(_count(*whole, violations, times_s))
+        )
         if not spans and len(sources) == 1:
             return
         entries = 1 + np.flatnonzero(log["kind"][1:] == fx.REQUEST)
@@ -160,7 +163,7 @@ class EffectRecorder:
                 parts += [(source.name, whole, own), *((source.name, span, own & in_span[span]) for span in spans)]
         for subject, span, chosen in parts:
             counts = _count(*span, violations.compress(chosen[violating]), times_s.compress(chosen))
-            self._record(observed.COUNTS, subject, counts._asdict())
+            self._record(observed.COUNTS, subject, observed.EFFECT_COUNTS.write(counts))
 
     def _record(self, event: str, subject: str, detail: object) -> None:
         self._cluster.record(observed.COMPONENT, event, subject, json.dumps(detail))

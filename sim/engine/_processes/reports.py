@@ -7,7 +7,6 @@ import math
 from array import array
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict
 from numbers import Real
 from typing import Any
 
@@ -18,7 +17,7 @@ from sim.core.errors import DsimError
 from sim.engine._processes.keys import CallKeys
 from sim.engine._processes.messages import Message, value_and_key
 from sim.engine.cluster import Cluster
-from sim.engine.observed._processes import COMPONENT, RECORDED, WARNING, Recorded
+from sim.engine.observed._processes import COMPONENT, RECORDED, RECORDED_VALUES, WARNING, Recorded
 from sim.engine.observed.run import Run
 from sim.model import Service
 from sim.model._bandwidths import bandwidths_bps
@@ -102,7 +101,7 @@ class Reports:
         for name, values in self._values.items():
             quantiles = np.quantile(values, [0.0, 0.5, 0.95, 0.99, 1.0], method="inverted_cdf").tolist()
             summary = Recorded(len(values), total := math.fsum(values), total / len(values), *quantiles)
-            self._cluster.record(COMPONENT, RECORDED, name, json.dumps(asdict(summary)))
+            self._cluster.record(COMPONENT, RECORDED, name, json.dumps(RECORDED_VALUES.write(summary)))
         for service in self._model.services:
             self._check_fan_out(service)
         if bandwidths_bps(self._model):

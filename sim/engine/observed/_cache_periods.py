@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 from typing import NamedTuple
 
+from sim.core.stored_names import StoredRecord, stored_names
+
 COMPONENT, HITS_BY_PERIOD = "caches", "hits_by_period"
 """Names in the event log. The event is logged at the end of a run, and its subject describes the cache."""
 PERIODS = 10
@@ -19,8 +21,11 @@ class CachePeriods(NamedTuple):
     hits: list[int]
 
     def to_json(self) -> str:
-        return json.dumps(self._asdict())
+        return json.dumps(_CACHE_PERIODS.write(self))
 
     @staticmethod
     def from_json(text: str) -> CachePeriods:
-        return CachePeriods(**json.loads(text))
+        return _CACHE_PERIODS.from_json(text)
+
+
+_CACHE_PERIODS = StoredRecord(CachePeriods, stored_names("ttl_s lookups hits"))

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Sequence
 from typing import NamedTuple
 
 from sim.core.numbers import format_quantity
+from sim.core.stored_names import StoredRecord, stored_names
 from sim.core.words import listed
 from sim.engine.observed.run import Run
 
@@ -43,6 +43,15 @@ class EffectCounts(NamedTuple):
     """When the first and the last offending request started; 0 without any."""
 
 
+EFFECT_COUNTS = StoredRecord(
+    EffectCounts,
+    stored_names(
+        "from_s to_s requests violations duplicated lost partial late pending consistent_mean_s consistent_p99_s "
+        "first_violation_s last_violation_s"
+    ),
+)
+
+
 class EffectTotals(NamedTuple):
     """The counts of one effect in one run. `requests` are the measured ones that can have it."""
 
@@ -54,12 +63,15 @@ class EffectTotals(NamedTuple):
     """The duplicates, and those that no rule forbids."""
 
 
+EFFECT_TOTALS = StoredRecord(EffectTotals, stored_names("requests occurrences duplicates lost repeats"))
+
+
 def effect_counts(run: Run, sources: Sequence[str] = (), span: tuple[float, float] | None = None) -> list[EffectCounts]:
     """Return the counts of each of these traffic classes, or one for all traffic if that is what they are."""
     lines = run.logged(COUNTS)
     if not sources or {line.subject for line in lines} <= {*sources, ALL_TRAFFIC}:
         sources = [ALL_TRAFFIC]
-    logged = [EffectCounts(**json.loads(line.detail)) for line in lines if line.subject in sources]
+    logged = [EFFECT_COUNTS.from_json(line.detail) for line in lines if line.subject in sources]
     return [counts for counts in logged if counts[:2] == tuple(span or logged[0][:2])]
 
 
@@ -88,5 +100,5 @@ def effect_totals(runs: Sequence[Run]) -> dict[str, EffectTotals]:
     """Return the totals of each effect, summed over runs."""
     found: dict[str, list[EffectTotals]] = {}
     for line in (line for run in runs for line in run.logged(TOTALS)):
-        found.setdefault(line.subject, []).append(EffectTotals(**json.loads(line.detail)))
+        found.setdefault(line.subject, []).append(EFFECT_TOTALS.from_json(line.detail))
     return {name: EffectTotals(*map(sum, zip(*totals, strict=True))) for name, totals in found.items()}

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from math import nan
 
+from sim.core.stored_names import StoredRecord, stored_names
+
 RAISED = "raised"
 """The journal's event for the exception at which a replay has stopped."""
 COMPONENT, RECORDED, WARNING = "process", "recorded", "warning"
@@ -22,3 +24,6 @@ class Recorded:
     p95: float = nan
     p99: float = nan
     max: float = nan
+
+
+RECORDED_VALUES = StoredRecord(Recorded, stored_names("count sum mean min p50 p95 p99 max"))

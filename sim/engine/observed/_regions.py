@@ -38,7 +38,7 @@ def outline_regions(model: PlainData) -> RegionOutline | None:
     of_nodes = {node["name"]: node.get("region") or "" for node in model["nodes"]}
     if len(set(of_nodes.values()) - {""}) < 2:
         return None
-    services, copies = model["services"], model.get("_regional_copies") or {}
+    services, copies = model["services"], model.get("regional_copies") or {}
     places = (place for service in services for place in (*service["instances"], *service["spare"]))
     users = defaultdict[tuple[str, str], set[str]](set)
     for service in services if copies else ():
@@ -49,7 +49,7 @@ def outline_regions(model: PlainData) -> RegionOutline | None:
         {place["name"]: of_nodes.get(place["node"], "") for place in places},
         {ends: min(regions) for ends, regions in users.items() if len(regions) == 1 and "" not in regions},
         frozenset(stores_by_copy(copies)),
-        frozenset(service["name"] for service in services if service.get("_is_per_region")),
+        frozenset(service["name"] for service in services if service.get("is_per_region")),
     )
 
 

@@ -6,6 +6,7 @@ import json
 from collections.abc import Sequence
 from typing import Literal, NamedTuple
 
+from sim.core.stored_names import StoredRecord, stored_names
 from sim.engine.observed._processes import COMPONENT
 from sim.engine.observed.run import Run
 
@@ -29,7 +30,10 @@ class NamedResource(NamedTuple):
         return f"{instance} {self.name}"
 
     def to_json(self) -> str:
-        return json.dumps(self._asdict(), ensure_ascii=False)
+        return json.dumps(_NAMED_RESOURCE.write(self), ensure_ascii=False)
+
+
+_NAMED_RESOURCE = StoredRecord(NamedResource, stored_names("kind service name parameter is_reported"))
 
 
 def named_resources(runs: Sequence[Run]) -> dict[NamedResource, list[str]]:
@@ -37,7 +41,7 @@ def named_resources(runs: Sequence[Run]) -> dict[NamedResource, list[str]]:
     first: dict[tuple[str, str, str], NamedResource] = {}
     instances: dict[NamedResource, dict[str, None]] = {}
     for line in (line for run in runs for line in run.logged(NAMED, COMPONENT)):
-        found = NamedResource(**json.loads(line.detail))
+        found = _NAMED_RESOURCE.from_json(line.detail)
         identity = found.kind, found.service, found.name
         if found.is_reported or identity not in first:  # an idle instance has reported nothing
             first[identity] = found

@@ -1,4 +1,4 @@
-"""The time limits of a call policy that is stored as plain data. Older results lack the newer keys."""
+"""The time limits of a call policy in a model description."""
 
 from __future__ import annotations
 

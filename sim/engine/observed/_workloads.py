@@ -6,6 +6,7 @@ import json
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from sim.core.stored_names import StoredRecord, stored_names
 from sim.engine.observed.run import Run
 
 COMPONENT, CHECKED, STATISTICS = "workload", "history_checked", "history_statistics"
@@ -48,8 +49,11 @@ class CheckOutcome(NamedTuple):
     reads: Sequence[StoreRead] = ()
 
 
+CHECK_OUTCOME = StoredRecord(CheckOutcome, stored_names("guarantee violations text time_s witnesses reads"))
+
+
 def check_outcomes(run: Run, guarantee: str | None = None) -> list[CheckOutcome]:
-    found = (CheckOutcome(**json.loads(line.detail)) for line in run.logged(CHECKED))
+    found = (CHECK_OUTCOME.from_json(line.detail) for line in run.logged(CHECKED))
     return [
         outcome._replace(
             witnesses=[Witness(*witness) for witness in outcome.witnesses],

@@ -154,7 +154,7 @@ def hottest_key_share(keys: Mapping[str, Any] | None) -> float:
     distribution is unknown."""
     for name, fields in (keys or {}).items():
         if name in KEYS:
-            ranges = KEYS[name](**fields).ranges()
+            ranges = KEYS[name].from_parameters(**fields).ranges()
             return float((ranges[:, 0] / ranges[:, 2]).max())
     return 0.0
 

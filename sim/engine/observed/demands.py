@@ -37,7 +37,7 @@ def _costed_endpoints(calls: Iterable[tuple[str, Mapping[str, Any]]]) -> set[str
     found = set()
     for call in (call for _, call in calls if "server_cpu" in call["policy"]):
         for target in filter(None, (call, call["policy"]["mirror"])):
-            services = dict(target.get("_shards", ())) or [target["service"]]
+            services = dict(target.get("shards", ())) or [target["service"]]
             found |= {f"{service}.{target['endpoint']}" for service in services}
     return found
 
@@ -50,7 +50,7 @@ def _cpu_by_call(
     times_s = defaultdict[tuple[str, str], list[float]](list)
     for caller, call in calls:
         work = call["policy"].get("server_cpu")
-        for service in dict(call.get("_shards", ())) or [call["service"]]:
+        for service in dict(call.get("shards", ())) or [call["service"]]:
             if (callee := f"{service}.{call['endpoint']}") in costed:
                 own_steps = [{"cpu": {"work": work}}] if work else steps[callee]
                 times_s[caller, callee].append(sum(map(_step_cpu_s, own_steps)))

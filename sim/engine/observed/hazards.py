@@ -54,8 +54,7 @@ class _ClientConnections:
 
 
 def find_connection_hazards(model: Mapping[str, Any], steps: Steps) -> tuple[ConnectionHazard, ...]:
-    """Return the risky connection settings of a model given as plain data. Models stored by older versions lack some
-    keys."""
+    """Return the risky connection settings of a model description."""
     callers: dict[str, list[_ClientConnections]] = {}
     for _, name, count, call in all_client_calls(model, steps):
         policy, known = call["policy"], callers.setdefault(call["service"], [])

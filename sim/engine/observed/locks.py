@@ -6,6 +6,8 @@ import json
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from sim.core.stored_names import StoredRecord, stored_names
+
 LOCK_CONTENTION = "lock_contention"
 """The event, logged when the measured interval ends, whose detail is a `LockContention` as JSON. Its component is the
 database or the service, and its subject the instance."""
@@ -30,7 +32,7 @@ class LockContention(NamedTuple):
     blocker: str
     waited_for_exclusive: bool
     holders: Sequence[str] = ()
-    """The endpoints that held the lock exclusively. Older results lack this field and the following ones."""
+    """The endpoints that held the lock exclusively."""
     granted_share: float = 1.0
     """The share of the requests for the exclusive lock that got it, instead of giving up or still waiting."""
     held_shares: Sequence[float] = ()
@@ -42,11 +44,20 @@ class LockContention(NamedTuple):
     """The name of the mutex or the table."""
 
     def to_json(self) -> str:
-        return json.dumps(self._asdict(), ensure_ascii=False)
+        return json.dumps(_LOCK_CONTENTION.write(self), ensure_ascii=False)
 
     @classmethod
     def from_json(cls, text: str) -> LockContention:
-        return cls(**json.loads(text))
+        return _LOCK_CONTENTION.from_json(text)
+
+
+_LOCK_CONTENTION = StoredRecord(
+    LockContention,
+    stored_names(
+        "lock held_share waited_s waits timeouts deadlocks conflicts longest_wait_s longest_waiter blocker "
+        "waited_for_exclusive holders granted_share held_shares waiting by_endpoint key"
+    ),
+)
 
 
 def wait_rank(wait_s: float, *, is_exclusive: bool) -> float:

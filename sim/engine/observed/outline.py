@@ -38,8 +38,9 @@ from sim.engine.observed.pools import (
 )
 from sim.model import RESOLVERS, RunPlan
 from sim.model.balancing import POLICIES
-from sim.model.billing import BilledNodes, Billing
+from sim.model.billing import BILLING, Billing
 from sim.model.limits import LIMITS
+from sim.model.system import RUN_PLAN
 
 STATIONARY = frozenset({"poisson", "constant", "renewal", "mmpp", "closed"})
 """The arrival processes whose expected rate does not follow the clock."""
@@ -199,7 +200,7 @@ class FaultOutline:
     takes_down: tuple[tuple[str, str], ...]
     at_random: bool
     kind: str = ""
-    """Kind of fault, such as `crash` or `slow`. Empty in results saved by older versions."""
+    """Kind of fault, such as `crash` or `slow`."""
 
 
 @dataclass(frozen=True)
@@ -234,7 +235,7 @@ class Outline:
     _copying_shards: frozenset[str] = field(default=frozenset(), compare=False, kw_only=True)
     """The shards that send their data to others during a resharding."""
     _outages: tuple[RandomOutages, ...] = field(default=(), compare=False, kw_only=True)
-    """The frequency and length of each random fault. Results of 0.7.0 and earlier have none."""
+    """The frequency and length of each random fault."""
     _regions: RegionOutline | None = field(default=None, compare=False, kw_only=True)
 
     def service(self, name: str) -> ServiceOutline:
@@ -273,14 +274,13 @@ class Outline:
 
 
 def build_outline(model: Mapping[str, Any]) -> Outline:
-    """Summarize a model that is given as plain data (`sim.scenario.resolved.model_to_plain_data`). Raises KeyError or
-    TypeError for other data."""
+    """Summarize a model description (`sim.scenario.description`). Raises KeyError or TypeError for other data."""
     calls = list(call_steps_by_service(model))  # looking for them takes longer than all the rest
     reached, client_calls = reachable_instances(model, calls), all_client_calls(model, calls)
     steered = _load_balanced_services(client_calls)
     speeds = {node["name"]: node.get("speed", 1.0) for node in model["nodes"]}
     reserve = {node["name"] for node in model["nodes"] if node.get("reserve")}
-    billing = _billing(model.get("billing", {}))
+    billing = BILLING.read(model.get("billing", {}))
     services = (
         _service_outline(service, reached.get(service["name"], math.inf), speeds, reserve)
         for service in model["services"]
@@ -303,7 +303,7 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
     )
     return Outline(
         model["scenario"],
-        RunPlan(**model["run"] | {"spans": tuple(map(tuple, model["run"]["spans"]))}),
+        RUN_PLAN.read(model["run"]),
         tuple(map(_source_outline, model["sources"])),
         tuple(replace(service, is_steered=True) if service.name in steered else service for service in services),
         _placed_names(model["nodes"]),
@@ -323,7 +323,7 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
         billing,
         statements=_statements(model, {name for name, call in calls if call["policy"].get("in_transaction")}),
         _call_cpu_s=_cpu_by_call(model["services"], _calls_by_handler(model["services"]), costed) if costed else {},
-        _internal_calls=frozenset((caller, call["service"]) for caller, call in calls if call.get("_is_internal")),
+        _internal_calls=frozenset((caller, call["service"]) for caller, call in calls if call.get("is_internal")),
         _outages=tuple(_random_outages(model["faults"])),
         _copying_shards=_resharded_services(model),
         _regions=outline_regions(model),
@@ -352,12 +352,6 @@ def _resharded_services(model: Mapping[str, Any]) -> frozenset[str]:
         for one in maps
         for number in range(sum(max(stage[key] for stage in one["stages"]) for key in ("count", "dedicated")))
     )
-
-
-def _billing(fields: Mapping[str, Any]) -> Billing:
-    """Rebuild a model's billing from plain data. Results of older versions have none."""
-    lists: dict[str, Any] = {key: tuple(fields.get(key, ())) for key in ("providers", "unpriced", "unpriced_usage")}
-    return Billing(**{**fields, **lists, "nodes": tuple(BilledNodes(**group) for group in fields.get("nodes", ()))})
 
 
 def _optional_calls(steps: Iterable[tuple[str, Mapping[str, Any]]]) -> frozenset[tuple[str, str]]:
@@ -391,12 +385,12 @@ def _source_outline(fields: Mapping[str, Any]) -> SourceOutline:
         kind not in STATIONARY,
         arrivals.get("within_s") if kind in ("every", "cron") else None,
         rounds,
-        max(map(hottest_key_share, [fields.get("keys"), *dict(fields.get("_named_keys", ())).values()])),
+        max(map(hottest_key_share, [fields.get("keys"), *dict(fields.get("named_keys", ())).values()])),
         tuple(_load_spikes(kind, arrivals)),
         arrivals["users"] if kind == "closed" else 0,
         _is_scheduled=kind == "once" or (kind == "cron" and arrivals["requests"] == 1),
         slo_period_s=fields.get("slo_period_s"),
-        _groups_per_region=fields.get("_groups_per_region", RESOLVERS),
+        _groups_per_region=fields.get("groups_per_region", RESOLVERS),
     )
 
 
@@ -425,9 +419,7 @@ def _prefetch_by_backlog(fields: Mapping[str, Any]) -> dict[str, int]:
 
 
 def _regional_consumers(fields: Mapping[str, Any]) -> dict[str, frozenset[str]] | None:
-    return {
-        name: frozenset(one["_instances"]) for name, one in _consumed_backlogs(fields) if one.get("_region")
-    } or None
+    return {name: frozenset(one["instances"]) for name, one in _consumed_backlogs(fields) if one.get("region")} or None
 
 
 def _collected_messages(fields: Mapping[str, Any]) -> int:

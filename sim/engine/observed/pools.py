@@ -108,18 +108,18 @@ def all_client_calls(model: Mapping[str, Any], steps: Steps) -> list[tuple[Any, 
     counts_by_callee = _regional_client_counts(model, steps)
     calls = [("call", name, counts_by_callee.get((name, call["service"]), counts[name]), call) for name, call in steps]
     for source in model["sources"]:
-        groups = source.get("_groups_per_region", RESOLVERS) * len(source["regions"]) or 1
+        groups = source.get("groups_per_region", RESOLVERS) * len(source["regions"]) or 1
         calls += [("request", source["name"], groups, to | {"policy": source["policy"]}) for to in source["targets"]]
     return calls
 
 
 def _regional_client_counts(model: Mapping[str, Any], steps: Steps) -> dict[tuple[str, str], int]:
     """Return the maximum number of calling instances for each (client, callee) that only some regions call."""
-    if not model.get("_regional_copies"):
+    if not model.get("regional_copies"):
         return {}
     calling: dict[tuple[str, str], set[str]] = {}
     for client, call in steps:
-        calling.setdefault((client, call["service"]), set()).add(call["policy"]["_from_region"])
+        calling.setdefault((client, call["service"]), set()).add(call["policy"]["from_region"])
     region_of, places = {node["name"]: node["region"] for node in model["nodes"]}, {}
     for service in model["services"]:
         instances = [*service["instances"], *service["spare"]]

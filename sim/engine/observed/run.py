@@ -317,7 +317,7 @@ class Run:
         """Return the `count`, `sum`, `mean`, `min`, `p50`, `p95`, `p99` and `max` of the values that processes gave
         `self.record` under a name in the measured interval."""
         lines = (line for line in self.journal if line[1:4] == (_processes.COMPONENT, _processes.RECORDED, name))
-        return _processes.Recorded(**next((json.loads(line.detail) for line in lines), {}))
+        return _processes.RECORDED_VALUES.read(next((json.loads(line.detail) for line in lines), {}))
 
     def __repr__(self) -> str:
         cohorts = [scope.cohort for scope in self.scopes if scope.kind == "source"]

@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 from typing import NamedTuple
 
+from sim.core.stored_names import StoredRecord, stored_names
+
 STALE_READS = "stale_reads"
 """The event, logged when a run ends, whose detail is a `ReadCounts` as JSON. Its component is the store, and its
 subject the traffic class."""
@@ -29,9 +31,17 @@ class ReadCounts(NamedTuple):
     """Reads that cannot be matched with the writes, because either have no keys. They are not among `reads`."""
 
     def to_json(self) -> str:
-        fields = self._asdict().items()
-        return json.dumps({name: value for name, value in fields if value or name not in self._field_defaults})
+        """Return the counts as JSON, without the optional ones that are 0."""
+        optional = {name for name, attribute in _READ_COUNTS.attributes.items() if attribute in self._field_defaults}
+        stored = _READ_COUNTS.write(self)
+        return json.dumps({name: value for name, value in stored.items() if value or name not in optional})
 
     @classmethod
     def from_json(cls, text: str) -> ReadCounts:
-        return cls(**json.loads(text))
+        return _READ_COUNTS.from_json(text)
+
+
+_READ_COUNTS = StoredRecord(
+    ReadCounts,
+    stored_names("from_s to_s reads stale missed_own_write cache_hits stale_cache_hits unchecked_hits unmatched_reads"),
+)

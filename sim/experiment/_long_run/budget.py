@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
 from typing import Any, Literal, NamedTuple
 
 from sim.core.names import _FlowName, _RegionalUsers
 from sim.core.statistics import Estimate
+from sim.core.stored_names import StoredRecord, stored_names
 from sim.core.words import listed
 
 MONTH_S = 30 * 86400.0
@@ -125,7 +126,7 @@ class LongRun:
     def to_plain_data(self) -> dict[str, Any]:
         """Return it as mappings, lists and numbers, for the manifest of a result folder."""
         return {
-            "budgets": [subject._asdict() | _budget_to_plain_data(one) for subject, one in self.budgets.items()],
+            "budgets": [_SUBJECT.write(subject) | _budget_to_plain_data(one) for subject, one in self.budgets.items()],
             "timeline_s": self.timeline_s,
             "simulations": self.simulations,
             "hold_s": self.hold_s,
@@ -135,10 +136,7 @@ class LongRun:
     @classmethod
     def from_plain_data(cls, data: Mapping[str, Any]) -> LongRun:
         """Undo `to_plain_data`. Raises: KeyError or TypeError for other data."""
-        budgets = {
-            Subject(entry["kind"], entry["name"], entry["region"]): _budget_from_plain_data(entry)
-            for entry in data["budgets"]
-        }
+        budgets = {_SUBJECT.read(entry): _budget_from_plain_data(entry) for entry in data["budgets"]}
         independent = cls.from_plain_data(data["independent"]) if data["independent"] else None
         return cls(budgets, data["timeline_s"], data["simulations"], data["hold_s"], independent)
 
@@ -147,27 +145,24 @@ def _complement(share: Estimate) -> Estimate:
     return Estimate(1.0 - share.value, 1.0 - share.high, 1.0 - share.low, share.reason)
 
 
-_ESTIMATES = ("availability", "errors", "missed_periods")
-_NUMBERS = ("objective", "period_s", "downtime_period_s")
+_ESTIMATE = StoredRecord(Estimate, stored_names("value low high reason"))
+_SUBJECT = StoredRecord(Subject, stored_names("kind name region"))
+_CAUSE = StoredRecord(Cause, stored_names("names is_overlap has_baseline"), has_tuples=True)
+_BUDGET = StoredRecord(
+    ErrorBudget,
+    stored_names("availability errors missed_periods objective period_s downtime_period_s periods"),
+    nested={"availability": _ESTIMATE, "errors": _ESTIMATE, "missed_periods": _ESTIMATE},
+    has_tuples=True,
+)
 
 
 def _budget_to_plain_data(budget: ErrorBudget) -> dict[str, Any]:
-    return {
-        **{name: asdict(getattr(budget, name)) for name in _ESTIMATES},
-        **{name: getattr(budget, name) for name in _NUMBERS},
-        "causes": [cause._asdict() | {"share": asdict(share)} for cause, share in budget.causes.items()],
-        "periods": list(budget.periods),
-    }
+    causes = [_CAUSE.write(cause) | {"share": _ESTIMATE.write(share)} for cause, share in budget.causes.items()]
+    return _BUDGET.write(budget) | {"causes": causes}
 
 
 def _budget_from_plain_data(data: Mapping[str, Any]) -> ErrorBudget:
-    causes = {
-        Cause(tuple(one["names"]), one["is_overlap"], one["has_baseline"]): Estimate(**one["share"])
-        for one in data["causes"]
-    }
-    estimates: dict[str, Any] = {name: Estimate(**data[name]) for name in _ESTIMATES}
-    numbers = {name: data[name] for name in _NUMBERS}
-    return ErrorBudget(causes=causes, periods=tuple(data["periods"]), **estimates, **numbers)
+    return _BUDGET.read(data, causes={_CAUSE.read(one): _ESTIMATE.read(one["share"]) for one in data["causes"]})
 
 
 def independent_difference(other: Estimate, base: Estimate, factor: float = 1.0) -> Estimate:

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from sim.engine.observed.outline import build_outline
 from sim.model import Model
 from sim.scenario._resolution.plan import WARMUP_SHARE
+from sim.scenario.description import describe_model
 from sim.scenario.resolved import model_to_plain_data
 
 SHORTEST_PHASE_S = 30.0
@@ -34,7 +35,7 @@ class Reaction:
 
     def __init__(self, model: Model, *, load_varies: bool) -> None:
         plain, run = model_to_plain_data(model), model.run
-        outline = build_outline(plain)
+        outline = build_outline(describe_model(model))
         self.patience_s = outline.patience_s
         has_memory = any(service.memory or service.cache_bytes for service in model.services)
         has_slow_state = bool(model.components or outline.caches or has_memory)

@@ -121,8 +121,8 @@ def _client_sites(model: PlainData) -> Iterator[tuple[str, str]]:
         if source.get("zone"):
             yield client_group_names(source["name"])[0], source["zone"]
         for region, _ in source.get("regions", ()):
-            site = clients_site(region) + source.get("_site_suffix", "")
-            groups = source.get("_groups_per_region", RESOLVERS)
+            site = clients_site(region) + source.get("site_suffix", "")
+            groups = source.get("groups_per_region", RESOLVERS)
             yield from ((name, site) for name in client_group_names(source["name"], region, groups))
 
 

@@ -6,7 +6,6 @@ import json
 import math
 import zlib
 from collections.abc import Mapping, Sequence
-from dataclasses import fields
 from pathlib import Path
 from typing import Any
 from zipfile import ZIP_DEFLATED, BadZipFile, ZipFile
@@ -15,18 +14,19 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.engine.observed._instance_calls import FIELDS, InstanceCalls
-from sim.engine.observed._path_totals import ENDINGS, FollowedItems, PathTotals
-from sim.engine.observed._period_table import COUNTS, FlowPeriods, SeriesKey
+from sim.engine.observed._path_totals import ENDINGS, PathTotals
+from sim.engine.observed._period_table import COUNTS, FlowPeriods
 from sim.engine.observed.run import Run
-from sim.engine.observed.series import Series, SeriesBlock
+from sim.engine.observed.series import Series
 from sim.experiment._running.serialization import _to_smallest_dtype
+from sim.experiment._saving import records
 from sim.kernel._paths.tables import LATENCY_CLASSES
 
 PERIODS = "periods.zip"
 ARRAY = "$array"
 NUMERIC_KINDS = frozenset("biuf")
-LATER_PATH_FIELDS = ("calls", "followed")
-"""These fields of `PathTotals` are saved under a key of their own, so that dsim 0.7.0 can still read the others."""
+ITEM_NAMES = ("calls", "followed")
+"""The stored names of `PathTotals` that are under the key `items`."""
 ARCHIVE_ERRORS = (OSError, EOFError, BadZipFile, zlib.error, RuntimeError, MemoryError)
 CONTENT_ERRORS = (LookupError, TypeError, ValueError, AttributeError, OverflowError)
 
@@ -66,25 +66,23 @@ def _identity(run: Run) -> dict[str, object]:
 def _encode(run: Run) -> tuple[str, bytes]:
     arrays = bytearray()
 
-    def plain(value: Any) -> object:
+    def plain(value: np.ndarray | np.generic) -> object:
         if isinstance(value, np.generic):
             return value.item()
-        if not isinstance(value, np.ndarray):
-            return {field.name: getattr(value, field.name) for field in fields(value)}
         narrow, offset = _to_smallest_dtype(value), len(arrays)
         arrays.extend(narrow.tobytes())
         return {ARRAY: value.dtype.str, "stored_as": narrow.dtype.str, "shape": value.shape, "offset": offset}
 
-    paths = dict(vars(run._path_totals)) if run._path_totals else {}
-    items = {name: paths.pop(name) for name in LATER_PATH_FIELDS if name in paths}
+    paths = records.PATH_TOTALS.write(run._path_totals) if run._path_totals else {}
+    items = {name: paths.pop(name) for name in ITEM_NAMES if name in paths}
     content = {
         "run": _identity(run),
-        "flows": run._flow_periods,
-        "windows": run._more_windows,
+        "flows": records.FLOW_PERIODS.write_nested(run._flow_periods),
+        "windows": records.SERIES.write_nested(run._more_windows),
         "paths": paths or None,
         "items": items,
         "capacities": run._capacities,
-        "attempts": run._instance_calls,
+        "attempts": records.INSTANCE_CALLS.write_nested(run._instance_calls),
     }
     description = json.dumps(content, default=plain)
     return description, bytes(arrays)
@@ -104,8 +102,7 @@ def _decode(description: bytes, arrays: bytes) -> dict[str, Any]:
 
 
 def _flow_periods(given: dict[str, Any]) -> FlowPeriods:
-    keys: dict[str, Any] = {name: [SeriesKey(**key) for key in given[name]] for name in ("keys", "work_keys")}
-    table = FlowPeriods(**given | keys)
+    table = records.FLOW_PERIODS.read(given)
     periods, cells = len(table.edges_s) - 1, len(table.period)
     if not (
         table.counts.shape == (cells, len(COUNTS))
@@ -120,8 +117,7 @@ def _flow_periods(given: dict[str, Any]) -> FlowPeriods:
 
 
 def _path_totals(given: dict[str, Any]) -> PathTotals:
-    given["followed"] = FollowedItems(**given["followed"]) if given.get("followed") else None
-    totals = PathTotals([key and SeriesKey(**key) for key in given.pop("keys")], **given)
+    totals = records.PATH_TOTALS.read(given)
     equally_long = [
         [totals.key, totals.ending, totals.latency_class, totals.items, totals.samples],
         [totals.entry_group, totals.entry_label, totals.is_failure, totals.amount],
@@ -155,7 +151,7 @@ def _capacities(given: Mapping[str, Mapping[str, float]]) -> dict[str, dict[str,
 
 
 def _instance_calls(given: dict[str, Any], run: Run) -> InstanceCalls:
-    sample = InstanceCalls(**given)
+    sample = records.INSTANCE_CALLS.read(given)
     attempts, ends = sample.attempts, [len(sample.calls), len(sample.flows), len(sample.instances), len(run.windows)]
     is_table = attempts.dtype.kind == "i" and attempts.shape[1:] == (len(FIELDS),)
     if not (is_table and np.all((attempts >= 0) & (attempts < ends))):
@@ -169,7 +165,7 @@ def _are_bounds(bounds: np.ndarray, parts: int, total: int) -> bool:
 
 
 def _series(given: Mapping[str, Any]) -> Series:
-    series = Series(given["start_s"], [SeriesBlock(**block) for block in given["blocks"]])
+    series = records.SERIES.read(given)
     for block in series.blocks:
         if any(values.shape != (len(series), len(block.names)) for values in block.columns.values()):
             raise ValueError(f"the time series of the kind {block.kind} do not fit together")

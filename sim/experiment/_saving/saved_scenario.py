@@ -1,8 +1,8 @@
-"""The scenario of loaded results. It is built on first use, and only if it still describes the system that was run."""
+"""The scenario of loaded results. It is built on first use."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from pathlib import Path
@@ -12,7 +12,6 @@ from sim.core.distributions import Exponential
 from sim.core.errors import DsimError
 from sim.core.plugins import PLUGIN_OPTION, Plugin, _imports, _reload_changed_plugins, loaded_plugins
 from sim.core.words import listed
-from sim.experiment._running.fingerprint import NOT_OF_THE_SYSTEM, _without_paths
 from sim.experiment._running.user_code import plugins_used_by
 from sim.model import RunPlan
 from sim.scenario import Scenario
@@ -51,11 +50,25 @@ class SavedScenario:
     is_offered: bool = True
     """Whether `Results.scenario` builds it. Commands turn that off, to show a folder as it was saved."""
     built: Scenario | None = None
+    differences: dict[str, str] = field(default_factory=dict)
+    """Where the model of `built` differs from the saved description, for each variant in which it does."""
     confirmed: dict[tuple[str, int], object] = field(default_factory=dict)
     """The version of the user's code with which each variant and replication gave its saved numbers again."""
 
     def scenario(self) -> Scenario:
-        """Return the scenario with the run settings of the results. Raises: DsimError with the obstacle."""
+        """Return the scenario if it still gives the models that were run. Raises: DsimError with the obstacle."""
+        scenario = self.scenario_to_replay()
+        if self.differences:
+            variant = next(iter(self.differences))
+            raise DsimError(f"{self.folder}: cannot be replayed: {self.difference_text(variant)}; {GIVE_SCENARIO}")
+        return scenario
+
+    def scenario_to_replay(self) -> Scenario:
+        """Return the scenario with the run settings of the results. Raises: DsimError with the obstacle.
+
+        Its models may differ from the saved ones, for example in a corrected default. Only the replay shows whether
+        that changes a run.
+        """
         try:
             self._check_plugins()
             self.built = self.built or self._with_saved_plans(self._build())
@@ -64,6 +77,11 @@ class SavedScenario:
         except (LookupError, TypeError, ValueError, AttributeError, RecursionError) as error:
             raise DsimError(f"{self.folder}: its scenario is damaged ({error!r}); {GIVE_SCENARIO}") from error
         return self.built
+
+    def difference_text(self, variant: str) -> str:
+        """Return where the model of a variant differs from the saved description, or an empty string."""
+        path = self.differences.get(variant)
+        return f"the model of {variant} differs from the one that was run, at {path}" if path else ""
 
     def _check_plugins(self) -> None:
         if self.plugins:
@@ -120,17 +138,15 @@ class SavedScenario:
         return f"its scenario cannot be built from the files in the folder; {GIVE_SCENARIO}"
 
     def _with_saved_plans(self, scenario: Scenario) -> Scenario:
-        from sim.scenario.resolved import model_to_plain_data
+        from sim.scenario.description import first_difference, has_same_data
 
         models = dict(scenario.models)
         for variant, plan in self.plans.items():
             model = scenario.resolve(variant)
-            saved = {key: part for key, part in self.models[variant].items() if key not in NOT_OF_THE_SYSTEM}
-            if path := next(_differences(_without_paths(saved), model_to_plain_data(model)), None):
-                raise DsimError(
-                    f"the model of {variant} differs from the one that was run, at {'.'.join(path)}; the scenario, "
-                    f"a data file or dsim has changed; {GIVE_SCENARIO}"
-                )
+            if not has_same_data(self.models[variant], model):
+                raise DsimError(f"a data file has changed since these runs; {GIVE_SCENARIO}")
+            if path := first_difference(self.models[variant], model):
+                self.differences[variant] = path
             models[variant] = replace(model, run=plan)
         return replace(scenario, models=models)
 
@@ -139,16 +155,3 @@ def _is_periodic(schedule: Mapping[str, Any]) -> bool:
     """Return whether a saved fault has a constant `mtbf`, which `common_cause` may have scaled."""
     mtbf = schedule.get("renewal", {}).get("mtbf", {})
     return "constant" in (mtbf["scaled"]["of"] if "scaled" in mtbf else mtbf)
-
-
-def _differences(saved: object, now: object, path: tuple[str, ...] = ()) -> Iterator[tuple[str, ...]]:
-    """Yield the paths at which two models differ. Fields that a later version has added are ignored."""
-    if isinstance(saved, dict) and isinstance(now, dict):
-        for key, value in saved.items():
-            yield from _differences(value, now.get(key), (*path, key))
-    elif isinstance(saved, list) and isinstance(now, list) and len(saved) == len(now):
-        for index, (old, new) in enumerate(zip(saved, now, strict=True)):
-            name = old.get("name", index) if isinstance(old, dict) else index
-            yield from _differences(old, new, (*path, str(name)))
-    elif saved != now and repr(saved) != repr(now):  # nan differs from itself
-        yield path

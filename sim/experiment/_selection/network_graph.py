@@ -95,7 +95,7 @@ def _site_of(node: Plain) -> str:
 
 def _client_sites(model: Plain) -> Iterator[Pair]:
     for source in model["sources"]:
-        suffix = source.get("_site_suffix", "")
+        suffix = source.get("site_suffix", "")
         sites = [clients_site(region) + suffix for region, _ in source.get("regions", ())] or [source.get("zone")]
         yield from ((site, source["name"]) for site in sites if site is not None)
 
@@ -113,13 +113,9 @@ def _link_attributes(link: Plain) -> dict[str, Any]:
 
 
 def _mean_s(link: Plain, delay: str) -> float:
-    """Return the mean of a link's latency or jitter. Older results have it only if it is a parameter."""
-    if (key := f"{delay}_mean_s") in link:
-        return math.inf if link[key] is None else float(link[key])
-    if not link.get(delay):
-        return 0.0
-    [parameters] = link[delay].values()
-    return float(parameters.get("value_s", parameters.get("mean_s", math.nan)))
+    """Return the mean of a link's latency or jitter. A description has None for an infinite mean."""
+    mean_s = link.get(f"{delay}_mean_s", 0.0)
+    return math.inf if mean_s is None else float(mean_s)
 
 
 def _add_interfaces(graph: nx.DiGraph, model: Plain, gauges: Sequence[str]) -> dict[Pair, str]:

@@ -6,6 +6,9 @@ came from keep changing.
 
 from __future__ import annotations
 
+import hashlib
+import json
+import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -65,11 +68,61 @@ def _upgrade_from_format_7(facts: Facts) -> Facts:
     return facts
 
 
+UNDERSCORED = frozenset({
+    "_from_region", "_groups_per_region", "_instances", "_is_internal", "_is_per_region", "_named_keys", "_region",
+    "_regional_copies", "_shards", "_site_suffix",
+})  # fmt: skip
+"""The keys of models that format 9 stores without their underscore."""
+
+
+def _upgrade_from_format_8(facts: Facts) -> Facts:
+    """Upgrade to format 9, which stores a description of each model in place of all its fields.
+
+    The description has a subset of the keys of format 8. Upgraded models keep the other keys too.
+    """
+    models = {
+        variant: _with_stored_names(model) | {"digests": _digests_of_format_8(model)}
+        for variant, model in facts["models"].items()
+    }
+    for link in (link for model in models.values() for link in model["network"]["links"]):
+        for delay in ("latency", "jitter"):
+            link.setdefault(f"{delay}_mean_s", _mean_of_format_8(link.get(delay)))
+    return facts | {"models": models}
+
+
+def _with_stored_names(part: Any) -> Any:
+    if isinstance(part, Mapping):
+        return {key[1:] if key in UNDERSCORED else key: _with_stored_names(value) for key, value in part.items()}
+    return [_with_stored_names(item) for item in part] if isinstance(part, list) else part
+
+
+def _mean_of_format_8(delay: Mapping[str, Any] | None) -> float:
+    """Return the mean of a link's latency or jitter, or nan unless it is a parameter of the distribution."""
+    if not delay:
+        return 0.0
+    [parameters] = delay.values()
+    return float(parameters.get("value_s", parameters.get("mean_s", "nan")))
+
+
+def _digests_of_format_8(model: Mapping[str, Any]) -> Facts:
+    def digest(part: object) -> str:
+        return hashlib.blake2b(json.dumps(part).encode(), digest_size=16).hexdigest()
+
+    sources = [source | {"arrivals": None} for source in model["sources"]]
+    return {
+        "system": digest({**model, "variant": "", "sources": sources, "faults": []}),
+        "arrivals": digest([source["arrivals"] for source in model["sources"]]),
+        "faults": [digest(fault) for fault in model["faults"]],
+        "data": sorted(set(re.findall(r'"digest": "(\w+)"', json.dumps(model)))),
+    }
+
+
 STEPS: dict[int, Callable[[Facts], Facts]] = {
     4: upgrade_from_format_4,
     5: upgrade_from_format_5,
     6: _upgrade_from_format_6,
     7: _upgrade_from_format_7,
+    8: _upgrade_from_format_8,
 }
 """The upgrade steps by the format that they read; each produces the next format."""
 OLDEST = min(STEPS)

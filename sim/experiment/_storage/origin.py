@@ -31,8 +31,8 @@ class ResultProvenance:
     """The provenance of results: the inputs that were run, and the software versions.
 
     `files` maps the paths of the scenario file (first) and its includes to their contents. `texts` holds its title,
-    question and other descriptions. `overrides` lists the applied `key=value` changes. `models` holds each variant's
-    resolved model as plain data, and `expectations` the scenario's claims.
+    question and other descriptions. `overrides` lists the applied `key=value` changes. `models` holds the
+    description of each variant's model as plain data, and `expectations` the scenario's claims.
     """
 
     files: Mapping[str, str] = field(default_factory=dict)

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate
+from sim.core.stored_names import stored_names
 from sim.engine.measures.latency import QUANTILES
 from sim.engine.observed.run import Run, Scope
 
@@ -41,9 +42,9 @@ def mark_warmup(run: Run, table: pd.DataFrame, time_column: str) -> pd.DataFrame
     return table.assign(warmup=table[time_column] < run.warmup_s * (1 - 1e-12))
 
 
-COUNTS = ("offered", "good", "unfinished")
-LATENCIES = ("mean_s", "variance_s2", "min_s", "max_s")
-RATES = ("throughput_per_s", "goodput_per_s")
+COUNTS = stored_names("offered good unfinished")
+LATENCIES = stored_names("mean_s variance_s2 min_s max_s")
+RATES = stored_names("throughput_per_s goodput_per_s")
 
 
 def scope_numbers(scope: Scope) -> dict[str, float]:
@@ -53,10 +54,10 @@ def scope_numbers(scope: Scope) -> dict[str, float]:
     """
     numbers: dict[str, float] = {}
     for prefix, counts in (("", scope.cohort), ("total_", scope.total)):
-        numbers |= {prefix + name: getattr(counts, name) for name in COUNTS}
+        numbers |= {prefix + name: getattr(counts, attribute) for name, attribute in COUNTS.items()}
         numbers |= {f"{prefix}outcome_{outcome}": count for outcome, count in counts.outcomes.items()}
-    numbers |= {rate: getattr(scope, rate) for rate in RATES}
-    numbers |= {f"latency_{moment}": getattr(scope.latency, moment) for moment in LATENCIES}
+    numbers |= {name: getattr(scope, attribute) for name, attribute in RATES.items()}
+    numbers |= {f"latency_{name}": getattr(scope.latency, attribute) for name, attribute in LATENCIES.items()}
     numbers |= {f"attempts_{outcome}": count for outcome, count in scope.attempts.items()}
     numbers |= {f"cause_{cause}": count for cause, count in scope.causes.items()}
     numbers |= {f"connections_{name}": count for name, count in scope.connections.items()}

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from sim.core.stored_names import StoredRecord, stored_names
 from sim.engine.observed.journal import JournalEntry
 from sim.engine.observed.run import Counts, Gauge, LatencyStats, Run, Scope
 from sim.engine.observed.series import series_from_frame
@@ -22,10 +23,12 @@ if TYPE_CHECKING:
     import pyarrow as pa
 
 METRICS = ("variant", "replication", "kind", "name", "metric", "value")
-CONTROL = ("variant", "replication", *JournalEntry._fields)
+JOURNAL = ("time_s", "component", "event", "subject", "detail")
+"""The columns of the fields of a `JournalEntry`, in their order."""
+CONTROL = ("variant", "replication", *JOURNAL)
 HISTOGRAMS = ("variant", "replication", "kind", "name", "bin", "count")
 TEXTS = ("variant", "kind", "name", "metric", "component", "event", "subject", "detail")
-AVERAGES = ("in_system_mean", "queue_mean", "busy_cores_mean", "utilization")
+GAUGE = StoredRecord(Gauge, stored_names("in_system_mean queue_mean busy_cores_mean utilization throttled_share"))
 THROTTLED = "throttled_share"
 """A metric that is stored only for instances that were throttled."""
 
@@ -67,7 +70,11 @@ def tidy_tables_to_run_fields(
                 for subject, values in subjects.items()
                 if "offered" in values
             ],
-            "gauges": [_read_gauge(subject, values) for subject, values in subjects.items() if "utilization" in values],
+            "gauges": [
+                GAUGE.read(values, kind=kind, name=name)
+                for (kind, name), values in subjects.items()
+                if "utilization" in values
+            ],
             "windows": series_from_frame(series[key].drop(columns=["variant", "replication"])),
             "journal": _read_journal(lines[key]) if key in lines else [],
         }
@@ -75,7 +82,7 @@ def tidy_tables_to_run_fields(
 
 
 def _read_journal(lines: pd.DataFrame) -> list[JournalEntry]:
-    return [JournalEntry(*row) for row in lines[list(JournalEntry._fields)].itertuples(index=False, name=None)]
+    return [JournalEntry(*row) for row in lines[list(JOURNAL)].itertuples(index=False, name=None)]
 
 
 def _metric_columns(runs: Sequence[Run]) -> dict[str, pa.Array]:
@@ -91,7 +98,7 @@ def _metric_columns(runs: Sequence[Run]) -> dict[str, pa.Array]:
 def _metric_values_by_name(subject: Scope | Gauge) -> dict[str, float]:
     if isinstance(subject, Scope):
         return scope_numbers(subject)
-    return {name: getattr(subject, name) for name in (*AVERAGES, *([THROTTLED] if subject.throttled_share else []))}
+    return {name: value for name, value in GAUGE.write(subject).items() if value or name != THROTTLED}
 
 
 def _histogram_columns(runs: Sequence[Run]) -> dict[str, pa.Array]:
@@ -162,8 +169,3 @@ def _read_counts(values: Mapping[str, float], prefix: str) -> Counts:
 
 def _counts_with_prefix(values: Mapping[str, float], prefix: str) -> dict[str, int]:
     return {name.removeprefix(prefix): int(value) for name, value in values.items() if name.startswith(prefix)}
-
-
-def _read_gauge(subject: ObjectKey, values: Mapping[str, float]) -> Gauge:
-    kind: Any = subject[0]
-    return Gauge(kind, subject[1], **{name: values[name] for name in (*AVERAGES, THROTTLED) if name in values})

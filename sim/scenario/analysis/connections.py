@@ -9,7 +9,7 @@ from sim.engine.observed.hazards import AT_THE_START, ConnectionHazard, find_con
 from sim.engine.observed.outline import call_steps_by_service
 from sim.model import CallPolicy, Model, Tcp
 from sim.model.steps.step import calls_in
-from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.description import describe_model
 
 
 def max_reachable_servers(policy: CallPolicy, clients: int) -> float:
@@ -23,7 +23,7 @@ def connection_hazards(model: Model) -> tuple[ConnectionHazard, ...]:
     """Return the potential connection problems of a model, each with its remedy, without simulating."""
     if not _services_over_tcp(model):
         return ()
-    data = model_to_plain_data(model)
+    data = describe_model(model)
     return find_connection_hazards(data, call_steps_by_service(data))
 
 

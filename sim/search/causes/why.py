@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor
-from dataclasses import asdict, replace
+from dataclasses import replace
 from statistics import fmean
 
 from sim.accounting.registry import Candidate
@@ -105,7 +105,7 @@ def prove_cause(
             text = f". {rerun_sentences(cause.tried[:_MOST_IN_SENTENCE])}"
             cause = replace(cause, sentence=cause.sentence + text)
     cause = replace(cause, reruns=search.reruns.count)
-    results.causes = {**results.causes, variant: asdict(cause)}
+    results.causes = {**results.causes, variant: cause.to_data()}
     return cause
 
 

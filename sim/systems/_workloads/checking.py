@@ -11,7 +11,15 @@ from typing import TYPE_CHECKING, Any
 
 from sim.core._user_files import user_error
 from sim.core.errors import DsimError
-from sim.engine.observed._workloads import CHECKED, COMPONENT, STATISTICS, CheckOutcome, StoreRead, Witness
+from sim.engine.observed._workloads import (
+    CHECK_OUTCOME,
+    CHECKED,
+    COMPONENT,
+    STATISTICS,
+    CheckOutcome,
+    StoreRead,
+    Witness,
+)
 from sim.model import Model
 from sim.model.steps._effects.reach import handlers_of, reachable_steps
 from sim.model.steps._process import RunProcess
@@ -128,7 +136,7 @@ class Checker:
             statistics["plain_traffic"] = 1
         self._cluster.record(COMPONENT, STATISTICS, self._service, json.dumps(statistics))
         for outcome in outcomes:
-            fields = {name: value for name, value in outcome._asdict().items() if value or name != "reads"}
+            fields = {name: value for name, value in CHECK_OUTCOME.write(outcome).items() if value or name != "reads"}
             self._cluster.record(COMPONENT, CHECKED, self._service, json.dumps(fields))
             for check in self._cluster.checks:  # those under `invariants:`
                 if check.name == outcome.guarantee and outcome.violations:

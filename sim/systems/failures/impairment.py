@@ -45,7 +45,7 @@ class TrafficDirection:
 
 
 @dataclass(frozen=True, slots=True)
-class _RoleDirection(TrafficDirection):
+class RoleDirection(TrafficDirection):
     """A direction whose ends also include roles. With `are_apart`, a node that has a role leaves the other end."""
 
     sender_roles: tuple[NetworkRole, ...]
@@ -196,7 +196,7 @@ def _check_apart(first: _Side, second: _Side, first_group: Group) -> None:
 def _traffic_direction(senders: _Side, receivers: _Side, *, are_apart: bool) -> TrafficDirection:
     ends = tuple(sorted(senders.members)), tuple(sorted(receivers.members))
     if senders.roles or receivers.roles:
-        return _RoleDirection(*ends, senders.roles, receivers.roles, are_apart)
+        return RoleDirection(*ends, senders.roles, receivers.roles, are_apart)
     return TrafficDirection(*ends)
 
 

@@ -6,8 +6,8 @@ import json
 from typing import Any
 
 from sim.core.errors import DsimError
+from sim.scenario.description import describe_model
 from sim.scenario.loader import load_untrusted_text
-from sim.scenario.resolved import model_to_plain_data
 from sim.ui.report._picture.build import machine_picture
 from sim.ui.report._picture.parts import MachinePicture, Plain
 
@@ -30,7 +30,7 @@ def unfinished_picture(design: Plain) -> MachinePicture | None:
     }
     try:
         scenario = load_untrusted_text(json.dumps(completed), "drawing")
-        return machine_picture(_without_placeholders(model_to_plain_data(scenario.resolve(scenario.baseline))))
+        return machine_picture(_without_placeholders(describe_model(scenario.resolve(scenario.baseline))))
     except DsimError:  # the page already shows the problems of the drawing itself
         return None
 

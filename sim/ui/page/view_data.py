@@ -28,7 +28,7 @@ from sim.experiment._storage.origin import ResultProvenance
 from sim.model import Model
 from sim.scenario import Scenario
 from sim.scenario.analysis.outlook import Outlook
-from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.description import describe_model
 from sim.search.causes._rerun_text import rerun_sentences
 from sim.ui.page._design_charts import design_charts, flows_with_hits, peak_backlogs
 from sim.ui.page._evidence import measured_lines
@@ -125,7 +125,7 @@ class SimulatedState:
 
     @cached_property
     def plain_model(self) -> Figures:
-        return model_to_plain_data(self.model)
+        return describe_model(self.model)
 
     @cached_property
     def machines(self) -> MachinePicture:

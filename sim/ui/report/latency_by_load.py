@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Sequence
 
 from matplotlib.axes import Axes
 
@@ -20,16 +19,10 @@ MIN_POINTS = 3
 
 def differ_only_in_load(results: Results) -> bool:
     """Return whether there are at least three variants that differ only in their arrivals."""
-    models = [results.origin.models.get(variant) for variant in results.variants]
-    if len(models) < MIN_POINTS or None in models:
+    digests = [results.origin.models.get(variant, {}).get("digests") for variant in results.variants]
+    if len(digests) < MIN_POINTS or not all(digests):
         return False
-    rest = [_without_load(model) for model in models if model is not None]
-    return all(other == rest[0] for other in rest)
-
-
-def _without_load(model: Mapping[str, Any]) -> dict[str, Any]:
-    sources = [{key: value for key, value in source.items() if key != "arrivals"} for source in model["sources"]]
-    return {**model, "sources": sources, "variant": None}
+    return len({(one["system"], *one["faults"]) for one in digests}) == 1
 
 
 def plot_latency_by_load(results: Results, sources: Sequence[str]) -> style.Picture:

@@ -18,7 +18,7 @@ from sim.core.errors import DsimError
 from sim.experiment._selection.network_graph import declared_network
 from sim.model import Model, clients_site
 from sim.scenario.analysis import Explanation, explain, words
-from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.description import describe_model
 from sim.ui.report import style
 from sim.ui.report._load_content import MAP_IN, MOST_VERTICES, apart_in
 from sim.ui.report._map_layout import map_layout, spread
@@ -53,7 +53,7 @@ def network(model: Model) -> style.Picture:
     if not model.network.links:
         raise DsimError(f"{model.scenario}: has no network to draw; add network: {{across_zones: {{latency: 1ms}}}}")
     found = explain(model)
-    drawn, graph = drawn_links(model, found), declared_network(model_to_plain_data(model))
+    drawn, graph = drawn_links(model, found), declared_network(describe_model(model))
     if len(drawn) > MOST_LINKS or len({end for wire in drawn for end in wire.ends}) > MOST_VERTICES:
         return _large_network(model, graph, found)
     on_map = map_layout(graph, MAP_IN) if model.network.routed else None

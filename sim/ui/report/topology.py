@@ -19,7 +19,7 @@ from matplotlib.textpath import text_to_path
 
 from sim.model import Model
 from sim.scenario.analysis import Explanation, explain, words
-from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.description import describe_model
 from sim.ui.report import style
 from sim.ui.report._machine_plot import PIXELS_PER_INCH, MachineDrawing, NoteList
 from sim.ui.report._picture.build import machine_picture
@@ -90,7 +90,7 @@ def _declared_machines(model: Model, found: Explanation) -> tuple[MachinePicture
     has_links = any(a != b or link.bandwidth_bps for (a, b), link in model.network.links.items())
     if not has_links and len(_dedicated_hosts(model)) == len(model.nodes):
         return MachinePicture((), 0.0, 0.0), StillReadings({}, {}, (), ())
-    plain = model_to_plain_data(model)
+    plain = describe_model(model)
     utilizations = {Subject(station.kind, station.name): station.utilization for station in found.stations}
     notes = declared_notes(plain)
     return machine_picture(plain), StillReadings(utilizations, {}, notes, [note.text for note in notes])

@@ -11,8 +11,8 @@ from sim.engine import Run, simulate
 from sim.engine.observed.outline import build_outline
 from sim.experiment import Results
 from sim.model import Model
+from sim.scenario.description import describe_model
 from sim.scenario.loader import load_text
-from sim.scenario.resolved import model_to_plain_data
 
 RATE_PER_S, WARMUP_S = 0.7, 500.0
 MEAN_S = 1.0 / (1.0 - RATE_PER_S)
@@ -63,7 +63,7 @@ def runs(seed: int, duration_s: float, replications: int = 10) -> tuple[Run, ...
 
 
 def results(models: Iterable[Model], runs: Iterable[Run]) -> Results:
-    return Results({model.variant: build_outline(model_to_plain_data(model)) for model in models}, list(runs), 0.0)
+    return Results({model.variant: build_outline(describe_model(model)) for model in models}, list(runs), 0.0)
 
 
 def renamed(runs: Iterable[Run], variant: str) -> list[Run]:

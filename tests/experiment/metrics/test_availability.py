@@ -18,7 +18,7 @@ from sim.experiment import Results, run_scenario
 from sim.experiment._metrics.availability import availability_reports, burn_rates, burn_window_s, mtbf
 from sim.experiment._metrics.downtime import uptime_history
 from sim.scenario import load_text
-from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.description import describe_model
 from tests.experiment import fakes
 
 pytestmark = pytest.mark.quick
@@ -231,6 +231,4 @@ def test_windows_with_few_requests_are_reported() -> None:
 )
 def test_patience(policy: str, expected_s: float) -> None:
     text = OUTAGE.replace("timeout: 500ms", policy).replace("{call: stock}", "{call: stock, timeout: 200ms}")
-    assert max_client_wait_s(model_to_plain_data(load_text(text, "p.yaml").resolve("baseline"))) == pytest.approx(
-        expected_s
-    )
+    assert max_client_wait_s(describe_model(load_text(text, "p.yaml").resolve("baseline"))) == pytest.approx(expected_s)

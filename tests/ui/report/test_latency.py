@@ -17,7 +17,7 @@ from sim.core.numbers import format_configured_duration
 from sim.engine.observed.outline import build_outline
 from sim.experiment import Results
 from sim.scenario.analysis import words
-from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.description import describe_model
 from sim.ui.report import style
 from sim.ui.report.latency import latency_ccdf
 from tests.experiment import fakes
@@ -25,7 +25,7 @@ from tests.experiment import fakes
 
 def results(**changes: Any) -> Results:
     runs = [fakes.run("base", r) for r in range(3)] + [fakes.run("other", r, **changes) for r in range(3)]
-    return Results({v: build_outline(model_to_plain_data(fakes.model(v))) for v in ("base", "other")}, runs, wall_s=0.1)
+    return Results({v: build_outline(describe_model(fakes.model(v))) for v in ("base", "other")}, runs, wall_s=0.1)
 
 
 def curve_of(axes: Any, variant: str) -> tuple[np.ndarray, np.ndarray]:

@@ -14,8 +14,8 @@ import sim
 from sim.core.errors import DsimError
 from sim.core.plugins import load_plugin
 from sim.experiment._selection.activity import activities
+from sim.scenario.description import describe_model
 from sim.scenario.gallery import gallery_scenarios, plugins_of
-from sim.scenario.resolved import model_to_plain_data
 from sim.ui.report._picture.build import machine_picture
 from sim.ui.report._picture.faults import declared_faults, targets_of
 from sim.ui.report._picture.notes import notes_of
@@ -47,7 +47,7 @@ def simulate(**changes: str) -> sim.Results:
 
 
 def plain(text: str) -> dict:
-    return model_to_plain_data(sim.load_text(text, "s.yaml").resolve("baseline"))
+    return describe_model(sim.load_text(text, "s.yaml").resolve("baseline"))
 
 
 def first_run(results: sim.Results):
@@ -88,7 +88,7 @@ def check_layout(model: dict) -> int:
 def test_each_machine_instance_and_limited_link_is_drawn_once(name):
     for plugin in plugins_of(gallery_scenarios()[name]):
         load_plugin(plugin)
-    assert all(check_layout(model_to_plain_data(model)) for model in sim.load(name).models.values())
+    assert all(check_layout(describe_model(model)) for model in sim.load(name).models.values())
 
 
 @pytest.mark.parametrize(

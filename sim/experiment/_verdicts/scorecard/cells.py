@@ -233,7 +233,7 @@ def _reason_not_to_count(row: Row, fault_gain: Direction | None) -> str:
 def gain_from_faults(before: Mapping[str, object], after: Mapping[str, object]) -> Direction | None:
     """If one variant is the other with more faults, return the direction that favours it. Nobody can trade for such a
     gain, as when readers get faster because the writers are down."""
-    if {key for key in before if before[key] != after.get(key)} - {"variant"} != {"faults"}:
+    if {key for key in before if before[key] != after.get(key)} - {"data"} != {"faults"}:
         return None
     old, new = before["faults"], after["faults"]
     assert isinstance(old, Sequence) and isinstance(new, Sequence)

@@ -137,7 +137,7 @@ class VariantReadings:
     questions: Sequence[Question]
     has_stopped: bool
     design: Mapping[str, object]
-    """The model as plain data; empty if the results do not have it."""
+    """The digests of the parts of the model; empty if the results do not have them."""
     details: Sequence[Reading] = ()
     """Further figures that a comparison reports, but that do not affect its verdict."""
 
@@ -167,7 +167,7 @@ def read_variant(results: Replications, variant: str) -> VariantReadings:
         others,
         questions,
         any(run.stopped for run in runs),
-        results.origin.models.get(variant, {}),
+        results.origin.models.get(variant, {}).get("digests", {}),
     )
 
 

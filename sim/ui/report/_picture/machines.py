@@ -125,7 +125,7 @@ def site_of(node: Plain) -> str:
 def client_sites(model: Plain) -> Iterator[tuple[str | None, str]]:
     """Yield each site of each traffic class, which is None if it has no location, with the class's name."""
     for source in model["sources"]:
-        suffix = source.get("_site_suffix", "")
+        suffix = source.get("site_suffix", "")
         sites = [clients_site(region) + suffix for region, _ in source.get("regions", ())] or [source.get("zone")]
         yield from ((site, source["name"]) for site in sites)
 

@@ -1,0 +1,256 @@
+"""The stored names of a model description: which parts of a model the readers of results use.
+
+An object is described by the entries of its class and of its base classes. Whatever is not listed here is not stored,
+so most fields of the model can be added, renamed and deleted without a thought for saved results. To rename a listed
+field, see `sim.core.stored_names`.
+"""
+
+from collections.abc import Mapping
+
+from sim.core.stored_names import stored_names
+from sim.core.traffic.varying import Steps
+from sim.model._jobs import ItemBatch
+from sim.model._sites import Site
+from sim.model.billing import BILLED_NODES, BILLING, BilledNodes, Billing
+from sim.model.cache_protection import CacheProtection
+from sim.model.calls import BalancerChoice, CallPolicy, Mirror, PluginChoice, Retry
+from sim.model.clients import ServerConnectionLimits, Tcp
+from sim.model.faults import ChaosDraw, Fault, Once, Recorded, Renewal
+from sim.model.forms._sharding import Sharding
+from sim.model.links import Link, Network
+from sim.model.machines import Disk, EventLoop, Goroutines, Scheduler, Threads
+from sim.model.messaging import Consume, Consuming, Consumption
+from sim.model.nodes import Instance, Node
+from sim.model.services import ChannelWorkerPool, Endpoint, Service
+from sim.model.sources import Source, Target
+from sim.model.steps._by_region import ByRegion
+from sim.model.steps._cached_block import CachedBlock
+from sim.model.steps._effects.outbox import Outbox, Relay
+from sim.model.steps._effects.transactions import Atomic
+from sim.model.steps._held_connection import HeldConnection
+from sim.model.steps._process import StatementCall
+from sim.model.steps._purge import Purge
+from sim.model.steps._server_cpu import CostedPolicy
+from sim.model.steps.batch import Batching
+from sim.model.steps.cached import Cached
+from sim.model.steps.call import Call
+from sim.model.steps.cpu import Cpu
+from sim.model.steps.disk import DiskOperation
+from sim.model.steps.enqueue import Enqueue
+from sim.model.steps.io import Io, IoRemainder
+from sim.model.steps.leads import Leads
+from sim.model.steps.lock import Lock
+from sim.model.steps.parallel import Parallel
+from sim.model.steps.protected_cache import ProtectedCached
+from sim.model.steps.publish import SendOff
+from sim.model.steps.replicate import Replicate
+from sim.model.steps.send import Send, SendCase
+from sim.model.steps.step import Step
+from sim.model.steps.transaction import Transaction, TransactionSession
+from sim.model.system import RUN_PLAN, Component, Directory, Model, RunPlan
+from sim.systems._python.fault import PythonFault
+from sim.systems._sharding.maps import ShardMap
+from sim.systems._sharding.resharding import Resharding
+from sim.systems.base import System
+from sim.systems.failures._clock_drift import ClockDrift
+from sim.systems.failures._errors import Errors
+from sim.systems.failures._intercept import Intercept
+from sim.systems.failures._messages import Duplicate, Reorder
+from sim.systems.failures._replica_lag import ReplicaLag
+from sim.systems.failures._roles import NetworkRole
+from sim.systems.failures.clock_jump import ClockJump
+from sim.systems.failures.common_cause import Together
+from sim.systems.failures.crash import Crash
+from sim.systems.failures.dns_outage import DnsOutage
+from sim.systems.failures.drain import Drain
+from sim.systems.failures.impairment import Impairment, RoleDirection, TrafficDirection
+from sim.systems.failures.latency import Latency
+from sim.systems.failures.leader import AtLeader
+from sim.systems.failures.link_down import LinkDown
+from sim.systems.failures.link_slow import LinkSlow
+from sim.systems.failures.links import LinkFault
+from sim.systems.failures.loss import Loss
+from sim.systems.failures.memory_pressure import MemoryPressure
+from sim.systems.failures.outage import Outage
+from sim.systems.failures.partition import Partition
+from sim.systems.failures.pause import Pause
+from sim.systems.failures.restart import Restart
+from sim.systems.failures.rolling_restart import RollingRestart
+from sim.systems.failures.slow import Slow
+from sim.systems.failures.slow_disk import SlowDisk
+from sim.systems.failures.stress import Stress
+from sim.systems.registries.health import HealthChecks
+from sim.systems.scaling.scaler import Autoscaling
+from sim.systems.stores.cassandra.steps import _Coordinate
+from sim.systems.stores.kafka.settings import Poll
+from sim.systems.stores.postgres import StreamedLog
+from sim.systems.stores.postgres.row_versions import BeginWrite, TrackVersion
+from sim.systems.stores.sqs.settings import SqsConsumer
+
+OTHER = "other"
+"""The kind of the steps and components that the readers of results do not tell apart."""
+
+KINDS: dict[type, str] = {
+    Threads: "threads",
+    EventLoop: "event_loop",
+    Goroutines: "goroutines",
+    # Steps
+    Step: OTHER,
+    Batching: "batching",
+    BeginWrite: "begin_write",
+    Cached: "cached",
+    Call: "call",
+    Cpu: "cpu",
+    DiskOperation: "disk_operation",
+    Enqueue: "enqueue",
+    Io: "io",
+    IoRemainder: "io_remainder",
+    Parallel: "parallel",
+    ProtectedCached: "protected_cached",
+    Replicate: "replicate",
+    SendOff: "send_off",
+    StatementCall: "statement_call",
+    TrackVersion: "track_version",
+    # Components
+    Component: OTHER,
+    Autoscaling: "autoscaling",
+    Resharding: "resharding",
+    # Schedules of faults
+    Once: "once",
+    Recorded: "recorded",
+    Renewal: "renewal",
+    # Faults
+    AtLeader: "at_leader",
+    ClockDrift: "clock_drift",
+    ClockJump: "clock_jump",
+    Crash: "crash",
+    DnsOutage: "dns_outage",
+    Drain: "drain",
+    Duplicate: "duplicate",
+    Errors: "errors",
+    Intercept: "intercept",
+    Latency: "latency",
+    LinkDown: "link_down",
+    LinkSlow: "link_slow",
+    Loss: "loss",
+    MemoryPressure: "memory_pressure",
+    Outage: "outage",
+    Partition: "partition",
+    Pause: "pause",
+    PythonFault: "python_fault",
+    Reorder: "reorder",
+    ReplicaLag: "replica_lag",
+    Restart: "restart",
+    RollingRestart: "rolling_restart",
+    Slow: "slow",
+    SlowDisk: "slow_disk",
+    Stress: "stress",
+    Together: "together",
+}
+"""The classes whose objects are described as `{kind: {…}}`, because several kinds can appear in the same place."""
+
+FIELDS: dict[type, Mapping[str, str]] = {
+    Model: stored_names(
+        "scenario variant title run nodes network services sources faults chaos components directories billing",
+        regional_copies="_regional_copies",
+    ),
+    RunPlan: RUN_PLAN.attributes,
+    Billing: BILLING.attributes,
+    BilledNodes: BILLED_NODES.attributes,
+    # Machines and the network
+    Node: stored_names("name zone cores speed site rack region disk reserve bandwidth_bps"),
+    Disk: stored_names("bytes_per_s iops"),
+    Network: stored_names("routed sites"),
+    Link: stored_names("loss bandwidth_bps estimated_range_s shared_as trunk"),
+    Site: stored_names("zone rack host latitude longitude pos"),
+    # Services
+    Service: stored_names(
+        "name concurrency instances endpoints log limits replicas spare stoppable slowdown consumes version workers "
+        "accepting standby request_cores bandwidth_bps",
+        is_per_region="_is_per_region",
+    ),
+    Threads: stored_names("workers"),
+    Instance: stored_names("name node cores scheduler"),
+    Scheduler: stored_names("at_once"),
+    Endpoint: stored_names("name steps"),
+    ChannelWorkerPool: stored_names("name count steps"),
+    ServerConnectionLimits: stored_names("max_connections keep_alive_s max_requests sessions accept_cpu_s"),
+    StreamedLog: stored_names("replay_s"),
+    Consumption: stored_names("broker queue how", region="_region", instances="_instances"),
+    Consuming: stored_names("batch"),
+    Consume: stored_names("prefetch"),
+    SqsConsumer: stored_names("prefetch"),
+    Poll: stored_names("group consumers"),
+    ItemBatch: stored_names("size"),
+    # Calls
+    CallPolicy: stored_names(
+        "balance timeout_s retry transport filters deadline_s mirror by_connection in_transaction bandwidth_bps "
+        "read_timeout_s total_timeout_s",
+        from_region="_from_region",
+    ),
+    CostedPolicy: stored_names("server_cpu"),
+    BalancerChoice: stored_names("policy params"),
+    PluginChoice: stored_names("name params"),
+    Retry: stored_names("attempts initial_s factor max_s server"),
+    Mirror: stored_names("service endpoint policy", shards="_shards"),
+    Tcp: stored_names(
+        "streams max_connections max_idle idle_timeout_s keep_alive_s min_connections max_requests_per_connection "
+        "ping_s user_timeout_s connect_cpu_s"
+    ),
+    # Steps
+    Atomic: stored_names("store"),
+    ByRegion: stored_names("service regions branches"),
+    Cached: stored_names("ask call keep ttl_s"),
+    CachedBlock: stored_names("ask steps keep ttl_s hits size_bytes"),
+    Call: stored_names("service endpoint policy optional", is_internal="_is_internal"),
+    _Coordinate: stored_names("store"),
+    Cpu: stored_names("work"),
+    Enqueue: stored_names("copies"),
+    HeldConnection: stored_names("store"),
+    Leads: stored_names("store key"),
+    Lock: stored_names("store key"),
+    Outbox: stored_names("store"),
+    Parallel: stored_names("branches"),
+    ProtectedCached: stored_names("protection"),
+    CacheProtection: stored_names("single_flight stale_while_revalidate_s"),
+    Purge: stored_names("service"),
+    Relay: stored_names("store"),
+    Send: stored_names("cases"),
+    SendCase: stored_names("service"),
+    Transaction: stored_names("store"),
+    TransactionSession: stored_names("store"),
+    # Traffic. Distributions and arrival processes also have the parameters of the scenario language.
+    Source: stored_names(
+        "name arrivals targets zone policy keys slo_latency_s slo_availability regions slo_period_s",
+        named_keys="_named_keys",
+        site_suffix="_site_suffix",
+        groups_per_region="_groups_per_region",
+    ),
+    Target: stored_names("service endpoint weight"),
+    Steps: stored_names("starts_s rates_per_s"),
+    # Faults
+    Fault: stored_names("name cause target_kind target when condition takes_down"),
+    Once: stored_names("at_s for_s"),
+    AtLeader: stored_names("component part"),
+    Drain: stored_names("hosts"),
+    Errors: stored_names("hosts"),
+    Impairment: stored_names("ways"),
+    LinkFault: stored_names("pairs"),
+    LinkSlow: stored_names("bandwidth_factor"),
+    Loss: stored_names("probability"),
+    Outage: stored_names("hosts"),
+    Together: stored_names("parts"),
+    TrafficDirection: stored_names("senders receivers"),
+    RoleDirection: stored_names("sender_roles receiver_roles are_apart"),
+    NetworkRole: stored_names("label"),
+    ChaosDraw: stored_names("seed entries"),
+    # The control plane
+    System: stored_names("registered"),
+    HealthChecks: stored_names("watches"),
+    Autoscaling: stored_names("service scaler"),
+    Resharding: stored_names("shard_map"),
+    ShardMap: stored_names("name stages"),
+    Sharding: stored_names("count dedicated"),
+    Directory: stored_names("name"),
+}
+"""The attribute of each stored name, by class."""
