@@ -12,6 +12,7 @@ from sim.core.grid import TextTable
 from sim.core.numbers import DisplayUnit, choose_display_unit
 from sim.core.statistics import Estimate
 from sim.engine._recording.path_labels import INTERRUPTIONS
+from sim.engine.observed.unrecorded import Unrecorded, unrecorded_message
 from sim.experiment._selection.breakdown.breakdown import Breakdown, SubjectBreakdown
 from sim.experiment._selection.breakdown.rows import Rows
 from sim.model._waits import NETWORK, Wait
@@ -79,7 +80,7 @@ def rows_table(
         for name, part in [*parts, *([(TOTAL, slice(None))] if len(parts) > 1 else [])]
     ]
     headers = [heading(subject, rows), *variants, *(["difference"] if compared else [])]
-    caption = "\n".join(filter(None, [few_samples_note(rows, subject.noun), _note_on_old_labels(subject, rows)]))
+    caption = "\n".join(filter(None, [few_samples_note(rows, subject.noun), _note_on_tcp_waits(subject, rows)]))
     return TextTable(f"{subject.name} {period}".strip(), headers, cells, caption=caption)
 
 
@@ -140,8 +141,8 @@ def few_samples_note(rows: Rows, noun: str) -> str:
     return f"Based on few {noun}s: {', '.join(few)}." if few else ""
 
 
-def _note_on_old_labels(subject: SubjectBreakdown, rows: Rows) -> str:
-    is_old = any(sample.totals.calls is None for one in subject.populations.values() for sample in one.samples)
-    if is_old and any(label.activity == NETWORK and label.detail for label in rows.labels):
-        return "In results of dsim 0.7.0, latency and bandwidth include TCP's windows and retransmissions."
+def _note_on_tcp_waits(subject: SubjectBreakdown, rows: Rows) -> str:
+    lacks_tcp_waits = any(sample.totals.calls is None for one in subject.populations.values() for sample in one.samples)
+    if lacks_tcp_waits and any(label.activity == NETWORK and label.detail for label in rows.labels):
+        return f"Latency and bandwidth include all waits for TCP, because {unrecorded_message([Unrecorded.TCP_WAITS])}."
     return ""

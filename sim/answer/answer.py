@@ -131,7 +131,7 @@ class Answer:
     names none."""
     outlook: Outlook | None = None
     """How the summary depends on the scenario's uncertain parameters (`unknowns:`) and on simulating more load than was
-    recorded. None if neither matters, or if the results are from an older version."""
+    recorded. None if neither matters, or if it is unknown."""
     minorities: tuple[OutlierGroup, ...] = ()
     """Traffic classes and endpoints that perform much worse than the total, the worst first."""
     simplifications: tuple[str, ...] = ()

@@ -8,6 +8,7 @@ from dataclasses import replace
 from sim.engine.fault_free import FaultFreeRun
 from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
+from sim.engine.observed.unrecorded import Unrecorded
 from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._running.serialization import pack_run, unpack_run
 from sim.experiment._storage.spool import Spool
@@ -27,7 +28,7 @@ class SweepRuns:
         """The estimates of the points that need one. They are not pickled, since their models may hold any code."""
 
     def add(self, key: PointKey, results: Results) -> None:
-        runs = [(pack_run(run), _known_fault_free_windows(run)) for run in results.runs]
+        runs = [(pack_run(run), _known_fault_free_windows(run), run.unrecorded) for run in results.runs]
         rest = replace(results, runs=(), scenario=None, directory=None, _saved=None, _long_runs=LongRuns())
         if results._long_runs.is_needed(key[0], results.runs):
             self._long_runs[key] = results._long_runs
@@ -53,8 +54,9 @@ def _known_fault_free_windows(run: Run) -> Series | None:
     return None if twin is None else twin.windows
 
 
-def _restored_run(packed: bytes, fault_free: Series | None) -> Run:
+def _restored_run(packed: bytes, fault_free: Series | None, unrecorded: frozenset[Unrecorded]) -> Run:
     run = unpack_run(packed)
+    run.unrecorded = unrecorded
     if fault_free is not None:
         run.fault_free = replace(run, windows=fault_free)
     return run

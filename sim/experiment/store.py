@@ -34,6 +34,7 @@ from sim.experiment._saving.saved_scenario import SavedScenario
 from sim.experiment._storage import tidy
 from sim.experiment._storage.digests import check_tables, table_digests
 from sim.experiment._storage.folder import atomic_output_folder
+from sim.experiment._storage.marking import unrecorded_measurements
 from sim.experiment._storage.migrations import OLDEST, upgrade_manifest
 from sim.experiment._storage.tables import read_table
 from sim.experiment.results import Results
@@ -187,6 +188,8 @@ def load_results(
         if facts["has_periods"]:
             read_periods(runs, folder, REPAIR)
         models = {variant: build_outline(facts["models"][variant]) for variant in facts["variants"]}
+        for run in runs:
+            run.unrecorded = unrecorded_measurements(run, models[run.variant])
         origin = records.PROVENANCE.read(facts)
         warmup = None if facts["warmup"] is None else records.WARMUP.read(facts["warmup"])
         outlooks = {variant: Outlook.from_json(data) for variant, data in facts.get("outlooks", {}).items()}

@@ -202,7 +202,7 @@ FIELDS: dict[type, Mapping[str, str]] = {
     ByRegion: stored_names("service regions branches"),
     Cached: stored_names("ask call keep ttl_s"),
     CachedBlock: stored_names("ask steps keep ttl_s hits size_bytes"),
-    Call: stored_names("service endpoint policy optional", is_internal="_is_internal"),
+    Call: stored_names("service endpoint policy optional"),
     _Coordinate: stored_names("store"),
     Cpu: stored_names("work"),
     Enqueue: stored_names("copies"),

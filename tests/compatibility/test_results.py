@@ -20,7 +20,9 @@ from pandas.testing import assert_frame_equal
 
 from sim import load_sweep
 from sim.answer import answers
+from sim.core.errors import DsimError
 from sim.core.statistics import _pooling
+from sim.engine.observed.unrecorded import Unrecorded
 from sim.experiment import Results, load_results
 from sim.experiment._storage.migrations import OLDEST, STEPS, upgrade_manifest
 from sim.experiment.store import FORMAT
@@ -108,6 +110,36 @@ def test_an_old_sweep_gives_the_numbers_of_its_release(release: str) -> None:
 @pytest.mark.parametrize("name", ["format4", "format5", *RELEASES_WITHOUT_PERIODS])
 def test_old_results_have_no_measurements_by_period(name: str) -> None:
     assert {(run._flow_periods, run._more_windows) for run in loaded(FOLDER / name).runs} == {(None, None)}
+
+
+BEFORE_0_8 = {Unrecorded.CAPACITIES, Unrecorded.LOCK_REQUESTS}
+BEFORE_0_7 = BEFORE_0_8 | {Unrecorded.PERIODS, Unrecorded.COMPONENTS}
+UNRECORDED = {
+    "0.8.0": set(),
+    "0.7.0": BEFORE_0_8 | {Unrecorded.TCP_WAITS},
+    "0.6.0": BEFORE_0_7,
+    "format4": BEFORE_0_7 | {Unrecorded.JOBS},
+    "format9": BEFORE_0_7 | {Unrecorded.JOBS},
+}
+
+
+@pytest.mark.parametrize("name", UNRECORDED)
+def test_the_loader_marks_what_a_folder_did_not_record(name: str, tmp_path: Path) -> None:
+    loaded(FOLDER / name).save(tmp_path / "copy")
+    for results in loaded(FOLDER / name), load_results(tmp_path / "copy"):
+        assert [run.unrecorded for run in results.runs] == [UNRECORDED[name]] * 4
+    assert_frame_equal(load_results(tmp_path / "copy").summary(), loaded(FOLDER / name).summary())
+
+
+def test_the_points_of_an_old_sweep_keep_their_marks() -> None:
+    sweep = load_sweep(FOLDER.with_name("sweeps") / "0.7.0")
+    assert {run.unrecorded for run in sweep._results_of(sweep.points[0]).runs} == {frozenset(UNRECORDED["0.7.0"])}
+
+
+def test_a_measure_that_was_not_recorded_is_refused_with_that_reason() -> None:
+    assert len(loaded(FOLDER / "0.8.0").select(instance="stock-1").table("caller_errors")) > 0
+    with pytest.raises(DsimError, match="which the dsim that saved them did not record"):
+        loaded(FOLDER / "0.6.0").select(instance="stock-1").table("caller_errors")
 
 
 @by_folder

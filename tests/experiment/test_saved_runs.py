@@ -34,6 +34,7 @@ NOT_SAVED = {
     "traced": "a replay gives the traces",
     "sample": "only the runs of the web page have it",
     "control_events": "it is the cost of simulating, not a measurement",
+    "unrecorded": "the loader derives it from what was saved",
     "_packages": "the manifest has the versions",
     "_library_versions": "the manifest has the versions",
 }

@@ -80,6 +80,7 @@ def test_every_measurement_is_the_same(fresh_and_loaded: tuple[Results, Results]
     for a, b in zip(fresh.runs, loaded.runs, strict=True):
         assert [vars(g) for g in a.gauges] == [vars(g) for g in b.gauges]
         assert a.faults == b.faults
+        assert a.unrecorded == b.unrecorded == set()
         assert math.isinf(b.faults[0][2])
         for one, other in zip(a.scopes, b.scopes, strict=True):
             assert (one.kind, one.name, one.cohort, one.total) == (other.kind, other.name, other.cohort, other.total)

@@ -21,7 +21,7 @@ UNLISTED = {
     "sim.engine.observed.run.LatencyStats": "bin_counts bins histogram",
     "sim.engine.observed.run.Run": """
         all_work blame control_events failure_origins fault_free gauge_of highest_weight journal sample scope_of
-        series stopped_at_s traced windows without_faults""",
+        series stopped_at_s traced unrecorded windows without_faults""",
     "sim.engine.observed.run.Scope": "call causes connections intended_request_count work",
     "sim.engine.observed.traces.Traced": """
         call_columns endpoints fewer halved_s notes request_columns root_calls slo_s span_columns tracing""",

@@ -126,7 +126,7 @@ class Figures:
     def _select(self, keywords: Mapping[str, str]) -> Sequence[SubjectReader]:
         try:
             return Selection(self.results, Criteria().with_keywords(keywords))._readers
-        except DsimError:  # all runs stopped in their warm-up, or an older version did not measure it
+        except DsimError:  # all runs stopped in their warm-up, or it was not recorded
             return []
 
     def _read(self, figure: Figure) -> Figure:

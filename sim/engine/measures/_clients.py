@@ -9,9 +9,10 @@ from sim.core.statistics import Estimate
 from sim.core.words import listed
 from sim.engine.measures.measure import MARGIN, FlowKind, Measure, MeasureInput, register
 from sim.engine.observed._clients import CONNECTED, DOWN_BELOW, GATHERED, TENANTS, client_counts
-from sim.engine.observed._optional_calls import OPTIONAL_REPLIES, estimated_incomplete_shares, incomplete_shares
+from sim.engine.observed._optional_calls import incomplete_shares
 from sim.engine.observed.amplifiers import downstream_services
 from sim.engine.observed.run import Run
+from sim.engine.observed.unrecorded import Unrecorded
 
 LEAST_SHARE = 0.002
 
@@ -97,27 +98,21 @@ class IncompleteAnswers(ClientShare):
     event, part, whole, place = GATHERED, "incomplete", "answers", 57
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
+        if Unrecorded.OPTIONAL_REPLIES in run.unrecorded:
+            return math.nan
         gathered = self.count(run, seen, self.part) / (self.count(run, seen, self.whole) or 1.0)
-        return max([gathered, *self._by_handler(run, seen).values()])
+        return max([gathered, *incomplete_shares(run, seen.names, seen.span).values()])
 
     def _weight(self, run: Run, seen: MeasureInput) -> None:
         return None  # the highest share may be that of another handler in each run
-
-    def _by_handler(self, run: Run, seen: MeasureInput) -> dict[str, float]:
-        if run.logged(OPTIONAL_REPLIES):
-            return incomplete_shares(run, seen.names, seen.span)
-        others = [
-            name for name in seen.names if not any(one[self.whole] for one in client_counts(run, GATHERED, [name]))
-        ]
-        return estimated_incomplete_shares(run, seen.outline, others, seen.span) if seen.outline else {}
 
     def matters(self, seen: MeasureInput, *, claimed: bool) -> bool:
         return super().matters(seen, claimed=claimed) or any(self.of_run(run, seen) > LEAST_SHARE for run in seen.runs)
 
     def sentence(self, of: Estimate, seen: MeasureInput) -> str:
         run = max(seen.runs, key=lambda run: self.of_run(run, seen))
-        for handler in (name for name, share in self._by_handler(run, seen).items() if share == self.of_run(run, seen)):
+        shares = incomplete_shares(run, seen.names, seen.span)
+        for handler in (name for name, share in shares.items() if share == self.of_run(run, seen)):
             owner = handler.removesuffix(".main")
-            share = self.text(of) if run.logged(OPTIONAL_REPLIES) else f"at least {self.text(of)}"
-            return f"{share} of the answers of {owner} lack the reply of an optional call"
+            return f"{self.text(of)} of the answers of {owner} lack the reply of an optional call"
         return f"{self.text(of)} of the gathered answers lack the reply of a shard or an instance"

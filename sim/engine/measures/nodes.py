@@ -10,9 +10,6 @@ from sim.engine.measures.measure import Measure, MeasureInput, register
 from sim.engine.observed import journal
 from sim.engine.observed.run import Run
 
-_STALLED_IN_OLD_RESULTS = "for ever unless more are started"
-"""Results of 0.6.0 and earlier have no event `stalled`. Only this end of their reason shows it."""
-
 
 @register
 class DrainTime(Measure):
@@ -82,9 +79,7 @@ def blocked_drain_reason(run: Run) -> str:
     for line in (line for line in run.journal if line.component == journal.DRAIN and line.time_s <= run.end_s):
         if line.event == journal.BLOCKED:
             blocked[line.subject] = line
-            is_stalled[line.subject] = line.detail.endswith(_STALLED_IN_OLD_RESULTS) and not run.logged(
-                journal._STALLED
-            )
+            is_stalled[line.subject] = False
         elif line.event == journal._STALLED:
             is_stalled[line.subject] = True
         elif line.event == journal.UNBLOCKED:

@@ -23,7 +23,7 @@ class OfferedLoad(_Rate):
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
         scope = seen.scope(run)
-        # Up to 0.7.0, the cohort of a span was what ended in it.
+        # A span that did not record what was sent has only what ended in it.
         sent = scope.attempts.get("sent", scope.total.offered) if seen.span else scope.cohort.offered
         return sent / (seen._length_s(run) or math.nan)
 

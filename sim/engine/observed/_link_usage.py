@@ -27,7 +27,7 @@ class LinkUser(NamedTuple):
 
 
 def link_users(run: Run) -> dict[str, list[LinkUser]]:
-    """Return the users of each link that was used, by the name of its gauge. Results of dsim 0.6.0 have none."""
+    """Return the users of each link that was used, by the name of its gauge."""
     found: dict[str, list[LinkUser]] = {}
     for line in run.logged(LINK_USAGE, COMPONENT):
         for link, *user in json.loads(line.detail):

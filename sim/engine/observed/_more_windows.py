@@ -30,7 +30,7 @@ ACCEPT_QUEUE = "accept queue"
 limit. `uses` are the handshakes that it drops per second, and `waiting` those that have not yet been sent again."""
 LOCK = "lock"
 """By the lock's label: `held`, `waiting` and the `size`, which is the number of servers that have such a lock. The
-`uses` count the requests for it, also for a shared hold; results of 0.7.0 lack them."""
+`uses` count the requests for it, also for a shared hold."""
 ROW_LOCKS = "row locks"
 """By the label of a set of locks: `held`, `waiting`, `uses`, and the utilization of each window's `busiest` lock."""
 ClientLimitKind = Literal["connections", "calls", "rate"]
@@ -51,7 +51,7 @@ def lock_user_series(label: str) -> str:
 
 
 def recorded(run: Run, kind: str, names: Iterable[str]) -> list[Columns]:
-    """Return the series of some objects; none for brief runs and older results."""
+    """Return the series of some objects; none for brief runs."""
     series = run._more_windows
     return [columns for _, columns in series.columns_of_scopes(kind, names)] if series else []
 
@@ -79,7 +79,7 @@ def recorded_names(runs: Iterable[Run], kind: str) -> list[str]:
 
 
 def attempts_per_call(run: Run, call: Scope) -> float:
-    """Return the attempts that were sent for each call. Brief runs and older results also count the unsent ones."""
+    """Return the attempts that were sent for each call. Brief runs also count the unsent ones."""
     for columns in recorded(run, call.kind, [call.name]):
         calls = sum(own["offered"].sum() for _, own in run.windows.columns_of_scopes(call.kind, [call.name]))
         return float(columns["attempts"].sum() / max(calls, 1))

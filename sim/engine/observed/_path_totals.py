@@ -86,7 +86,7 @@ class PathTotals:
     amount: np.ndarray
     """The seconds that all items of a group spent on each entry, or the number of their failures there."""
 
-    # Results of dsim 0.7.0 lack these two.
+    # These two are None in a folder that did not record them.
     calls: np.ndarray | None = None
     """The number of calls whose time each entry sums, over all items of its group."""
     followed: FollowedItems | None = None

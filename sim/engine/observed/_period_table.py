@@ -16,7 +16,7 @@ CLIENT_OUTCOMES = OUTCOMES[: OUTCOMES.index("killed")]
 COUNTS = (*CLIENT_OUTCOMES, "unfinished", "good", "ended_ok", "ended_good")
 """The columns of `FlowPeriods.counts`. The last two count by the period in which an item ended, for the throughput."""
 UNSENT, DISCONNECTED_TIME, CLIENT_TIME = "unsent", "disconnected_s", "client_s"
-"""Entries of `FlowPeriods.work`, since 0.8.0: the requests that hung users did not send, and the seconds of long-lived
+"""Entries of `FlowPeriods.work`: the requests that hung users did not send, and the seconds of long-lived
 clients. The first flow of a traffic class has the seconds of all its clients."""
 
 

@@ -30,7 +30,7 @@ class CallFlow:
     _succeeded: np.ndarray | int = field(default=0, kw_only=True)
     """Number of calls that ended with a success in each window."""
     _attempts: np.ndarray | int = field(default=0, kw_only=True)
-    """Number of attempts started in each window; 0 for brief runs and older results, which lack this series."""
+    """Number of attempts started in each window; 0 for brief runs, which lack this series."""
 
 
 def _process_names(run: Run) -> set[str]:

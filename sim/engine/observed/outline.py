@@ -230,8 +230,6 @@ class Outline:
     """The share of the call steps that are inside a transaction, by (calling endpoint, database endpoint)."""
     _call_cpu_s: Mapping[tuple[str, str], float] = field(default_factory=dict, compare=False, kw_only=True)
     """The CPU time of endpoints that some calls replace with `server_cpu`, by (calling endpoint, endpoint)."""
-    _internal_calls: frozenset[tuple[str, str]] = field(default=frozenset(), compare=False, kw_only=True)
-    """The (caller, service) pairs with optional calls that add nothing to an answer, such as writes of keys."""
     _copying_shards: frozenset[str] = field(default=frozenset(), compare=False, kw_only=True)
     """The shards that send their data to others during a resharding."""
     _outages: tuple[RandomOutages, ...] = field(default=(), compare=False, kw_only=True)
@@ -323,7 +321,6 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
         billing,
         statements=_statements(model, {name for name, call in calls if call["policy"].get("in_transaction")}),
         _call_cpu_s=_cpu_by_call(model["services"], _calls_by_handler(model["services"]), costed) if costed else {},
-        _internal_calls=frozenset((caller, call["service"]) for caller, call in calls if call.get("is_internal")),
         _outages=tuple(_random_outages(model["faults"])),
         _copying_shards=_resharded_services(model),
         _regions=outline_regions(model),

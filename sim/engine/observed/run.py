@@ -20,6 +20,7 @@ from sim.engine.observed._path_totals import PathTotals
 from sim.engine.observed._period_table import FlowPeriods
 from sim.engine.observed.journal import JournalEntry
 from sim.engine.observed.series import HasWindows, Series
+from sim.engine.observed.unrecorded import Unrecorded
 from sim.model._reasons import Reasons, reasons_from_data
 
 if TYPE_CHECKING:
@@ -133,7 +134,7 @@ class Scope:
     work: dict[str, float] = field(default_factory=dict)
     """For a `request` or a `flow` of jobs: what happened to its measured items besides their outcome. `backlog_s` is
     the longest wait before work began and `wait_total_s` the sum of these waits; the other entries are the counts of
-    `Results.flows`. Those that are 0 are left out, except for `backlog_s`. Results of 0.5.0 and earlier have none."""
+    `Results.flows`. Those that are 0 are left out, except for `backlog_s`."""
 
     @property
     def call(self) -> CallName:
@@ -211,7 +212,7 @@ class Blame:
     """The instances at which most of this group's failed or slow requests lost their time, with the number of requests
     at each."""
     harm: str = ""
-    """`failed` or `late`; empty for the slowest of the other requests, and in results of earlier versions."""
+    """`failed` or `late`; empty for the slowest of the other requests."""
     outcome: str = ""
     """`unavailable` if they found no instance, `shed` if the service rejected them, `silent` if it died without a
     response; otherwise empty."""
@@ -220,7 +221,7 @@ class Blame:
     times_s: list[float] = field(default_factory=list)
     """The arrival time of each followed request."""
     reasons: Reasons = ()
-    """Why they failed there. Empty if they only lost time or met a timeout, and in results of earlier versions."""
+    """Why they failed there. Empty if they only lost time or met a timeout."""
 
     def __post_init__(self) -> None:
         self.reasons = reasons_from_data(self.reasons)
@@ -295,23 +296,25 @@ class Run:
     control_events: int = field(default=0, compare=False, repr=False)
     """The number of events that the control plane scheduled in Python; 0 in saved results."""
     failure_origins: Sequence[FailureOrigin] = field(default=(), repr=False)
-    """The reasons for which the attempts of each call failed; empty in results of earlier versions."""
+    """The reasons for which the attempts of each call failed."""
     _handler_times: Sequence[_HandlerTime] = field(default=(), compare=False, repr=False, kw_only=True)
     """How the traced requests spent their time in each endpoint; only in the runs of experiments."""
     _flow_periods: FlowPeriods | None = field(default=None, compare=False, repr=False, kw_only=True)
-    """The flows by period, traffic class and region; None in brief runs, and in results of 0.6.0 and earlier."""
+    """The flows by period, traffic class and region; None in brief runs."""
     _path_totals: PathTotals | None = field(default=None, compare=False, repr=False, kw_only=True)
-    """Where a sample of each flow spent its time; None without tracing, and in results of 0.6.0 and earlier."""
+    """Where a sample of each flow spent its time; None without tracing."""
     _packages: Sequence[str] = field(default=(), compare=False, repr=False, kw_only=True)
     """The top-level modules that hosted applications have imported."""
     _library_versions: dict[str, str] = field(default_factory=dict, compare=False, repr=False, kw_only=True)
     """The versions of the libraries among them, in the process that has simulated the run."""
     _more_windows: Series | None = field(default=None, compare=False, repr=False, kw_only=True)
-    """Further series over the same windows, which are in no released table; None in brief runs and older results."""
+    """Further series over the same windows, which are in no released table; None in brief runs."""
     _capacities: dict[str, dict[str, float]] = field(default_factory=dict, compare=False, repr=False, kw_only=True)
-    """The capacity of each gauge, by its kind and its name; empty in results of 0.7.0 and earlier."""
+    """The capacity of each gauge, by its kind and its name."""
     _instance_calls: InstanceCalls | None = field(default=None, compare=False, repr=False, kw_only=True)
-    """Whose requests each instance received; None without tracing, in sampled runs, and in older results."""
+    """Whose requests each instance received; None without tracing, and in sampled runs."""
+    unrecorded: frozenset[Unrecorded] = field(default=frozenset(), compare=False, repr=False, kw_only=True)
+    """The measurements that the folder of a loaded run lacks. Their fields are empty or None."""
 
     def recorded(self, name: str) -> _processes.Recorded:
         """Return the `count`, `sum`, `mean`, `min`, `p50`, `p95`, `p99` and `max` of the values that processes gave
@@ -404,7 +407,7 @@ class Run:
 
     @cached_property
     def _capacity_of(self) -> dict[tuple[str, str], float]:
-        """The capacity of each gauge by (kind, name). Older results show it only if the resource was used."""
+        """The capacity of each gauge by (kind, name). One that is not recorded follows from its use."""
         found = {(kind, name): size for kind, sizes in self._capacities.items() for name, size in sizes.items()}
         for key, gauge in self.gauge_of.items():
             if key not in found and gauge.utilization > 0.0:

@@ -108,7 +108,7 @@ def _build_windows(run: Run, columns: Mapping[str, np.ndarray] | None) -> Outcom
         none = np.empty(0)
         return OutcomeWindows(none, none, none, none, none, none, none, none, np.empty(0, bool), 0.0)
     start_s = run.windows.start_s
-    none = np.zeros(len(run.windows))  # results of older versions do not tell what had no end
+    none = np.zeros(len(run.windows))  # for a column that was not recorded
     found = [np.asarray(columns.get(column, none), dtype=float) for column in COLUMNS]
     offered, ok, good, failed, cancelled, unanswered = found
     slack_s = 1e-9 * run.duration_s

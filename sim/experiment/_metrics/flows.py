@@ -35,7 +35,7 @@ MEASURE_OF_WORK_COLUMN = {
     "batch_size_mean": "flow.batch_size",
     **{name: f"flow.{name}" for name in (*REPEATS, "reads", "stale_reads")},
 }
-"""These are nan for results of 0.5.0 and earlier."""
+"""These are nan if the flows of jobs were not recorded."""
 
 
 @equal_nan

@@ -95,8 +95,7 @@ class Replications:
         return None if self._saved and scenario is self._saved.built else scenario
 
     def outlook(self, variant: str, *, only_if_shown: bool = False) -> Outlook | None:
-        """Return a variant's range of saturation loads and its uncertain parameters; None for results of an older
-        version.
+        """Return a variant's range of saturation loads and its uncertain parameters; None if they are unknown.
 
         With `only_if_shown`, it is not computed where it cannot change any printed line.
         """

@@ -39,7 +39,8 @@ KINDS: dict[str, type[Any]] = {
         InstanceCalls,
     )
 }
-FIELDS = {kind: [field.name for field in fields(kind) if field.name != "fault_free"] for kind in KINDS.values()}
+NOT_PACKED = ("fault_free", "unrecorded")
+FIELDS = {kind: [field.name for field in fields(kind) if field.name not in NOT_PACKED] for kind in KINDS.values()}
 KIND, ARRAY = "\0kind", "\0array"
 """Dictionary keys that mark a typed object and an array in a serialized run. They cannot occur in any other mapping of
 a run."""

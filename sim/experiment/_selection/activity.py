@@ -132,7 +132,7 @@ class Activity:
         return self.run.windows._column_rows(kind, names, column)
 
     def capacities(self, kind: str, names: Sequence[str], peers: Iterable[str] = ()) -> np.ndarray:
-        """Return the units of some gauges, with shape (names, 1). One that older results do not know is as large as the
+        """Return the units of some gauges, with shape (names, 1). One whose capacity is unknown is as large as the
         largest of its `peers`, or 0."""
         known = self.run._capacity_of
         is_complete = all((kind, name) in known for name in names)

@@ -16,7 +16,7 @@ from sim.experiment._selection.windowed import Measures, Windowed
 def caller_measures(run: Run, instances: Sequence[str]) -> Measures:
     """Return the shares of the attempts at some instances that failed, by the window in which they ended.
 
-    Health probes and cancelled attempts do not count. Results of dsim 0.7.0 and earlier have none of these measures.
+    Health probes and cancelled attempts do not count. A run without these series has none of these measures.
     """
     if not any("caller_ended" in columns for columns in recorded(run, "instance", instances)):
         return {}

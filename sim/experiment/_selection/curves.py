@@ -1,7 +1,7 @@
 """The values of a traffic class over time, for the pictures that show whole runs.
 
 They are those of `select(source=…).table(every=…)`. Only the time that has no periods comes from the time windows:
-the warm-up, and the runs of dsim 0.6.0 and earlier.
+the warm-up, and the runs without periods.
 """
 
 from __future__ import annotations

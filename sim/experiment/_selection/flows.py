@@ -26,6 +26,7 @@ from sim.engine.observed._period_table import (
 from sim.engine.observed._subjects import Flow, TrafficClass
 from sim.engine.observed.run import Run, Scope
 from sim.engine.observed.series import Series
+from sim.engine.observed.unrecorded import Unrecorded
 
 _CACHE_BYTES = 4 << 20
 _PART_OVERHEAD_BYTES = 3000
@@ -65,7 +66,7 @@ def _whole_scope(run: Run, flow: Flow) -> Scope:
 
 
 def period_edges_s(run: Run) -> np.ndarray:
-    """Return the edges of a run's periods. An older run has one period, and one that stopped in its warm-up none."""
+    """Return the edges of a run's periods. A run without them has one, or none if it stopped in its warm-up."""
     if run._flow_periods:
         return run._flow_periods.edges_s
     return np.array([run.warmup_s, run.end_s] if run.measured_s > 0.0 else [run.warmup_s])
@@ -170,9 +171,9 @@ class FlowInRun:
         return [replace(scope, kind="done", unasked=requests.unasked, work=requests.work)]
 
     def _unsent(self, table: FlowPeriods, merged: Scope, periods: np.ndarray) -> float:
-        """Return `Scope.unasked` for these periods. Results of 0.7.0 have only the total of each traffic class, which
+        """Return `Scope.unasked` for these periods. If only the total of each traffic class was recorded, that
         is divided in proportion to the time for which users hung."""
-        if UNSENT in table.work or isinstance(self._subject, Flow):
+        if Unrecorded.UNSENT_BY_PERIOD not in self._run.unrecorded or isinstance(self._subject, Flow):
             return merged.work.get(UNSENT, 0.0)
         if not (total := self._run.scope("source", str(self._subject)).unasked):
             return 0.0

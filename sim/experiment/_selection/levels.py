@@ -82,7 +82,7 @@ def throttled_share(run: Run, instance: str) -> float:
 
 
 def has_instance_outcomes(runs: Sequence[Run]) -> bool:
-    """Return whether the runs count the requests of each instance, which those of 0.6.0 and earlier do not."""
+    """Return whether the runs count the requests of each instance, which brief runs do not."""
     return all(is_recorded(run, "instance") for run in runs)
 
 

@@ -14,6 +14,7 @@ from sim.core.station_kinds import ComputedLimit
 from sim.engine.observed._more_windows import LOCK, ROW_LOCKS, is_recorded, recorded, recorded_rows
 from sim.engine.observed.outline import ServiceOutline
 from sim.engine.observed.pools import ClientLimit
+from sim.engine.observed.unrecorded import Unrecorded
 from sim.experiment._selection.activity import Activity, ratio
 from sim.experiment._selection.lifetimes import running_count, running_shares
 from sim.experiment._selection.logged_locks import LockName
@@ -62,8 +63,10 @@ def row_locks_use(lock: LockName, places: Sequence[str], activity: Activity) -> 
 
 
 def _lock_requests(activity: Activity, kind: str, labels: Sequence[str]) -> np.ndarray | None:
-    """Return the requests for some locks, also for shared holds; None for results of 0.7.0, which lack them."""
-    return recorded_rows(activity.run, kind, labels, "uses") if activity.run._capacities else None
+    """Return the requests for some locks, also for shared holds; None if they were not recorded."""
+    if Unrecorded.LOCK_REQUESTS in activity.run.unrecorded:
+        return None
+    return recorded_rows(activity.run, kind, labels, "uses")
 
 
 def connection_use(kind: str, service: ServiceOutline, instances: Sequence[str], activity: Activity) -> Measures:
@@ -77,7 +80,7 @@ def rate_limit_use(service: ServiceOutline, instances: Sequence[str], activity: 
     assert service.rate_limit_per_s
     offered, lengths_s = requests_at(activity, service, instances), activity.lengths_s
     (rejected,) = _rows(activity, "instance", instances, "rejected")
-    if not is_recorded(activity.run, "instance"):  # older results have only the failures of the whole service
+    if not is_recorded(activity.run, "instance"):  # brief runs have only the failures of the whole service
         arrived, failed = (activity.gauge("service", [service.name], column) for column in ("offered", "failed"))
         rejected = offered * ratio(failed, arrived)
     capacity_per_s = service.rate_limit_per_s * running_shares(activity, service, instances)
@@ -113,7 +116,7 @@ def client_limit_use(kind: str, pool: ClientLimit, activity: Activity) -> Measur
 
 
 def estimated_client_limit_use(pool: ClientLimit, activity: Activity) -> Measures:
-    """Return the use of a limit without a meter, as in older results, from the calls that are subject to it."""
+    """Return the use of a limit without a meter, as in brief runs, from the calls that are subject to it."""
     calls, lengths_s = activity.calls_through(pool), activity.lengths_s
     demands = (one.started / lengths_s if pool.bound.is_rate else one.mean_in_flight for one in calls)
     demand = sum(demands, np.zeros_like(lengths_s))

@@ -43,7 +43,7 @@ def logged_uses(run: Run, label: str) -> list[LockContention]:
 
 
 def logged_lock_use(lock: LockName, places: Sequence[str], activity: Activity) -> Measures:
-    """Return the use of a lock that has no meter of its own: that of one row, or any lock of older results."""
+    """Return the use of a lock that has no meter of its own: that of one row, or any lock of a brief run."""
     run = activity.run
     held, waiting = np.zeros((2, len(places), len(run.windows)))
     for row, place in enumerate(places):

@@ -25,7 +25,7 @@ def period_availabilities(
     """Return the share of good items in each period that has any, run by run.
 
     The rest of a run counts if it is at least half a period, and a time window that lies in two periods is divided in
-    proportion. Runs of dsim 0.6.0 and earlier have no periods.
+    proportion. Runs without periods are left out.
     """
     shares = [np.zeros(0)]
     for run in (run for run in runs if run._flow_periods and period_s > 0.0):

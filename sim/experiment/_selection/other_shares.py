@@ -122,12 +122,12 @@ def by_lock_users(lock: LockName, activity: Activity, chosen: Chosen) -> Divisio
 
 
 def by_logged_holds(lock: LockName, activity: Activity, chosen: Chosen) -> Division:
-    """Divide a lock by the totals of its endpoints in the whole run: for a single row, and for older results."""
+    """Divide a lock by the totals of its endpoints in the whole run: for a single row, and for brief runs."""
     run, uses = (
         activity.run,
         [use for place in chosen.members for use in logged_uses(activity.run, lock.label_at(place))],
     )
-    # The oldest results have only the names.
+    # A log without these totals has only the names.
     rows = [row for use in uses for row in use.by_endpoint or [(name, 1.0, 1.0, 0) for name in use.holders]]
     if not rows:
         return Division([], "counted")

@@ -52,7 +52,7 @@ def use_measures(
 
 
 def _unused(activity: Activity, members: Sequence[str], units: str, waiters: str = "requests") -> Measures:
-    """Return the measures of a resource of older results, whose size only its use would show."""
+    """Return the measures of an unused resource whose capacity was not recorded."""
     zeros = np.zeros((len(members), len(activity.lengths_s)))
     measures = use_measures(activity, units, zeros, zeros, 1.0, waiters)
     del measures["capacity"]
@@ -75,7 +75,7 @@ def _waiting_for_cores(
 ) -> np.ndarray:
     """Return the requests that wait for a core at some instances.
 
-    Brief runs and older results lack that series, and get an estimate. A request that is neither in a call nor on a
+    Brief runs lack that series, and get an estimate. A request that is neither in a call nor on a
     core waits for one, or sleeps in an `io` step. An M/M/1 queue at the same utilization bounds the first.
     """
     if is_recorded(activity.run, CORES):
@@ -161,7 +161,7 @@ def _channel_items(service: ServiceOutline, pool: str, instances: Sequence[str],
     """Estimate the items that arrived for some instances' workers. Runs count them only in total, and only as jobs."""
     handler = f"{service.name}.{pool}"
     jobs = [scope.total for flow, scope in activity.job_flows.items() if handler in map(str, flow.handlers)]
-    if not jobs:  # their senders wait for them, or the results are older
+    if not jobs:  # their senders wait for them, or jobs were not recorded
         return requests_at(activity, service, instances)
     names = [f"{instance} {pool}" for instance in service.all_instances]
     busy, queued = (activity.gauge("workers", names, column) for column in ("utilization", "queue"))

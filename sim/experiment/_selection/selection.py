@@ -18,6 +18,7 @@ from sim.engine.measures import Measure
 from sim.engine.measures._names import claim_name
 from sim.engine.measures.measure import MARGIN
 from sim.engine.observed.run import Run
+from sim.engine.observed.unrecorded import unrecorded_message
 from sim.experiment._long_run.budget import ErrorBudget
 from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._metrics.replications import Replications
@@ -339,7 +340,10 @@ class Selection(NotebookDisplay):
             if not any(_has(reader, name) for reader in self._readers):
                 of_budgets = (one for one in LONG_RUN_MEASURES if _has(self._readers[0], one))
                 known = [*self.measures, *of_budgets]
-                raise DsimError(f"measure of {self._readers[0].name}: {unknown('measure', name, known)}")
+                problem = f"measure of {self._readers[0].name}: {unknown('measure', name, known)}"
+                if missing := {group for run in self._results.runs for group in run.unrecorded}:
+                    problem += f"\nNote: {unrecorded_message(missing)}"
+                raise DsimError(problem)
         return names
 
     def _rows(self, measures: Names | None, every: Time | None, *, each: bool = False) -> Iterator[Row]:

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from sim.core.errors import DsimError
 from sim.engine.observed._subjects import Flow, TrafficClass
+from sim.engine.observed.unrecorded import Unrecorded, unrecorded_message
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._selection.components import components_of, windowed_by_subject
 from sim.experiment._selection.criteria import COMPONENT_KEYWORDS, Criteria
@@ -14,17 +15,11 @@ from sim.experiment._selection.flows import Users, flows_of
 from sim.experiment._selection.names import find_named
 from sim.experiment._selection.readers import ComponentReader, FlowReader, SubjectReader
 
-NO_PERIODS = (
-    "these results lack the measurements of flows by period, region and traffic class, which dsim 0.6.0 and earlier "
-    "did not keep; select whole runs, or the periods of a call, service, instance, queue or resource, or run the "
-    "scenario again"
-)
-
 
 def check_periods(results: Replications) -> None:
     """Raises: DsimError if the results have their flows only for whole runs."""
     if any(run._flow_periods is None and run.measured_s > 0.0 for run in results.runs):
-        raise DsimError(f"select: {NO_PERIODS}")
+        raise DsimError(f"select: {unrecorded_message([Unrecorded.PERIODS])}")
 
 
 class ChosenSubjects:

@@ -52,7 +52,7 @@ def _by_arrival(waited_s: np.ndarray, present: np.ndarray, arrivals: np.ndarray)
 def requests_at(activity: Activity, service: ServiceOutline, instances: Sequence[str]) -> np.ndarray:
     """Return the requests that arrived at some instances, with shape (instances, windows).
 
-    Results of 0.6.0 and earlier count only those of the service. They are divided by the requests in flight.
+    Brief runs count only those of the service. They are divided by the requests in flight.
     """
     if is_recorded(activity.run, "instance"):
         return recorded_rows(activity.run, "instance", instances, "offered")

@@ -1,4 +1,4 @@
-"""A traffic class over time where it has no periods: in the warm-up, and in the results of dsim 0.6.0 and earlier.
+"""A traffic class over time where it has no periods: in the warm-up, and in runs that did not record them.
 
 A time window counts what ended in it, and has its percentiles but no histogram.
 """

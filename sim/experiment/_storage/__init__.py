@@ -8,5 +8,6 @@
 - `digests`: Detect damaged files in a results folder.
 - `spool`: Keep compressed data in memory up to a limit, and the rest in a temporary file.
 - `origin`: The provenance of results: everything needed to reproduce them.
+- `marking`: Mark what the folder of a run did not record.
 - `migrations`: Upgrade result manifests from older formats to the current one, with one function per step.
 """

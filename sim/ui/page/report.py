@@ -131,7 +131,7 @@ def _detail_sections(
 ) -> Iterator[str]:
     variants = [answer.variant for answer in found]
     tables = Tables(results, variants).grids
-    with suppress(DsimError):  # the runs stopped in their warm-up, or are from an older version
+    with suppress(DsimError):  # the runs stopped in their warm-up, or did not record their flows
         tables.append(flows_grid({variant: results.only([variant]) for variant in variants}))
     for table in (table for table in tables if table.rows):
         yield _html_section(table.title, table_html(replace(table, title="")))

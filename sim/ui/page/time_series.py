@@ -66,7 +66,7 @@ _COUNTS, _QUANTILES = ("offered", "good", "late", "failed"), ("p50_s", "p99_s")
 def _latency_quantiles(columns: Mapping[str, np.ndarray]) -> tuple[np.ndarray, np.ndarray]:
     """Return the p50 and the p99 of all traffic by window. The median of a single request is its latency.
 
-    Results of older versions have quantiles only by class. They show the slowest class, and no p99 below its median.
+    Runs that have quantiles only by class show the slowest class, and no p99 below its median.
     """
     p50_s, p99_s = (np.fmax.reduce(columns.get(f"all_{name}", columns[name]), axis=1) for name in _QUANTILES)
     ok, failed = columns["ok"].sum(axis=1), columns["failed"].sum(axis=1)

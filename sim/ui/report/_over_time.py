@@ -74,8 +74,8 @@ def _equivalent_selection(
 ) -> Selection | None:
     """Return the selection that has these measures of one subject, if there is one.
 
-    Time windows remain for older results, for the items `waiting` in a flow's queue, and for the names of resources
-    that only `Results.resources` has.
+    Time windows remain for runs without periods, for the items `waiting` in a flow's queue, and for the names of
+    resources that only `Results.resources` has.
     """
     try:
         if resource is not None:

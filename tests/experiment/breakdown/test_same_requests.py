@@ -224,4 +224,4 @@ def test_results_without_single_requests_get_the_mean_and_a_note() -> None:
         run._path_totals = replace(run._path_totals, calls=None, followed=None)
     assert explained(results).cohort.description == "mean"
     breakdown = results.select().breakdown(replay=False)
-    assert all(map(math.isnan, breakdown.table().calls)) and "In results of dsim 0.7.0" in str(breakdown)
+    assert all(map(math.isnan, breakdown.table().calls)) and "Latency and bandwidth include all waits" in str(breakdown)

@@ -7,8 +7,7 @@ from dataclasses import replace
 
 from sim.core.numbers import format_quantity
 from sim.core.words import _agree_with_one, listed, truncate_names
-from sim.engine.observed._flow_backlogs import NOTABLE_WAIT_S, job_flows, notable_backlogs
-from sim.engine.observed.backlog_growth import consumed_backlogs
+from sim.engine.observed._flow_backlogs import job_flows, notable_backlogs
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._verdicts.concerns import NOTABLE_SHARE, Concern, concerns
 
@@ -62,12 +61,6 @@ def _backlog_clauses(results: Replications, variant: str) -> Iterator[tuple[floa
     which = " in the worst run" if len(results.of(variant)) > 1 else ""
     for name, wait_s in notable_backlogs(results.of(variant), results.models[variant]).items():
         yield wait_s, str(name), f"the backlog of {name} reaches {format_quantity(wait_s, 'time', 2)}{which}"
-    if not job_flows(runs := results.of(variant)):  # results of 0.5.0 and earlier know only the age of messages
-        for queue in consumed_backlogs(runs[0]):
-            if (
-                age_s := max(consumed_backlogs(run)[queue]["oldest_s"].max(initial=0.0) for run in runs)
-            ) > NOTABLE_WAIT_S:
-                yield age_s, queue, f"the backlog of {queue} reaches {format_quantity(age_s, 'time', 2)}{which}"
 
 
 def _worst_flow_clause(clauses: Iterator[tuple[float, str, str]]) -> str:

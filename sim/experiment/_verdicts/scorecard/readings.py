@@ -312,7 +312,7 @@ def _run_readings(runs: Sequence[Run]) -> Iterator[Reading]:
     yield replace(_count("", "invariants", "invariant violations", "data", violations), is_relevant=any(violations))
     # The measure `dropped_messages` also counts the drain, whose length depends on all other work.
     given_up = [sum(_given_up(scope) for scope in run.scopes if scope.kind == "flow") for run in runs]
-    if any(scope.work for scope in runs[0].scopes):  # results of 0.5.0 and earlier have only that measure
+    if any(scope.work for scope in runs[0].scopes):
         yield replace(_count("", "dropped_messages", "jobs given up", "data", given_up), is_relevant=any(given_up))
     for name in (scope.name for scope in runs[0].scopes if scope.kind == "queue"):
         counts = [run.scope("queue", name).attempts for run in runs]
@@ -322,7 +322,7 @@ def _run_readings(runs: Sequence[Run]) -> Iterator[Reading]:
 
 
 def _before_drain(counts: Mapping[str, int], key: str) -> int:
-    """Return a queue's counter at the end of the measured interval; for older results, at the end of the run."""
+    """Return a queue's counter at the end of the measured interval, or else at the end of the run."""
     return counts.get(f"{key}_before_drain", counts.get(key, 0))
 
 

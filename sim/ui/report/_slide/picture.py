@@ -55,7 +55,7 @@ def _figure(results: Results, variant: str, *, is_about_budget: bool) -> Figure:
     """Return the default view. The runs may miss rare faults, so an error budget chooses it by the faults' targets."""
     kinds = {fault.target[0] for fault in results.models[variant].faults}
     if is_about_budget and not kinds <= {"service", "instance"}:
-        with suppress(DsimError):  # results of an older version
+        with suppress(DsimError):  # the results do not describe their machines
             return system(results, variant, show="machines")
     return system(results, variant)
 
