@@ -9,6 +9,12 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+MODEL_FIELDS: dict[type, Mapping[str, str]] = {}
+"""The attribute of each stored name, by class of the model. `sim.scenario.description_names` adds most classes, and
+each store adds its own."""
+MODEL_KINDS: dict[type, str] = {}
+"""The classes of the model that are described as `{kind: {…}}`, because several kinds can appear in the same place."""
+
 
 def stored_names(names: str = "", /, **attributes: str) -> dict[str, str]:
     """Return the attribute of each stored name. Each word in `names` is the name of its attribute too."""

@@ -15,10 +15,11 @@ from typing import Any
 import numpy as np
 
 from sim.core.parameters import Parameterized
+from sim.core.stored_names import MODEL_FIELDS, MODEL_KINDS
 from sim.core.traffic.simple import Poisson
 from sim.model import Fault, Link, Model, Network, Once
 from sim.model.steps.step import Step
-from sim.scenario.description_names import FIELDS, KINDS, OTHER
+from sim.scenario.description_names import OTHER
 from sim.scenario.resolved import PLAIN, SECONDS, kind_name, rounded_mean, to_plain_data
 
 Description = dict[str, Any]
@@ -98,6 +99,7 @@ def _digest(text: str) -> str:
 def _describe(value: object) -> object:
     if type(value) in PLAIN:
         return value
+    cls: type = type(value)
     match value:
         case tuple() | list():
             return [_describe(item) for item in value]
@@ -109,30 +111,31 @@ def _describe(value: object) -> object:
             links = [{"from": sender, "to": to, **_describe_link(link)} for (sender, to), link in value.links.items()]
             return {"links": links, **_stored_fields(value)}
         case Fault():
-            return {_kind(type(value)): _stored_fields(value) | _outage_rates(value)}
+            return {_kind(cls): _stored_fields(value) | _outage_rates(value)}
         case Step():
-            return {_kind(type(value)): _stored_fields(value) | _further_steps(value)}
+            return {_kind(cls): _stored_fields(value) | _further_steps(value)}
     if not is_dataclass(value):
         return to_plain_data(value)
-    kind = _kind(type(value))
+    kind = _kind(cls)
     return {kind: _stored_fields(value)} if kind else _stored_fields(value)
 
 
 def _stored_fields(value: object) -> Description:
-    return {name: _describe(getattr(value, attribute)) for name, attribute in _attributes(type(value)).items()}
+    cls: type = type(value)
+    return {name: _describe(getattr(value, attribute)) for name, attribute in _attributes(cls).items()}
 
 
 @cache
-def _attributes(cls: Any) -> dict[str, str]:
-    return {name: attribute for base in reversed(cls.__mro__) for name, attribute in FIELDS.get(base, {}).items()}
+def _attributes(cls: type) -> dict[str, str]:
+    return {name: attribute for base in reversed(cls.__mro__) for name, attribute in MODEL_FIELDS.get(base, {}).items()}
 
 
 @cache
-def _kind(cls: Any) -> str:
+def _kind(cls: type) -> str:
     """Return the stored kind of a class, or an empty string. A fault of a plugin is named by its author."""
-    if issubclass(cls, Fault) and cls not in KINDS:
+    if issubclass(cls, Fault) and cls not in MODEL_KINDS:
         return kind_name(cls)
-    return next((KINDS[base] for base in cls.__mro__ if base in KINDS), "")
+    return next((MODEL_KINDS[base] for base in cls.__mro__ if base in MODEL_KINDS), "")
 
 
 def _parameters(value: Parameterized) -> Description:
@@ -166,7 +169,8 @@ def _outage_rates(fault: Fault) -> Description:
 
 def _further_steps(step: Step) -> Description:
     """Describe the steps within the fields of a step that are not stored, so that every call is found."""
-    stored = _attributes(type(step)).values()
+    cls: type = type(step)
+    stored = _attributes(cls).values()
     unstored = [getattr(step, field.name) for field in fields(step) if field.name not in stored]  # type: ignore[arg-type]
     steps = [_describe(inner) for inner in _steps_in(unstored)]
     return {"inner_steps": steps} if steps else {}

@@ -2,12 +2,10 @@
 
 An object is described by the entries of its class and of its base classes. Whatever is not listed here is not stored,
 so most fields of the model can be added, renamed and deleted without a thought for saved results. To rename a listed
-field, see `sim.core.stored_names`.
+field, see `sim.core.stored_names`. Each store lists its classes in its own folder.
 """
 
-from collections.abc import Mapping
-
-from sim.core.stored_names import stored_names
+from sim.core.stored_names import MODEL_FIELDS, MODEL_KINDS, stored_names
 from sim.core.traffic.varying import Steps
 from sim.model._jobs import ItemBatch
 from sim.model._sites import Site
@@ -81,23 +79,17 @@ from sim.systems.failures.slow_disk import SlowDisk
 from sim.systems.failures.stress import Stress
 from sim.systems.registries.health import HealthChecks
 from sim.systems.scaling.scaler import Autoscaling
-from sim.systems.stores.cassandra.steps import _Coordinate
-from sim.systems.stores.kafka.settings import Poll
-from sim.systems.stores.postgres import StreamedLog
-from sim.systems.stores.postgres.row_versions import BeginWrite, TrackVersion
-from sim.systems.stores.sqs.settings import SqsConsumer
 
 OTHER = "other"
 """The kind of the steps and components that the readers of results do not tell apart."""
 
-KINDS: dict[type, str] = {
+MODEL_KINDS |= {
     Threads: "threads",
     EventLoop: "event_loop",
     Goroutines: "goroutines",
     # Steps
     Step: OTHER,
     Batching: "batching",
-    BeginWrite: "begin_write",
     Cached: "cached",
     Call: "call",
     Cpu: "cpu",
@@ -110,7 +102,6 @@ KINDS: dict[type, str] = {
     Replicate: "replicate",
     SendOff: "send_off",
     StatementCall: "statement_call",
-    TrackVersion: "track_version",
     # Components
     Component: OTHER,
     Autoscaling: "autoscaling",
@@ -147,9 +138,8 @@ KINDS: dict[type, str] = {
     Stress: "stress",
     Together: "together",
 }
-"""The classes whose objects are described as `{kind: {…}}`, because several kinds can appear in the same place."""
 
-FIELDS: dict[type, Mapping[str, str]] = {
+MODEL_FIELDS |= {
     Model: stored_names(
         "scenario variant title run nodes network services sources faults chaos components directories billing",
         regional_copies="_regional_copies",
@@ -175,12 +165,9 @@ FIELDS: dict[type, Mapping[str, str]] = {
     Endpoint: stored_names("name steps"),
     ChannelWorkerPool: stored_names("name count steps"),
     ServerConnectionLimits: stored_names("max_connections keep_alive_s max_requests sessions accept_cpu_s"),
-    StreamedLog: stored_names("replay_s"),
     Consumption: stored_names("broker queue how", region="_region", instances="_instances"),
     Consuming: stored_names("batch"),
     Consume: stored_names("prefetch"),
-    SqsConsumer: stored_names("prefetch"),
-    Poll: stored_names("group consumers"),
     ItemBatch: stored_names("size"),
     # Calls
     CallPolicy: stored_names(
@@ -203,7 +190,6 @@ FIELDS: dict[type, Mapping[str, str]] = {
     Cached: stored_names("ask call keep ttl_s"),
     CachedBlock: stored_names("ask steps keep ttl_s hits size_bytes"),
     Call: stored_names("service endpoint policy optional"),
-    _Coordinate: stored_names("store"),
     Cpu: stored_names("work"),
     Enqueue: stored_names("copies"),
     HeldConnection: stored_names("store"),
@@ -253,4 +239,3 @@ FIELDS: dict[type, Mapping[str, str]] = {
     Sharding: stored_names("count dedicated"),
     Directory: stored_names("name"),
 }
-"""The attribute of each stored name, by class."""

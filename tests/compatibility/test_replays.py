@@ -18,12 +18,12 @@ import pytest
 
 import sim
 from sim.core.distributions import Exponential
+from sim.core.stored_names import MODEL_FIELDS
 from sim.experiment._saving.records import BLAME
 from sim.model import Goroutines, Model
 from sim.model.sources import Source
 from sim.model.steps.cpu import Cpu
 from sim.scenario import Scenario
-from sim.scenario.description_names import FIELDS
 from tests.compatibility.test_stored_names import key_paths
 
 FOLDER = Path(__file__).parent / "replays"
@@ -125,8 +125,8 @@ sim.run(results.scenario, workers=1).save("again")
 
 def test_folders_open_and_replay_after_fields_and_classes_are_renamed(tmp_path: Path) -> None:
     package = Path(shutil.copytree(Path(sim.__file__).parent, tmp_path / "sim"))
-    rename(package, FIELDS[Source]["site_suffix"], "renamed_field")
-    append(package / "scenario/description_names.py", 'FIELDS[Source]["site_suffix"] = "renamed_field"')
+    rename(package, MODEL_FIELDS[Source]["site_suffix"], "renamed_field")
+    append(package / "scenario/description_names.py", 'MODEL_FIELDS[Source]["site_suffix"] = "renamed_field"')
     rename(package, BLAME.attributes["held_by"], "renamed_holder")
     append(package / "experiment/_saving/records.py", 'BLAME.attributes["held_by"] = "renamed_holder"')
     rename(package, Goroutines.__name__, "RenamedClass")

@@ -16,14 +16,13 @@ from zipfile import ZipFile
 import pandas as pd
 
 import sim
-from sim.core.stored_names import StoredRecord, stored_names
+from sim.core.stored_names import MODEL_FIELDS, MODEL_KINDS, StoredRecord, stored_names
 from sim.engine.observed._path_totals import PathTotals
 from sim.engine.observed.run import Gauge, Run
 from sim.experiment._storage.migrations import upgrade_manifest
 from sim.experiment.store import FORMAT
 from sim.model import Fault
 from sim.scenario.description import first_difference
-from sim.scenario.description_names import FIELDS, KINDS
 
 HERE = Path(__file__).parent
 PACKAGE = Path(sim.__file__).parent
@@ -37,8 +36,8 @@ def stored_records() -> list[StoredRecord[Any]]:
 
 
 def stored_name_lines() -> list[str]:
-    lines = [f"kind: {kind}" for kind in KINDS.values()]
-    lines += [f"model: {' '.join(sorted(names))}" for names in FIELDS.values()]
+    lines = [f"kind: {kind}" for kind in MODEL_KINDS.values()]
+    lines += [f"model: {' '.join(sorted(names))}" for names in MODEL_FIELDS.values()]
     lines += [f"record: {' '.join(sorted(record.attributes))}" for record in stored_records()]
     return sorted(lines)
 
@@ -79,7 +78,7 @@ def test_a_new_folder_has_all_names_of_the_stored_one(tmp_path: Path) -> None:
 
 
 def test_each_stored_name_of_a_model_has_its_attribute() -> None:
-    for cls, names in FIELDS.items():
+    for cls, names in MODEL_FIELDS.items():
         assert {name for name in names.values() if not hasattr(cls, name)} <= field_names(cls), cls
 
 
@@ -103,7 +102,7 @@ def test_each_fault_of_dsim_has_a_stored_kind() -> None:
         return f"{cls.__module__}.{cls.__name__}"
 
     concrete = {name_of(cls) for cls in subclasses(Fault) if not isabstract(cls) and not cls.__subclasses__()}
-    assert {name for name in concrete if name.startswith("sim.")} <= set(map(name_of, KINDS))
+    assert {name for name in concrete if name.startswith("sim.")} <= set(map(name_of, MODEL_KINDS))
 
 
 def test_a_record_keeps_its_name_for_a_renamed_field_and_ignores_a_deleted_one() -> None:

@@ -138,7 +138,7 @@ def test_a_longer_tail_is_a_distribution_without_a_panel_of_zeros() -> None:
 
 def test_variants_that_differ_only_in_load_are_a_curve() -> None:
     assert plan_and_title(loads())[0].chart == "load"
-    assert plan_and_title(loads(nodes=7))[0].chart != "load"
+    assert plan_and_title(loads(checks=("raft",)))[0].chart != "load"
 
 
 @pytest.mark.parametrize(

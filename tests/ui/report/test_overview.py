@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from dataclasses import replace
 from typing import Any
 
 import numpy as np
@@ -11,8 +12,10 @@ import pytest
 from sim.answer.traffic import display_order
 from sim.core.numbers import format_estimate, format_share_estimate
 from sim.core.statistics import Estimate
+from sim.core.traffic.simple import Poisson
 from sim.experiment import Results
 from sim.experiment._storage.origin import ResultProvenance
+from sim.scenario.description import describe_with_digests
 from sim.ui.report.overview import overview
 from tests.experiment import fakes
 
@@ -70,8 +73,11 @@ def loads(**changes: Any) -> Results:
     """Three variants in which one, two and three thousand requests come."""
     names = [f"v{n}" for n in (3, 1, 2)]
     runs = [fakes.run(name, r, n=1000 * int(name[1])) for name in names for r in range(3)]
-    models = {name: {"variant": name, "sources": [{"name": "users", "arrivals": name}]} for name in names}
-    models["v3"] |= changes
+    models = {}
+    for name in names:
+        model = replace(fakes.model(name), **(changes if name == "v3" else {}))
+        sources = tuple(replace(source, arrivals=Poisson(100.0 * int(name[1]))) for source in model.sources)
+        models[name] = describe_with_digests(replace(model, sources=sources))
     outlines = {name: fakes.outlined(name) for name in names}
     return Results(outlines, runs, wall_s=0.1, origin=ResultProvenance(models=models))
 
@@ -81,7 +87,7 @@ def test_variants_that_differ_in_load_alone_are_a_curve() -> None:
     p99, p50 = axes.lines
     assert list(p99.get_xdata()) == [100.0, 200.0, 300.0]
     assert p50.get_ydata()[2] == loads().estimates("v3", "users")["latency_p50_s"].value
-    assert len(overview(loads(nodes=7), "users").axes) == 3
+    assert len(overview(loads(checks=("raft",)), "users").axes) == 3
 
 
 @pytest.mark.parametrize(

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
+from sim.core.stored_names import MODEL_FIELDS, stored_names
 from sim.model import _waits
 from sim.model._reasons import Reason, Reasons
 from sim.model.steps import hooked, replicate
@@ -44,6 +45,9 @@ class _Coordinate(Step):
 
     def _waits_for(self) -> _waits.Wait:
         return _waits.Wait(_waits.COMMIT)
+
+
+MODEL_FIELDS[_Coordinate] = stored_names("store")
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,6 +14,7 @@ from typing import Any, Literal
 from sim.core._tuning import BATCH_SIZE, CONCURRENCY_CAP, INTERVAL, LEASE, Tuning
 from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, SIZE, Settings, choice_setting, required_setting, setting, words
+from sim.core.stored_names import MODEL_FIELDS, stored_names
 from sim.model.messaging import Consuming
 from sim.systems.registries.form import MAX_SERVERS, check_outlasts_renewal
 from sim.systems.stores.kafka import properties
@@ -350,3 +351,6 @@ class Poll(Consuming):
 
     def group_of(self, service: str) -> str:
         return self.group or service
+
+
+MODEL_FIELDS[Poll] = stored_names("group consumers")

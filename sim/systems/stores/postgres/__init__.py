@@ -25,6 +25,7 @@ from sim.core._tuning import CONCURRENCY_CAP, INTERVAL, LEASE
 from sim.core.distributions import Constant, Distribution
 from sim.core.errors import InputProblem
 from sim.core.parameters import SIZE, choice_setting, setting
+from sim.core.stored_names import MODEL_FIELDS, stored_names
 from sim.core.units import format_duration
 from sim.model import Endpoint, Log, Service, _waits
 from sim.model._auxiliaries import AuxiliaryService
@@ -83,6 +84,9 @@ class StreamedLog(Log):
     def lower(self, group: Any) -> None:
         group.rules, group.broken_after = wal.WAL.address(wal.handle_wal_operation), wal.SENDER_TIMEOUT_S
         group.commit, group.replay = get_args(Commit).index(self.commit), self.replay_s
+
+
+MODEL_FIELDS[StreamedLog] = stored_names("replay_s")
 
 
 @dataclass(frozen=True)

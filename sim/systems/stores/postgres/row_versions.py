@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Constant, Distribution
+from sim.core.stored_names import MODEL_KINDS
 from sim.engine._recording.stale_reads import StaleReadLog
 from sim.engine.sampling.eligibility import is_sampled
 from sim.kernel.metrics._flows import count_read
@@ -106,6 +107,9 @@ class BeginWrite(TrackVersion):
     """The `TrackVersion` in front of a write. It leaves the random draws of the following steps as they are."""
 
     shares_draw = True
+
+
+MODEL_KINDS |= {TrackVersion: "track_version", BeginWrite: "begin_write"}
 
 
 KINDS |= {TrackVersion: TrackVersion, BeginWrite: BeginWrite}

@@ -7,6 +7,7 @@ from typing import Literal
 
 from sim.core._tuning import CONCURRENCY_CAP, LEASE
 from sim.core.parameters import NEVER, Settings, choice_setting, setting
+from sim.core.stored_names import MODEL_FIELDS, stored_names
 from sim.model._jobs import JobRetry, retry_setting
 from sim.model.messaging import MOST_PREFETCH, _failed_setting, _Prefetching
 
@@ -49,3 +50,6 @@ class SqsConsumer(_Prefetching):
     )
     failed: Literal["requeue", "discard", "acknowledge"] = _failed_setting()
     retry: JobRetry | None = retry_setting()  # noqa: RUF009
+
+
+MODEL_FIELDS[SqsConsumer] = stored_names("prefetch")
