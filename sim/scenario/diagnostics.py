@@ -62,7 +62,6 @@ def _file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Cavea
         model = scenario.models[variant]
         network = scenario.forms[variant].network
         notes = *load_file_caveats(model), *matrix_notes(network, model), *_shared_zone_link_notes(network, model)
-        notes += (*_unlinked_provider_notes(network, model), *_unlimited_link_notes(network))
         notes += tuple(outage_file_caveats(scenario.forms[variant], model))
         notes += tuple(_calls_to_all_regions(scenario.forms[variant], model))
         notes += tuple(retries_without_a_server(scenario.forms[variant], model))
@@ -74,39 +73,11 @@ def _file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Cavea
         yield note if len(names) == len(variants) else replace(note, variants=tuple(names))
 
 
-def _unlinked_provider_notes(network: NetworkForm, model: Model) -> Iterator[Caveat]:
-    """Yield a warning if `between` links zones of two regions, but not the providers and the edge in these regions."""
-    if network.matrix or network.locations:  # these give every part of a region its latency
-        return
-    with_own_zones = {node.region for node in model.nodes if node._is_edge or node._is_managed}
-    pairs = [pair for between in network.between for pair in between.pairs()]
-    for pair in pairs:
-        first, second = (network.region_by_zone.get(zone) for zone in pair)
-        if first and second and first != second and (first, second) not in pairs and with_own_zones & {first, second}:
-            regions = ", ".join(sorted((first, second)))
-            text = f"network.between links zones of {regions}, but providers and the edge are in none of these zones"
-            yield Caveat(text, "", f"To give their calls that latency too, link the regions: zones: [{regions}]")
-
-
-def _unlimited_link_notes(network: NetworkForm) -> Iterator[Caveat]:
-    """Yield a note on each entry of `between` that gives two zones a link without their usual bandwidth."""
-    for between in (entry for entry in network.between if entry.bandwidth is None):
-        ends = between.pairs()[0]
-        regions = {network.region_by_zone.get(zone) for zone in ends} - {None}
-        key = "across_regions" if len(regions) == 2 and network.across_regions else "across_zones"
-        usual = getattr(network, key)
-        if usual and usual.bandwidth and ends[0] != ends[1] and network.regions.keys().isdisjoint(ends):
-            text = f"network.between gives {ends[0]} and {ends[1]} a link of their own, without the bandwidth of {key}"
-            yield _Clarification(
-                text, "", f"To limit it, write e.g. bandwidth: {format_bit_rate(usual.bandwidth)} there"
-            )
-
-
 def _shared_zone_link_notes(network: NetworkForm, model: Model) -> Iterator[Caveat]:
     """Yield a note on `same_zone.bandwidth`, which is easily taken for the bandwidth of each node."""
-    if network.same_zone and network.same_zone.bandwidth and not any(node.bandwidth_bps for node in model.nodes):
+    if network.same_zone and network.same_zone.bandwidth_bps and not any(node.bandwidth_bps for node in model.nodes):
         text = "network.same_zone.bandwidth is one link that all nodes of a zone share, so more nodes add no bandwidth"
-        example = f"bandwidth: {format_bit_rate(network.same_zone.bandwidth)}"
+        example = f"bandwidth: {format_bit_rate(network.same_zone.bandwidth_bps)}"
         yield _Clarification(text, "", f"To give each node its own, write {example} in its entry of nodes instead")
 
 

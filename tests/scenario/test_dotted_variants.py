@@ -1,4 +1,4 @@
-"""A dotted key in a variant means what it means in an override from Python."""
+"""A variant's dotted key for a single setting means what it means in an override from Python."""
 
 from __future__ import annotations
 

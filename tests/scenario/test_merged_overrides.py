@@ -1,4 +1,4 @@
-"""`--set` merges a mapping as a variant's nested changes do. Dotted keys elsewhere replace it, and say what is lost."""
+"""`--set` merges a mapping as a variant's nested changes do. Elsewhere a dotted key replaces a setting's mapping."""
 
 import shlex
 from functools import reduce

@@ -359,9 +359,11 @@ def test_a_link_between_zones_overrides_that_of_their_regions(order: int) -> Non
     assert [links[zone, "eu-a"].latency.mean() for zone in ("us-a", "us-b")] == [0.04, 0.07]
 
 
-def test_a_link_between_zones_warns_that_it_leaves_out_providers() -> None:
-    notes = scenario_notes(linked("{zones: [us-a, eu-a], latency: 40ms}"))
-    assert sum("link the regions: zones: [eu, us]" in str(note) for note in notes) == 1
+def test_a_link_between_zones_gives_their_regions_its_distance() -> None:
+    links = linked("{zones: [us-a, eu-a], latency: 40ms}").resolve("baseline").network.links
+    assert {link.latency.mean() for (a, b), link in links.items() if a.startswith("us") and b.startswith("eu")} == {
+        0.04
+    }
 
 
 def test_a_link_between_regions_that_are_named_like_their_zones_covers_providers() -> None:

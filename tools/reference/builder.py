@@ -128,7 +128,7 @@ def _entry_method(types: Types, section: str, method: str, schema: Any) -> str:
         positional = [Argument("fault", "UserCode | Mapping[str, Any]", meaning, "None")]
     elif section == "variants":
         keys = {key: argument._replace(default="UNCHANGED") for key, argument in keys.items() if key != "checks"}
-        meaning = "values by dotted key, as for `set`"
+        meaning = "values by dotted key; a mapping for a whole entry, such as `nodes.app`, is merged into it"
         positional = [Argument("changes", "Mapping[str, Any]", meaning, "UNCHANGED")]
         given = "given_keys(locals(), UNCHANGED)"
         summary += "\n\nThe arguments are merged into the system; None deletes. The first variant is the baseline."

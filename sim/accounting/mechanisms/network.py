@@ -29,6 +29,7 @@ from sim.core.units import ascii_duration, format_bit_rate, format_size, parse_b
 from sim.experiment._selection.levels import link_names
 from sim.model import Udp
 from sim.model.links import DEFAULT_BUFFER_S, _default_buffer_bytes, _interface_ends
+from sim.scenario._sections.links import is_unlimited
 
 DISTANT_S = 0.005
 """The one-way latency from which a link is also tested as the reason why another resource is held for long."""
@@ -49,7 +50,8 @@ def _written_links(part: Any, key: str = "network") -> Iterator[tuple[str, Mappi
 
 
 def _links_with(account: Account, setting: str) -> list[tuple[str, Mapping[str, Any]]]:
-    return [link for link in _written_links(account.tree.get("network")) if setting in link[1]]
+    links = _written_links(account.tree.get("network"))
+    return [(key, link) for key, link in links if setting in link and not is_unlimited(link[setting])]
 
 
 def _delayed_services(account: Account) -> tuple[str, ...]:

@@ -27,6 +27,7 @@ LEFT_OUT = "x-left-out"
 LARGEST_SEED = 2**63 - 1
 MOST_LOAD = 1000.0
 DURATION_OR_ZERO = Parameter("duration", at_least=0.0)
+BIT_RATE = Parameter("bit_rate", at_least=1.0, at_most=LARGEST_NUMBER)
 PROBABILITY = Parameter("percentage", at_least=0.0, at_most=1.0)
 
 
@@ -151,7 +152,7 @@ Size = Annotated[float, *parameter_field(Parameter("size", at_least=1.0, at_most
 SizeLimit = Annotated[
     float | None, *parameter_field(Parameter("size", at_least=1.0, at_most=LARGEST_NUMBER, words={"none": None}))
 ]
-BitRate = Annotated[float, *parameter_field(Parameter("bit_rate", at_least=1.0, at_most=LARGEST_NUMBER))]
+BitRate = Annotated[float, *parameter_field(BIT_RATE)]
 Load = Annotated[float, *parameter_field(Parameter("percentage", above=0.0, at_most=MOST_LOAD))]
 Probability = Annotated[float, *parameter_field(PROBABILITY)]
 PositiveNumber = Annotated[float, *parameter_field(Parameter("number", above=0.0))]

@@ -493,14 +493,14 @@ class SystemMethods(ABC):
         prices: PricesFormPatch | None = UNCHANGED,
         effects: EffectsFormPatch | None = UNCHANGED,
         invariants: Sequence[Literal['fencing', 'linearizable', 'raft', 'swim', 'views']] | None = UNCHANGED,
-        replace: Literal['chaos', 'checks', 'defaults', 'effects', 'failures', 'invariants', 'network', 'nodes', 'prices', 'profiles', 'registry', 'rollouts', 'run', 'services', 'stores', 'title', 'traffic'] | Sequence[Literal['chaos', 'checks', 'defaults', 'effects', 'failures', 'invariants', 'network', 'nodes', 'prices', 'profiles', 'registry', 'rollouts', 'run', 'services', 'stores', 'title', 'traffic']] = UNCHANGED,
+        replace: Literal['chaos', 'checks', 'defaults', 'effects', 'failures', 'invariants', 'network', 'nodes', 'prices', 'profiles', 'registry', 'rollouts', 'run', 'services', 'stores', 'title', 'traffic'] | str | Sequence[Literal['chaos', 'checks', 'defaults', 'effects', 'failures', 'invariants', 'network', 'nodes', 'prices', 'profiles', 'registry', 'rollouts', 'run', 'services', 'stores', 'title', 'traffic'] | str] = UNCHANGED,
     ) -> str:
         """Add an entry to `variants` (alternatives to compare), and return its name.
 
         The arguments are merged into the system; None deletes. The first variant is the baseline.
 
         Args:
-            changes: values by dotted key, as for `set`
+            changes: values by dotted key; a mapping for a whole entry, such as `nodes.app`, is merged into it
             title: free text, or a list of lines
             nodes: machines, in groups
             network: latency, loss and bandwidth between nodes, zones and regions

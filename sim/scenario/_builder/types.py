@@ -518,7 +518,7 @@ BehaviourFormPatchDict = TypedDict("BehaviourFormPatchDict", {
 }, total=False)
 BetweenForm: TypeAlias = "BetweenFormDict"
 BetweenFormDict = TypedDict("BetweenFormDict", {
-    "bandwidth": "str",
+    "bandwidth": "str | Literal['none', 'unlimited']",
     "buffer": "Number | str",
     "from": "str",
     "jitter": "Distribution",
@@ -1398,7 +1398,7 @@ DnsPatchDict = TypedDict("DnsPatchDict", {
 }, total=False)
 EdgeForm: TypeAlias = "EdgeFormDict"
 EdgeFormDict = TypedDict("EdgeFormDict", {
-    "bandwidth": "str",
+    "bandwidth": "str | Literal['none', 'unlimited']",
     "between": "str | Integer | Sequence[str | Integer]",
     "buffer": "Number | str",
     "from": "str | Integer",
@@ -1654,7 +1654,7 @@ FailureReplicaLagDict = TypedDict("FailureReplicaLagDict", {
 }, total=False)
 FatTreeForm: TypeAlias = "FatTreeFormDict"
 FatTreeFormDict = TypedDict("FatTreeFormDict", {
-    "bandwidth": "str",
+    "bandwidth": "str | Literal['none', 'unlimited']",
     "buffer": "Number | str",
     "jitter": "Distribution",
     "k": "Integer | str",
@@ -1664,7 +1664,7 @@ FatTreeFormDict = TypedDict("FatTreeFormDict", {
 }, total=False)
 FatTreeFormPatch: TypeAlias = "FatTreeFormPatchDict"
 FatTreeFormPatchDict = TypedDict("FatTreeFormPatchDict", {
-    "bandwidth": "str | None",
+    "bandwidth": "str | Literal['none', 'unlimited'] | None",
     "buffer": "Number | str | None",
     "jitter": "DistributionPatch | None",
     "k": "Integer | str | None",
@@ -1807,7 +1807,7 @@ GoMicroPatchDict = TypedDict("GoMicroPatchDict", {
 GraphForm: TypeAlias = "str | GraphFormMapping"
 GraphFormMapping: TypeAlias = "GraphFormMappingDict"
 GraphFormMappingDict = TypedDict("GraphFormMappingDict", {
-    "bandwidth": "str",
+    "bandwidth": "str | Literal['none', 'unlimited']",
     "buffer": "Number | str",
     "file": "str | Path",
     "geographic": "bool | str",
@@ -1820,7 +1820,7 @@ GraphFormMappingDict = TypedDict("GraphFormMappingDict", {
 }, total=False)
 GraphFormMappingPatch: TypeAlias = "GraphFormMappingPatchDict"
 GraphFormMappingPatchDict = TypedDict("GraphFormMappingPatchDict", {
-    "bandwidth": "str | None",
+    "bandwidth": "str | Literal['none', 'unlimited'] | None",
     "buffer": "Number | str | None",
     "file": "str | None | Path",
     "geographic": "bool | str | None",
@@ -2045,6 +2045,24 @@ IdempotentSettingsFormDict = TypedDict("IdempotentSettingsFormDict", {
     "table": "str",
     "ttl": "Duration",
 }, total=False)
+InheritingLinkForm: TypeAlias = "InheritingLinkFormDict"
+InheritingLinkFormDict = TypedDict("InheritingLinkFormDict", {
+    "bandwidth": "str | Literal['none', 'unlimited']",
+    "buffer": "Number | str",
+    "jitter": "Distribution",
+    "latency": "Distribution",
+    "loss": "Number | str",
+    "sharing": "Literal['fair', 'first_come']",
+}, total=False)
+InheritingLinkFormPatch: TypeAlias = "InheritingLinkFormPatchDict"
+InheritingLinkFormPatchDict = TypedDict("InheritingLinkFormPatchDict", {
+    "bandwidth": "str | Literal['none', 'unlimited'] | None",
+    "buffer": "Number | str | None",
+    "jitter": "DistributionPatch | None",
+    "latency": "DistributionPatch | None",
+    "loss": "Number | str | None",
+    "sharing": "Literal['fair', 'first_come'] | None",
+}, total=False)
 Instances: TypeAlias = "TargetName | InstancesDict | Sequence[TargetName | InstancesDict]"
 InstancesDict = TypedDict("InstancesDict", {
     "follower": "str",
@@ -2229,7 +2247,7 @@ KubernetesPatchDict = TypedDict("KubernetesPatchDict", {
 }, total=False)
 LeafSpineForm: TypeAlias = "LeafSpineFormDict"
 LeafSpineFormDict = TypedDict("LeafSpineFormDict", {
-    "bandwidth": "str",
+    "bandwidth": "str | Literal['none', 'unlimited']",
     "buffer": "Number | str",
     "hosts": "Integer | str",
     "jitter": "Distribution",
@@ -2241,7 +2259,7 @@ LeafSpineFormDict = TypedDict("LeafSpineFormDict", {
 }, total=False)
 LeafSpineFormPatch: TypeAlias = "LeafSpineFormPatchDict"
 LeafSpineFormPatchDict = TypedDict("LeafSpineFormPatchDict", {
-    "bandwidth": "str | None",
+    "bandwidth": "str | Literal['none', 'unlimited'] | None",
     "buffer": "Number | str | None",
     "hosts": "Integer | str | None",
     "jitter": "DistributionPatch | None",
@@ -2633,24 +2651,8 @@ LimitsVegasDict = TypedDict("LimitsVegasDict", {
     "max": "Integer | str",
     "window": "Literal['none'] | Duration",
 }, total=False)
-LinkForm: TypeAlias = "LinkFormDict"
-LinkFormDict = TypedDict("LinkFormDict", {
-    "bandwidth": "str",
-    "buffer": "Number | str",
-    "jitter": "Distribution",
-    "latency": "Distribution",
-    "loss": "Number | str",
-    "sharing": "Literal['fair', 'first_come']",
-}, total=False)
-LinkFormPatch: TypeAlias = "LinkFormPatchDict"
-LinkFormPatchDict = TypedDict("LinkFormPatchDict", {
-    "bandwidth": "str | None",
-    "buffer": "Number | str | None",
-    "jitter": "DistributionPatch | None",
-    "latency": "DistributionPatch | None",
-    "loss": "Number | str | None",
-    "sharing": "Literal['fair', 'first_come'] | None",
-}, total=False)
+LinkForm: TypeAlias = "InheritingLinkFormDict"
+LinkFormPatch: TypeAlias = "InheritingLinkFormPatchDict"
 LinkNameForm: TypeAlias = "LinkNameFormDict"
 LinkNameFormDict = TypedDict("LinkNameFormDict", {
     "between": "str | Integer | Sequence[str | Integer]",
@@ -2818,8 +2820,8 @@ MutexSettingsFormDict = TypedDict("MutexSettingsFormDict", {
 }, total=False)
 NetworkForm: TypeAlias = "NetworkFormDict"
 NetworkFormDict = TypedDict("NetworkFormDict", {
-    "across_regions": "LinkForm",
-    "across_zones": "LinkForm",
+    "across_regions": "InheritingLinkForm",
+    "across_zones": "InheritingLinkForm",
     "between": "Sequence[BetweenForm]",
     "convergence": "Duration",
     "locations": "Mapping[Any, str | Sequence[Number] | Array]",
@@ -2828,15 +2830,15 @@ NetworkFormDict = TypedDict("NetworkFormDict", {
     "route_factor": "Number | str",
     "same_node": "SameNodeForm",
     "same_rack": "LinkForm",
-    "same_zone": "LinkForm",
+    "same_zone": "InheritingLinkForm",
     "subnet": "Literal['all', 'zone']",
     "topology": "NetworkFormTopologyDict | Graph",
     "transport": "Transport",
 }, total=False)
 NetworkFormPatch: TypeAlias = "NetworkFormPatchDict"
 NetworkFormPatchDict = TypedDict("NetworkFormPatchDict", {
-    "across_regions": "LinkFormPatch | None",
-    "across_zones": "LinkFormPatch | None",
+    "across_regions": "InheritingLinkFormPatch | None",
+    "across_zones": "InheritingLinkFormPatch | None",
     "between": "Sequence[BetweenForm] | None",
     "convergence": "Duration | None",
     "locations": "Mapping[Any, str | Sequence[Number] | Array | None] | None",
@@ -2845,7 +2847,7 @@ NetworkFormPatchDict = TypedDict("NetworkFormPatchDict", {
     "route_factor": "Number | str | None",
     "same_node": "SameNodeFormPatch | None",
     "same_rack": "LinkFormPatch | None",
-    "same_zone": "LinkFormPatch | None",
+    "same_zone": "InheritingLinkFormPatch | None",
     "subnet": "Literal['all', 'zone'] | None",
     "topology": "NetworkFormPatchTopologyDict | None | Graph",
     "transport": "TransportPatch | None",
@@ -3576,7 +3578,7 @@ RetryPatchEnvoyDict = TypedDict("RetryPatchEnvoyDict", {
 }, total=False)
 RingForm: TypeAlias = "RingFormDict"
 RingFormDict = TypedDict("RingFormDict", {
-    "bandwidth": "str",
+    "bandwidth": "str | Literal['none', 'unlimited']",
     "buffer": "Number | str",
     "jitter": "Distribution",
     "latency": "Distribution",
@@ -3586,7 +3588,7 @@ RingFormDict = TypedDict("RingFormDict", {
 }, total=False)
 RingFormPatch: TypeAlias = "RingFormPatchDict"
 RingFormPatchDict = TypedDict("RingFormPatchDict", {
-    "bandwidth": "str | None",
+    "bandwidth": "str | Literal['none', 'unlimited'] | None",
     "buffer": "Number | str | None",
     "jitter": "DistributionPatch | None",
     "latency": "DistributionPatch | None",
@@ -4265,7 +4267,7 @@ StageFormDict = TypedDict("StageFormDict", {
 }, total=False)
 StarForm: TypeAlias = "StarFormDict"
 StarFormDict = TypedDict("StarFormDict", {
-    "bandwidth": "str",
+    "bandwidth": "str | Literal['none', 'unlimited']",
     "buffer": "Number | str",
     "jitter": "Distribution",
     "latency": "Distribution",
@@ -4275,7 +4277,7 @@ StarFormDict = TypedDict("StarFormDict", {
 }, total=False)
 StarFormPatch: TypeAlias = "StarFormPatchDict"
 StarFormPatchDict = TypedDict("StarFormPatchDict", {
-    "bandwidth": "str | None",
+    "bandwidth": "str | Literal['none', 'unlimited'] | None",
     "buffer": "Number | str | None",
     "jitter": "DistributionPatch | None",
     "latency": "DistributionPatch | None",

@@ -11,6 +11,7 @@ from sim.core.errors import DsimError
 from sim.scenario._editing.references import with_renamed_part
 from sim.scenario._editing.rewriting import LAYOUT, UNWRITABLE, plain_copy, plain_document, rewrite
 from sim.scenario._sections.document import EVIDENCE, FILE_ONLY
+from sim.scenario._variants.entries import is_replaced, merged_entry_path
 from sim.scenario._variants.kinds import SchemaNode, scenario_node
 from sim.scenario._variants.patch import (
     FIXED,
@@ -20,6 +21,7 @@ from sim.scenario._variants.patch import (
     canonicalize_keys,
     read_overrides,
     read_variants,
+    with_nested_entries,
 )
 from sim.scenario._yaml.pasted import clean_pasted_text, with_quoted_texts
 from sim.scenario._yaml.syntax import NOT_YAML
@@ -194,9 +196,10 @@ def _dotted_keys(patch: dict[str, Any], path: KeyPath) -> list[str]:
     return [key for key in patch if "." in key and (dotted.startswith(f"{key}.") or key.startswith(dotted))]
 
 
-def _is_own(patch: dict[str, Any], base: YamlMapping, path: KeyPath) -> bool:
+def _is_own(patch: YamlMapping, base: YamlMapping, path: KeyPath) -> bool:
     """Return whether a variant would hide a shared value at this path, or has the part to itself."""
-    if path[0] in (patch.get("replace") or ()) or _dotted_keys(patch, path):
+    patch = with_nested_entries(base, patch)
+    if is_replaced(base, patch, path) or _dotted_keys(patch, path):
         return True
     written = _as_written(patch, path)
     parent = _value_at(patch, written[:-1])
@@ -216,13 +219,25 @@ def _write(layer: dict[str, Any], path: KeyPath, value: Any) -> None:
 
 
 def _write_to_variant(patch: dict[str, Any], base: YamlMapping, path: KeyPath, value: Any) -> None:
+    inherits = not is_replaced(base, patch, path)
     for key in reversed(_dotted_keys(patch, path)):
         depth = next((n for n in range(len(path) + 1) if ".".join(path[:n]) == key), None)
-        if depth is not None:
+        if depth is None:
+            del patch[key]
+        elif depth < len(path) and merged_entry_path(base, key, patch[key]):
+            nested: dict[str, Any] = {}
+            _put(nested, path[:depth], patch[key])
+            _write_to_nested(nested, base, path, value, inherits=inherits)
+            return _put(patch, (key,), _value_at(nested, path[:depth]))
+        else:
             return _put(patch, (key, *path[depth:]), value)
-        del patch[key]
+    return _write_to_nested(patch, base, path, value, inherits=inherits)
+
+
+def _write_to_nested(patch: dict[str, Any], base: YamlMapping, path: KeyPath, value: Any, *, inherits: bool) -> None:
+    """Write a change into nested mappings. If the variant `inherits` that very value, remove its own instead."""
     written = _as_written(patch, path)
-    is_inherited = path[0] not in (patch.get("replace") or ()) and isinstance(_value_at(base, path[:-1]), dict)
+    is_inherited = inherits and isinstance(_value_at(base, path[:-1]), dict)
     if is_inherited and _value_at(base, path) == value and _value_at(patch, written) is not None:
         _put(patch, written, None)
         return _prune(patch, written[:-1])

@@ -7,6 +7,7 @@ import re
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from itertools import product
 from pathlib import Path
 from typing import Any
 
@@ -18,7 +19,8 @@ from sim.model._regional_counts import region_of_each
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario._editing.overrides import as_assignments, set_options
 from sim.scenario._sections.document import ScenarioForm
-from sim.scenario._variants.patch import read_variants, value_at_dotted_key
+from sim.scenario._variants.entries import is_replaced, merged_entry_path, replaced_names
+from sim.scenario._variants.patch import read_variants, value_at_dotted_key, with_nested_entries
 from sim.scenario._variants.unknowns import key_path
 from sim.scenario._yaml.layout import (
     STEP,
@@ -147,16 +149,26 @@ def edited_scenario(
         *further_edits,
     ]
     wanted = _comparable_model(model)
-    for keeps_layout in (True, False):
+    replacements = _replace_edits(scenario, variant, dict(zip(changes, edits, strict=False)))
+    attempts = [edits, [*edits, *replacements]] if replacements else [edits]
+    for keeps_layout, attempt in product((True, False), attempts):
         with suppress(ScenarioErrors, *NOT_YAML):
             text = clean_pasted_text(scenario.text, name) if keeps_layout else rewrite_without_comments(scenario.text)
-            for path, value in edits:
+            for path, value in attempt:
                 text = set_value_in_text(text, path, value)
             result = load_text(text, name, folder=scenario.file.folder, tries_play=False)
             if _comparable_model(result.resolve(variant)) == wanted:
                 return result, keeps_layout
     options = join_command(set_options(scenario, changes, after=scenario.overrides))
     raise DsimError(f"{name}: the new values cannot be written into this file; use {options}")
+
+
+def _replace_edits(scenario: Scenario, variant: str, edits: Mapping[str, Edit]) -> list[Edit]:
+    """Return the edit of `replace` after which a variant no longer merges the mappings that `edits` write into it."""
+    assert scenario.file is not None
+    keys = [key for key, (path, value) in edits.items() if path[0] == "variants" and isinstance(value, Mapping)]
+    names = replaced_names(read_variants(scenario.file.document.tree)[0][variant])
+    return [(("variants", variant, "replace"), list(dict.fromkeys([*names, *keys])))] if keys else []
 
 
 def _value_to_write(form: ScenarioForm, key: str, text: str) -> Any:
@@ -193,13 +205,16 @@ def _edit_path(scenario: Scenario, variant: str, key: str) -> Sequence[str]:
     for dotted in reversed([name for name in patch if "." in name]):  # these are applied last, in order
         above = key_path(dotted)
         if path[: len(above)] == above:
-            return ("variants", variant, dotted, *path[len(above) :])
-        if above[: len(path)] == path:
+            below = path[len(above) :]
+            is_inherited = bool(below) and merged_entry_path(tree, dotted, patch[dotted]) is not None
+            if not is_inherited or any(key_path(f"{dotted}.{name}")[-1] == below[0] for name in patch[dotted]):
+                return ("variants", variant, dotted, *below)
+        elif above[: len(path)] == path:
             return ("variants", variant, key)
-    is_replaced = path[0] in patch and (
-        path[0] in str(patch.get("replace")) or value_at_dotted_key(tree, ".".join(path[:2])) is None
-    )
-    is_own = variant != scenario.baseline or is_replaced or value_at_dotted_key(patch, key) is not None
+    patch = with_nested_entries(tree, patch)
+    is_new = path[0] in patch and value_at_dotted_key(tree, ".".join(path[:2])) is None
+    is_given = is_new or is_replaced(tree, patch, path) or value_at_dotted_key(patch, key) is not None
+    is_own = variant != scenario.baseline or is_given
     return ("variants", variant, *path) if is_own else path
 
 

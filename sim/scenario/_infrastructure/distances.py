@@ -11,11 +11,10 @@ from sim.model import Link
 from sim.model.forms import unknown
 from sim.model.network._geography import plain_name
 from sim.model.network._latency_matrix import Pair
+from sim.scenario._infrastructure.link_classes import INSTANT
 from sim.scenario._infrastructure.matrix_notes import Area, absence_text, is_absent, matrix_for
 from sim.scenario._sections.machines import DEFAULT_ZONE, NetworkForm
 from sim.scenario.findings import Findings
-
-INSTANT = Link(Constant(0.0))
 
 
 def geographic_links(
@@ -44,21 +43,28 @@ def geographic_links(
             first, second = sorted((areas[a], areas[b]))
             falls_back |= _check_fallback(network, first, second, areas.values(), findings)
     _check_names(network, {name for names in areas.values() for name in names}, findings)
-    for key, is_used, reason in (
-        (("matrix",), measured, "it has no pair of this scenario's regions or zones; use the same names in both"),
-        (("locations",), estimated, "no link between two of these places lacks a latency; remove it"),
-        (("across_regions", "latency"), falls_back, "matrix or locations cover all regions; remove one of them"),
-    ):
-        if getattr(network, key[0]):
-            findings.record_setting_effect(network, key, bool(is_used), reason)
+    if network.matrix:
+        reason = "it has no pair of this scenario's regions or zones; use the same names in both"
+        findings.record_setting_effect(network, ("matrix",), bool(measured), reason)
+    if network.locations:
+        reason = "no link between two of these places lacks a latency; remove it"
+        findings.record_setting_effect(network, ("locations",), bool(estimated), reason)
+    if _has_latency(network, "across_regions"):
+        reason = "matrix or locations cover all regions; remove one of them"
+        findings.record_setting_effect(network, ("across_regions", "latency"), falls_back, reason)
     return measured | estimated
+
+
+def _has_latency(network: NetworkForm, link_class: str) -> bool:
+    keys = getattr(network, link_class)
+    return keys is not None and keys.latency is not None
 
 
 def _check_fallback(network: NetworkForm, a: Area, b: Area, areas: Collection[Area], findings: Findings) -> bool:
     """Report two areas for which no key gives a latency. Return whether they are regions."""
     are_regions = len(a) > 1 and len(b) > 1
     key = "across_regions" if are_regions else "across_zones"
-    if getattr(network, key) is None and DEFAULT_ZONE not in (a[-1], b[-1]):
+    if not _has_latency(network, key) and DEFAULT_ZONE not in (a[-1], b[-1]):
         text = f"gives no latency between {a[-1]} and {b[-1]}"
         matrix = matrix_for(network, areas)
         if matrix and (absent := [area for area in (a, b) if is_absent(matrix, area)]):

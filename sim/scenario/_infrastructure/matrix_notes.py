@@ -78,7 +78,7 @@ def _areas(network: NetworkForm, model: Model) -> set[Area]:
 def _unmeasured_pairs(
     network: NetworkForm, matrix: LatencyMatrix, areas: Collection[Area]
 ) -> Iterator[tuple[Area, Area]]:
-    explicit = {pair for between in network.between for pair in between.pairs()}
+    explicit = {pair for between in network.between if between.latency is not None for pair in between.pairs()}
     plain = {area: [plain_name(name) for name in area] for area in areas}
     for a, b in permutations(areas, 2):
         if (

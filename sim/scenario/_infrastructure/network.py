@@ -5,16 +5,24 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from dataclasses import replace
 from itertools import product
+from typing import NamedTuple
 
 from sim.model import Link, Network, Node, Service, Source, clients_site
 from sim.model._sites import Site
 from sim.model.forms.base import MistakeError, inside, unknown
 from sim.scenario._infrastructure.distances import geographic_links
+from sim.scenario._infrastructure.link_classes import (
+    INSTANT,
+    check_queue_keys,
+    class_links,
+    overridden,
+    with_distance_of,
+)
 from sim.scenario._infrastructure.regions import edge_zone, managed_zone
 from sim.scenario._infrastructure.sites import NodePosition, Sites, node_zones
-from sim.scenario._infrastructure.trunks import on_trunk, with_named_trunks
+from sim.scenario._infrastructure.trunks import Pair, on_trunk, with_named_trunks
 from sim.scenario._sections.document import ScenarioForm
-from sim.scenario._sections.links import BetweenForm, LinkKeys, merge_link_layers
+from sim.scenario._sections.links import BetweenForm
 from sim.scenario._sections.machines import DEFAULT_ZONE, PoolForm
 from sim.scenario._sections.traffic import FromForm
 from sim.scenario.findings import Findings
@@ -26,6 +34,14 @@ _REGIONS_COME_FROM = {"services": {"region", "instances"}, "stores": {"region", 
 MAX_SITES = 500
 """Maximum number of network locations, that is, racks plus zones with nodes or clients outside any rack. Every pair of
 locations has a link."""
+
+
+class _LinkEntry(NamedTuple):
+    """One direction of an entry of `between`: the zones or regions that it names, and the pairs of their sites."""
+
+    form: BetweenForm
+    ends: Pair
+    pairs: list[Pair]
 
 
 class ZoneSites(Sites):
@@ -98,11 +114,16 @@ class ZoneSites(Sites):
             text = f"makes {len(site_zones):,} racks and zones; must be at most {MAX_SITES:,}"
             self.findings.add(self.form, ("nodes",), text)
             return Network()
-        network, links, explicit = self.form.network, self._default_links(site_zones), self._explicit_links(site_zones)
+        network, links, entries = self.form.network, self._default_links(site_zones), self._link_entries(site_zones)
         if network.locations or network.matrix:
             areas = {site: (zone, *filter(None, [self.region_of.get(zone)])) for site, zone in site_zones.items()}
-            links |= geographic_links(network, areas, links, explicit, self.findings)
-        links = with_named_trunks(self._with_shared_bandwidths(links | explicit, site_zones, explicit))
+            with_latency = {pair for entry in entries if entry.form.latency is not None for pair in entry.pairs}
+            links |= geographic_links(network, areas, links, with_latency, self.findings)
+        elif network.across_regions is None or network.across_regions.latency is None:
+            links |= self._links_like_named_zones(links, entries, site_zones)
+        links = self._with_entries(links, entries)
+        with_queue = {pair for entry in entries if entry.form.has_own_queue for pair in entry.pairs}
+        links = with_named_trunks(self._with_shared_bandwidths(links, site_zones, with_queue))
         same_node = network.same_node.latency if network.same_node else None
         return Network(links, same_node, sites=self._located_sites(site_zones), subnet=network.subnet)
 
@@ -131,21 +152,22 @@ class ZoneSites(Sites):
         """Return the links that `same_rack`, `same_zone` and the like define. `site_zones` has the zone of each
         site."""
         network = self.form.network
-        kinds = ("same_rack", "same_zone", "across_zones", "across_regions")
-        declared = {kind: merge_link_layers(form) for kind in kinds if (form := getattr(network, kind)) is not None}
+        has_racks = any(site != zone for site, zone in site_zones.items())
+        classes = class_links(network, self.findings, has_racks=has_racks)
+        has_trunks = network.across_regions is not None and network.across_regions.bandwidth is not None
         links: dict[tuple[str, str], Link] = {}
-        sites = sorted(site_zones) if declared else []
+        sites = sorted(site_zones) if classes else []
         for sender, receiver in product(sites, sites):
-            kind = next((kind for kind in self._link_kinds(sender, receiver, site_zones) if kind in declared), None)
-            if kind == "across_regions":
+            kind = next((kind for kind in self._link_kinds(sender, receiver, site_zones) if kind in classes), None)
+            if kind == "across_regions" and has_trunks:
                 regions = self.region_of[site_zones[sender]], self.region_of[site_zones[receiver]]
-                links[sender, receiver] = on_trunk(declared[kind], regions)
+                links[sender, receiver] = on_trunk(classes[kind], regions)
             elif kind is not None:
-                links[sender, receiver] = declared[kind]
+                links[sender, receiver] = classes[kind]
         return links
 
-    def _explicit_links(self, site_zones: dict[str, str]) -> dict[tuple[str, str], Link]:
-        """Return the links that `between` defines. An entry for two zones overrides one that names a region."""
+    def _link_entries(self, site_zones: dict[str, str]) -> list[_LinkEntry]:
+        """Return the entries of `between`, the most general first: one for two zones overrides one for a region."""
         sites: dict[str, list[str]] = {}
         for site in sorted(site_zones):
             sites.setdefault(site_zones[site], []).append(site)
@@ -159,22 +181,46 @@ class ZoneSites(Sites):
         for between in self.form.network.between:
             self._check_between(between, given, regions)
             given |= set(between.pairs())
-        entries = [(pair, between) for between in self.form.network.between for pair in between.pairs()]
-        links: dict[tuple[str, str], Link] = {}
-        for (sender, receiver), between in sorted(entries, key=lambda entry: -len(regions.intersection(entry[0]))):
-            link = merge_link_layers(*self._inherited_bandwidth(between, sender, receiver), between)
-            if sender != receiver and self.form.network.regions.keys() & {sender, receiver}:
-                link = on_trunk(link, (sender, receiver))
-            links |= dict.fromkeys(product(sites.get(sender, ()), sites.get(receiver, ())), link)
+        entries = [
+            _LinkEntry(between, ends, list(product(sites.get(ends[0], ()), sites.get(ends[1], ()))))
+            for between in self.form.network.between
+            for ends in between.pairs()
+        ]
+        return sorted(entries, key=lambda entry: -len(regions.intersection(entry.ends)))
+
+    def _with_entries(self, defaults: dict[Pair, Link], entries: Iterable[_LinkEntry]) -> dict[Pair, Link]:
+        """Return the links after each entry of `between` has overridden the keys that it gives."""
+        links = dict(defaults)
+        for between, ends, pairs in entries:
+            names_region = ends[0] != ends[1] and not self.form.network.regions.keys().isdisjoint(ends)
+            for pair in pairs:
+                link = overridden(links.get(pair, INSTANT), between)
+                links[pair] = on_trunk(link, ends) if names_region and between.has_own_queue else link
+            check_queue_keys(between, [links[pair] for pair in pairs], self.findings)
         return links
 
-    def _inherited_bandwidth(self, between: BetweenForm, sender: str, receiver: str) -> list[LinkKeys]:
-        """Return the bandwidth of `across_regions` as a layer below an entry that gives two regions none."""
-        network = self.form.network
-        is_between_regions = sender != receiver and {sender, receiver} <= network.regions.keys()
-        if not is_between_regions or network.across_regions is None or between.bandwidth is not None:
-            return []
-        return [network.across_regions.model_copy(update={"jitter": None, "loss": None})]
+    def _links_like_named_zones(
+        self, defaults: dict[Pair, Link], entries: Collection[_LinkEntry], site_zones: dict[str, str]
+    ) -> dict[Pair, Link]:
+        """Return the links between two regions whose distance only entries for some of their zones give.
+
+        Their other zones, users, providers and edge are as far apart as the nearest of those zones.
+        """
+        nearest: dict[tuple[str | None, ...], Link] = {}
+        for between, ends, pairs in entries:
+            regions = tuple(self.region_of.get(end) for end in ends)
+            if between.latency is not None and pairs and None not in regions and regions[0] != regions[1]:
+                link = overridden(defaults.get(pairs[0], INSTANT), between)
+                nearest[regions] = min(nearest.get(regions, link), link, key=lambda one: one.latency.mean())
+        named = {pair for entry in entries if entry.form.latency is not None for pair in entry.pairs}
+        links = {}
+        sites = sorted(site_zones) if nearest else []
+        for pair in product(sites, sites):
+            model = nearest.get(tuple(self.region_of.get(site_zones[site]) for site in pair))
+            default = defaults.get(pair, INSTANT)
+            if model is not None and pair not in named and model.latency.mean() > default.latency.mean():
+                links[pair] = with_distance_of(model, default)
+        return links
 
     def _link_kinds(self, sender: str, receiver: str, site_zones: dict[str, str]) -> tuple[str, ...]:
         """Return the `network` keys that may apply between two sites, the most specific first."""

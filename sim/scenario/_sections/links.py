@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from typing import Annotated, Any, ClassVar, Literal
 
@@ -9,8 +10,8 @@ from sim.core.errors import InputProblem
 from sim.model import Link
 from sim.model.forms import DistributionField, Form, MistakeError
 from sim.model.forms.fields import (
+    BIT_RATE,
     PROBABILITY,
-    BitRate,
     Identifier,
     Size,
     choice_field,
@@ -20,7 +21,8 @@ from sim.model.forms.fields import (
 )
 from sim.model.forms.names import EndsForm, Names, Vertex, Vertices, link_ends_rules
 from sim.model.forms.parameters import read_value, value_schema
-from sim.model.forms.schemas import Rules
+from sim.model.forms.schemas import Rules, any_of, choices_schema
+from sim.model.forms.spellings import means_disabled
 
 Sharing = Annotated[Literal["first_come", "fair"], *choice_field("first_come", "fair")]
 
@@ -36,6 +38,23 @@ _BELOW_ALL = {**value_schema(PROBABILITY), "not": {"pattern": r"^\s*\+?0*100(\.0
 Loss = Annotated[float, *custom_parser_metadata(_read_loss, _BELOW_ALL)]
 
 
+UNLIMITED = "unlimited"
+
+
+def is_unlimited(bandwidth: object) -> bool:
+    """Return whether the `bandwidth` that a link is given removes the limit that it would inherit."""
+    return bandwidth == UNLIMITED or means_disabled(bandwidth, or_endless=True)
+
+
+def _read_bandwidth(value: object) -> float:
+    return math.inf if is_unlimited(value) else float(read_value(BIT_RATE, value))
+
+
+_RATE_OR_UNLIMITED = any_of(value_schema(BIT_RATE), choices_schema(UNLIMITED, "none"))
+Bandwidth = Annotated[float, *custom_parser_metadata(_read_bandwidth, _RATE_OR_UNLIMITED)]
+"""Bits per second; infinite for `unlimited`."""
+
+
 class LinkKeys(Form):
     """The keys of a link, all optional."""
 
@@ -44,11 +63,32 @@ class LinkKeys(Form):
     latency: DistributionField | None = declare_optional("a distribution: the one-way latency of a message", "1ms")
     jitter: DistributionField | None = declare_optional("a distribution: added to the latency", "exponential(0.1ms)")
     loss: Loss | None = declare_optional("the share of packets that are lost; below 100%", "0.01%", left_out="`0%`")
-    bandwidth: BitRate | None = declare_optional("the bandwidth in each direction", "10Gbps", left_out="unlimited")
+    bandwidth: Bandwidth | None = declare_optional(
+        "the bandwidth in each direction, or `unlimited`", "10Gbps", left_out="unlimited"
+    )
     sharing: Sharing | None = declare_optional("how messages share the bandwidth", "first_come", left_out="`fair`")
     buffer: Size | None = declare_optional(
         "the size of the queue in each direction", "250kB", left_out="20 ms of the bandwidth, from 64 kB to 1.5 MB"
     )
+
+    @property
+    def bandwidth_bps(self) -> float | None:
+        """The limit that these keys set, if any."""
+        return None if self.bandwidth == math.inf else self.bandwidth
+
+    @property
+    def has_own_queue(self) -> bool:
+        """Whether these keys describe a queue, which the link then cannot share with the links that it overrides."""
+        return self.bandwidth is not None or self.sharing is not None or self.buffer is not None
+
+    def idle_queue_keys(self, bandwidth_bps: float | None, sharing: str | None) -> dict[str, str]:
+        """Return the reason for each given key that has no effect on a link with this bandwidth and sharing."""
+        reasons = {}
+        if self.sharing is not None and bandwidth_bps is None:
+            reasons["sharing"] = "without a bandwidth there is nothing to share; give it a bandwidth, or remove this"
+        if self.buffer is not None and (text := _buffer_problem(bandwidth_bps, sharing)):
+            reasons["buffer"] = text
+        return reasons
 
 
 class LinkForm(LinkKeys):
@@ -58,11 +98,31 @@ class LinkForm(LinkKeys):
     )
 
     def problems(self) -> Iterator[InputProblem]:
-        if self.sharing is not None and self.bandwidth is None:
-            text = "without a bandwidth there is nothing to share; give it a bandwidth, or remove this"
-            yield InputProblem(("sharing",), text, is_idle=True)
-        if self.buffer is not None and (text := _buffer_problem(self.bandwidth, self.sharing)):
-            yield InputProblem(("buffer",), text, is_idle=True)
+        for key, text in self.idle_queue_keys(self.bandwidth_bps, self.sharing).items():
+            yield InputProblem((key,), text, is_idle=True)
+
+
+class InheritingLinkForm(LinkKeys):
+    """A link between zones or within one, which inherits the keys that it omits."""
+
+    shape = "a mapping such as {latency: 1ms}"
+
+    latency: DistributionField | None = declare_optional(
+        "a distribution: the one-way latency of a message", "1ms", left_out="inherited, or no time"
+    )
+    jitter: DistributionField | None = declare_optional(
+        "a distribution: added to the latency", "exponential(0.1ms)", left_out="inherited, or none"
+    )
+    loss: Loss | None = declare_optional(
+        "the share of packets that are lost; below 100%", "0.01%", left_out="inherited, or `0%`"
+    )
+    bandwidth: Bandwidth | None = declare_optional(
+        "the bandwidth in each direction, or `unlimited`", "10Gbps", left_out="inherited, or unlimited"
+    )
+
+    def problems(self) -> Iterator[InputProblem]:
+        if LinkKeys.model_fields.keys().isdisjoint(self.given):
+            yield InputProblem((), "gives no latency, loss or bandwidth; write e.g. latency: 1ms, or remove it")
 
 
 def _buffer_problem(bandwidth_bps: float | None, sharing: str | None) -> str:
@@ -82,7 +142,7 @@ class SameNodeForm(Form):
     latency: DistributionField = require("a distribution: the one-way latency of a message", "20us")
 
 
-class BetweenForm(EndsForm, LinkForm):
+class BetweenForm(EndsForm, InheritingLinkForm):
     shape = "a mapping such as {zones: [a, b], latency: 5ms}"
 
     also: ClassVar = {"regions": "zones"}
@@ -115,6 +175,9 @@ def merge_link_layers(*layers: LinkKeys) -> Link:
         return next((value for layer in reversed(layers) if (value := getattr(layer, key)) is not None), None)
 
     latency, bandwidth, sharing = narrowest("latency"), narrowest("bandwidth"), narrowest("sharing")
+    buffer = narrowest("buffer")
+    if bandwidth == math.inf:  # the queue of the wider layers goes with their bandwidth
+        bandwidth, sharing, buffer = None, layers[-1].sharing, None
     if latency is None:
         raise MistakeError("has no latency; set one here, or set a default for all links")
     if sharing is not None and bandwidth is None:
@@ -122,4 +185,4 @@ def merge_link_layers(*layers: LinkKeys) -> Link:
     if len(layers) > 1 and layers[-1].buffer is not None and (text := _buffer_problem(bandwidth, sharing)):
         raise MistakeError(f"has a buffer, but {text}")
     loss = narrowest("loss") or 0.0
-    return Link(latency, narrowest("jitter"), loss, bandwidth, sharing or "fair", buffer_bytes=narrowest("buffer"))
+    return Link(latency, narrowest("jitter"), loss, bandwidth, sharing or "fair", buffer_bytes=buffer)

@@ -33,7 +33,7 @@ from sim.model.forms.settings import settings_field
 from sim.model.machines import Clock, Disk, Growth
 from sim.model.network._geography import ALONG_EDGES, BETWEEN_REGIONS, LatencyEstimator, plain_name
 from sim.scenario._sections.geography import Locations, Matrix
-from sim.scenario._sections.links import BetweenForm, LinkForm, SameNodeForm
+from sim.scenario._sections.links import BetweenForm, InheritingLinkForm, LinkForm, SameNodeForm
 from sim.scenario._sections.topologies import TopologyField
 
 MAX_NODES = 100_000
@@ -117,16 +117,20 @@ class NetworkForm(Form):
     same_rack: LinkForm | None = declare_optional(
         "between nodes of one rack", "{latency: 50us}", left_out="as `same_zone`"
     )
-    same_zone: LinkForm | None = declare_optional("within one zone", "{latency: 0.25ms}", left_out="no time")
-    across_zones: LinkForm | None = declare_optional(
-        "between zones; with regions, zones of one region", "{latency: 1ms}", left_out="no time"
+    same_zone: InheritingLinkForm | None = declare_optional(
+        "within one zone", "{latency: 0.25ms}", left_out="as `same_rack` or `same_node`, or else no time"
     )
-    across_regions: LinkForm | None = declare_optional(
+    across_zones: InheritingLinkForm | None = declare_optional(
+        "between zones; with regions, zones of one region",
+        "{latency: 1ms}",
+        left_out="as `same_zone`, without its bandwidth",
+    )
+    across_regions: InheritingLinkForm | None = declare_optional(
         "between zones of different `regions`", "{latency: 40ms}", left_out="as `across_zones`"
     )
     regions: dict[Identifier, Names] = declare_optional("which zones are in which region", "{eu: [a, b], us: [c]}", {})
     between: list[BetweenForm] = declare_optional(
-        "links between the given zones or regions; they take precedence over all others",
+        "links between the given zones or regions; each overrides the keys that it gives",
         "[{zones: [a, b], latency: 5ms}]",
         [],
     )

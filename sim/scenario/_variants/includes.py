@@ -17,8 +17,15 @@ from sim.core._paths import is_device_name
 from sim.core.errors import ScenarioErrors
 from sim.model.forms import show
 from sim.model.forms.parameters import as_identifier
-from sim.scenario._variants.kinds import scenario_node
-from sim.scenario._variants.patch import PatchProblems, apply_merge_patch, canonicalize_keys
+from sim.scenario._variants.kinds import SchemaNode, scenario_node
+from sim.scenario._variants.patch import (
+    PatchProblems,
+    apply_merge_patch,
+    canonicalize_keys,
+    split_variant,
+    value_at_dotted_key,
+    with_nested_entries,
+)
 from sim.scenario._variants.renames import apply_renames
 from sim.scenario._yaml.files import MAX_FILE_BYTES, read_scenario
 from sim.scenario._yaml.reader import MAX_VALUES, read_tree
@@ -200,9 +207,26 @@ def merge_document(target: YamlMapping, document: YamlMapping, problems: PatchPr
     for name, patch in given.items():
         known = below.get(name)
         if isinstance(patch, YamlMapping) and isinstance(known, YamlMapping):
-            apply_merge_patch(known, patch, scenario_node(), problems, rename=True, keep_null=True)
-            below.marks[name] = given.marks[name]
+            below.put(name, _merged_variant(target, known, patch, problems), given.marks[name])
         elif patch is None and name in below:
             below.drop(name)
         else:
             below.put(name, patch, given.marks[name])
+
+
+def _merged_variant(
+    document: YamlMapping, included: YamlMapping, own: YamlMapping, problems: PatchProblems
+) -> YamlMapping:
+    """Return a file's variant merged over the included one of that name, however each of them spells its keys."""
+    merged, others = split_variant(with_nested_entries(document, included))
+    own_sections, own_others = split_variant(own)
+    nested = with_nested_entries(document, own)
+    for key in [key for key in others if key not in nested]:
+        value = value_at_dotted_key(nested, key)
+        if value is not None and not isinstance(value, YamlMapping):
+            others.drop(key)  # a dotted key is applied last, and would hide the file's own value
+    apply_merge_patch(merged, own_sections, scenario_node(), problems, rename=True, keep_null=True)
+    apply_merge_patch(others, own_others, SchemaNode(), problems, rename=True, keep_null=True)
+    for key, value in others.items():
+        merged.put(key, value, others.marks[key])
+    return merged

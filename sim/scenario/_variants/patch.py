@@ -3,17 +3,25 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
-from sim.core._overrides import MERGE, PLAIN, split_override
+from sim.core._overrides import MERGE, PLAIN, REPLACE, split_override
 from sim.core.errors import ScenarioErrors
 from sim.core.words import listed
 from sim.model.forms import MistakeError, MistakesError, show, suggestion, unknown
 from sim.model.forms.fields import read_identifier
 from sim.scenario._variants.dropped_keys import DroppedKeys, missing_keys
+from sim.scenario._variants.entries import (
+    KeyPath,
+    first_key_part,
+    merged_entry_path,
+    nested_patch,
+    path_in,
+    replaced_names,
+)
 from sim.scenario._variants.kinds import SchemaNode, scenario_node
 from sim.scenario._variants.renames import rename_path
 from sim.scenario._variants.shards import SECTIONS, add_copy_entry, add_shard_entry
@@ -122,7 +130,7 @@ def _invalid_baseline_message(given: Any, variants: YamlMapping) -> str:
 def apply_variant(base: YamlMapping, patch: YamlMapping) -> tuple[YamlMapping, PatchProblems]:
     """Return the document of one variant, and the problems of its patch. `base` is not changed."""
     problems = PatchProblems()
-    result = copy_tree(without_keys(base, *_replaced_sections(patch, problems)))
+    result = _without_replaced(base, patch, problems)
     changes = copy_tree(patch)
     if "replace" in changes:
         changes.drop("replace")
@@ -137,7 +145,10 @@ def apply_variant(base: YamlMapping, patch: YamlMapping) -> tuple[YamlMapping, P
 
 
 def _apply_dotted_key(tree: YamlMapping, key: str, value: Any, mark: SourceMark, problems: PatchProblems) -> None:
-    """Apply a variant's entry such as `services.api.instances: 3`. A mapping replaces the old one."""
+    """Apply a variant's entry such as `services.api.instances: 3`.
+
+    A mapping is merged if the key names a whole entry, such as `nodes.app`. Otherwise it replaces the old one.
+    """
     parts = tuple(rename_path(key.split(".")))
     section = scenario_node().canonical_key(parts[0])
     canonical = section, scenario_node().child_node(section).canonical_key(parts[1])
@@ -147,9 +158,23 @@ def _apply_dotted_key(tree: YamlMapping, key: str, value: Any, mark: SourceMark,
         problems.append((mark, f"nested more than {MAX_DEPTH} deep; must be flatter"))
     elif why := FIXED.get(canonical[:1]) or FIXED.get(canonical):
         problems.append((mark, f"cannot be changed by a variant: {why}; remove it"))
+    elif (path := merged_entry_path(tree, key, value)) and _find_owner(tree, path):
+        apply_merge_patch(tree, nested_patch(path, value, mark), scenario_node(), problems)
     else:
         mark = replace(mark, path=(*mark.path[:-1], *parts))
         problems.add(apply_override(tree, ".".join(parts), copy_tree(value, mark.path), mark))
+
+
+def _find_owner(tree: YamlMapping, path: KeyPath) -> bool:
+    """Return whether the service or the like exists that a path leads into. A shard or a copy gets its own entry."""
+    section, name, *below = path
+    if not below:
+        return True
+    if section in SECTIONS and isinstance(tree.get(section), YamlMapping):
+        add_shard_entry(tree[section], name)
+        if section == "stores":
+            add_copy_entry(tree, name)
+    return section not in NAMED_SECTIONS or value_at(tree, (section, name)) is not None
 
 
 def apply_merge_patch(
@@ -183,6 +208,33 @@ def apply_merge_patch(
             if isinstance(value, YamlMapping) and not keep_null:
                 _refuse_deletions(value, problems)
             target.put(key, value, mark)
+
+
+def split_variant(patch: YamlMapping) -> tuple[YamlMapping, YamlMapping]:
+    """Return a copy of a variant in two parts: its sections, and its `replace` and dotted keys."""
+    others = [key for key in patch if key == "replace" or "." in key]
+    sections = [key for key in patch if key not in others]
+    return copy_tree(without_keys(patch, *others)), copy_tree(without_keys(patch, *sections))
+
+
+def with_nested_entries(document: YamlMapping, patch: YamlMapping) -> YamlMapping:
+    """Return a copy of a variant in which the dotted keys that merge into entries of `document` are nested.
+
+    An entry that the variant first deletes stays a dotted key, since nested it would be merged with the file's.
+    """
+    result, others = split_variant(patch)
+    kept = []
+    for key, value in others.items():
+        path = merged_entry_path(document, key, value)
+        written = existing_prefix(result, path or ())
+        if path is None or value_at(result, written) is None:
+            kept.append(key)
+        else:
+            entry = nested_patch(path, value, others.marks[key])
+            apply_merge_patch(result, entry, scenario_node(), PatchProblems(), keep_null=True)
+    for key in kept:
+        result.put(key, others[key], others.marks[key])
+    return result
 
 
 def canonicalize_keys(here: YamlMapping, node: SchemaNode) -> None:
@@ -320,28 +372,44 @@ def _refuse_deletions(value: YamlMapping, problems: PatchProblems) -> None:
             _refuse_deletions(item, problems)
 
 
-def _replaced_sections(patch: YamlMapping, problems: PatchProblems) -> list[str]:
-    """Return the sections that `replace:` names and that the variant provides."""
-    given = patch.get("replace", YamlList(patch.mark))
-    names = given if isinstance(given, list) else [given]
-    result = []
-    for i, name in enumerate(names):
-        if isinstance(name, str) and isinstance(patch.get(name), YamlMapping) and name != "replace":
-            result.append(name)
-        else:
-            sections = listed([key for key in patch if key != "replace"], "or") or "a section that the variant gives"
-            problems.append((locate_mark(patch, ("replace", i)), f"got {show(name)}; must be {sections}"))
+def _without_replaced(base: YamlMapping, patch: YamlMapping, problems: PatchProblems) -> YamlMapping:
+    """Return a copy of `base` without the mappings that `replace:` names, each of which the variant must provide.
+
+    An entry is emptied instead of removed, so that it keeps its position among the others.
+    """
+    result: YamlMapping = copy_tree(base)
+    given = dict(_given_values(base, without_keys(patch, "replace"))) if "replace" in patch else {}
+    for i, name in enumerate(replaced_names(patch)):
+        path = path_in(base, name) if isinstance(name, str) else ()
+        key = ".".join(path)
+        value, mark = given.get(key, (None, patch.mark))
+        if value is None or (len(path) == 1 and not isinstance(value, YamlMapping)):
+            allowed = listed([key for key in patch if key != "replace"], "or") or "a section that the variant gives"
+            problems.append((locate_mark(patch, ("replace", i)), f"got {show(name)}; must be {allowed}"))
+        elif len(path) == 1:
+            result = without_keys(result, key)
+        elif isinstance(value, YamlMapping):
+            apply_override(result, key, YamlMapping(mark), replace(mark, operator=REPLACE))
     return result
 
 
+def _given_values(base: YamlMapping, patch: YamlMapping) -> Iterator[tuple[str, tuple[object, SourceMark]]]:
+    """Yield the canonical dotted key of everything that a variant gives, with its value and its position."""
+
+    def walk(here: YamlMapping, prefix: str) -> Iterator[tuple[str, tuple[object, SourceMark]]]:
+        for key, value in here.items():
+            yield ".".join(path_in(base, prefix + key)), (value, here.marks[key])
+            if isinstance(value, YamlMapping):
+                yield from walk(value, f"{prefix}{key}.")
+
+    for key, value in patch.items():
+        if 0 < len(path := path_in(base, key)) <= MAX_DEPTH:
+            yield from walk(nested_patch(path, value, patch.marks[key]), "")
+
+
 def _split_first_key_part(here: YamlMapping | YamlList, rest: str) -> tuple[str | int, str]:
-    """Split the first part off a dotted key: the longest existing name, or else everything up to the next dot."""
-    if isinstance(here, YamlMapping):
-        names = [name for name in here if rest == name or rest.startswith(name + ".")]
-        if names:
-            name = max(names, key=len)
-            return name, rest[len(name) + 1 :]
-    part, _, after = rest.partition(".")
+    """Split the first part off a dotted key: a key of a mapping, or the index of a list."""
+    part, after = first_key_part(here if isinstance(here, YamlMapping) else (), rest)
     return (int(part) if isinstance(here, YamlList) and part.isdigit() else part), after
 
 

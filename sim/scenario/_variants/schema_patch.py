@@ -35,10 +35,11 @@ class PatchSchemas:
         for path in FIXED:
             self._remove_key(patch, path)
         sections = [key for key in patch["properties"] if key not in FILE_ONLY]
-        names = choices_schema(*sections)
-        patch["properties"]["replace"] = {"anyOf": [names, {"type": "array", "items": names}]}
         dotted = rf"^({'|'.join(sections)})\."
-        patch.setdefault("patternProperties", {})[dotted] = {"description": "sets one value, as --set does"}
+        names = {"anyOf": [choices_schema(*sections), {"type": "string", "pattern": dotted}]}
+        patch["properties"]["replace"] = {"anyOf": [names, {"type": "array", "items": names}]}
+        meaning = "sets one value, or merges into a whole entry such as nodes.app"
+        patch.setdefault("patternProperties", {})[dotted] = {"description": meaning}
         self.parts["Variant"] = patch
         return schema_reference("Variant")
 

@@ -15,8 +15,9 @@ from sim.core._overrides import MERGE
 from sim.model.forms import MistakeError, show, unknown
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario._sections.services import EVERY_CALLEE
+from sim.scenario._variants.entries import replaced_names
 from sim.scenario._variants.kinds import scenario_node
-from sim.scenario._variants.patch import NAMED_SECTIONS, UNREACHABLE
+from sim.scenario._variants.patch import NAMED_SECTIONS, UNREACHABLE, with_nested_entries
 from sim.scenario._variants.renames import rename_path
 from sim.scenario._yaml.reader import Problem
 from sim.scenario._yaml.tree import SourceMark, YamlMapping, section_entry_names
@@ -115,8 +116,7 @@ def unknowns_still_varying(
     """
     if not unknowns:
         return ()
-    replaced = patch.get("replace", [])
-    keys = [*_leaf_keys(patch), *overridden, *map(str, replaced if isinstance(replaced, list) else [replaced])]
+    keys = [*_leaf_keys(with_nested_entries(document, patch)), *overridden, *map(str, replaced_names(patch))]
     pinned = {key_path(key) for key in keys}
     above = {path[:length] for path in pinned for length in range(1, len(path))}
 

@@ -410,7 +410,6 @@ MACHINES = {
         SYSTEM, "network.same_node", "{latency: 0s}", also="services.db.nodes=app;nodes.far=null"
     ),
     "NetworkForm.between": case(SYSTEM, "network.between", "[{zones: [a, b], latency: 9ms}]"),
-    "LinkForm.latency": case(SYSTEM, "network.across_zones.latency", "5ms", "exponential(4ms)"),
     "BetweenForm.latency": case(
         SYSTEM, "network.between", "[{zones: [a, b], latency: 9ms}]", "[{zones: [a, b], latency: 8ms}]"
     ),

@@ -29,6 +29,7 @@ RACKS = (
     .replace("zones: [b, c], cores: 2}", "zones: [b, c], cores: 2, racks: 1}")
     .replace("from: {zone: a}", "from: {zone: b}")
 )
+NARROW_RACKS = RACKS.replace("network: {", "network: {same_rack: {latency: 1ms, bandwidth: 2Mbps}, ")
 OUTAGE = "failures={f: {at: 800ms, outage: {%s}}}"
 TOPOLOGY = "network.topology"
 EDGE = f"{TOPOLOGY}.graph.links.0"
@@ -76,7 +77,8 @@ def link(form: str, text: str, place: str) -> dict[str, Case]:
 
 
 NETWORK = {
-    **link("LinkForm", NARROW, "network.across_zones"),
+    **link("InheritingLinkForm", NARROW, "network.across_zones"),
+    **link("LinkForm", NARROW_RACKS, "network.same_rack"),
     **link(
         "BetweenForm",
         NARROW.replace("2Mbps}}", "2Mbps}, between: [{zones: [a, b], latency: 3ms, bandwidth: 2Mbps}]}"),

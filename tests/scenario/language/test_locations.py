@@ -56,7 +56,7 @@ def test_given_and_measured_latencies_replace_estimates(tmp_path: Path) -> None:
         f"{LOCATED}, {MATRIX}, between: [{{from: b, to: a, latency: 7ms}}], across_regions: {{latency: 1s, loss: 1%}}"
     )
     scenario = load(tmp_path, keys, "from,to,rtt_ms\neu,east-us,80\n")
-    assert [link_label(link(scenario, *ends)) for ends in ("ab", "ba")] == ["40 ms, 1 % lost", "7 ms"]
+    assert [link_label(link(scenario, *ends)) for ends in ("ab", "ba")] == ["40 ms, 1 % lost", "7 ms, 1 % lost"]
     assert not scenario.unknowns and len(scenario.notes) == 2
 
 

@@ -7,7 +7,6 @@ from itertools import product
 import pytest
 
 import sim
-from sim.scenario.diagnostics import scenario_notes
 from tests.validation.links.runs import mean_s, results, run, utilizations
 
 pytestmark = pytest.mark.quick
@@ -127,12 +126,6 @@ def test_explain_and_the_graph_give_the_load_of_the_trunk():
     assert sum(link["carried_bps"] for link in on_trunk) == pytest.approx(160e6, rel=0.01)
 
 
-def test_a_note_says_that_the_link_of_two_zones_has_lost_the_bandwidth_of_their_regions():
-    def notes(entry):
-        scenario = sim.load_text(WAN, "wan").changed({"network.between": [entry]})
-        return " ".join(map(str, scenario_notes(scenario)))
-
-    text = "gives east-a and west-a a link of their own, without the bandwidth of across_regions"
-    assert text in notes({"zones": ["east-a", "west-a"], "latency": "4ms"})
-    assert "link of their own" not in notes({"zones": ["east-a", "west-a"], **LINK})
-    assert "link of their own" not in notes({"regions": ["east", "west"], "latency": "4ms"})
+def test_two_zones_with_a_latency_of_their_own_stay_on_the_trunk():
+    entry = {"zones": ["east-a", "west-a"], "latency": "6ms"}
+    assert carried_mbps(run(WAN, {"network.between": [entry]})) == pytest.approx(200.0, rel=0.03)

@@ -1,6 +1,6 @@
 # resolves: m.network.links['a', 'b'] == Link(c(0.001), distributions.Exponential(0.0001), 0.0001, 10e9, 'first_come')
 # resolves: m.network.links['a', 'a'] == Link(c(0.0002), None, 0.0, 25e9, 'fair')
-# resolves: m.network.links['b', 'a'] == Link(c(0.005), None, 0.01)
+# resolves: m.network.links['b', 'a'] == Link(c(0.005), distributions.Exponential(0.0001), 0.01, 10e9, 'first_come')
 # resolves: not m.network.routed
 scenario: s
 nodes: {app: {count: 2, zones: [a, b]}}
