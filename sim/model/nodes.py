@@ -37,6 +37,10 @@ class Node:
     """Whether the node stands next to the users of its region, outside the region's data centres."""
     _is_managed: bool = False
     """Whether the node stands for a provider's servers in all zones of its region, and so is in none of them."""
+    _near: str = ""
+    """For a node in no zone: the zone or region whose distances it has, if any."""
+    _has_assumed_region: bool = False
+    """Whether dsim chose the node's region, because the scenario does not place the store that runs on it."""
 
     def __post_init__(self) -> None:
         if not self.site:

@@ -148,6 +148,8 @@ class Model:
     effects: EffectRules | None = None
     _regional_copies: RegionalCopies = field(default_factory=dict, kw_only=True)
     """The copies that have replaced the stores with `per: region`."""
+    _public_entries: tuple[str, ...] = field(default=(), kw_only=True)
+    """The services that callers in no region find as regional users do: through DNS and a load balancer."""
     long_run: Literal["auto", "always", "none"] = field(default="auto", kw_only=True)
     """Whether availability is estimated over months of faults; with `auto`, only if the runs see too few of them."""
     _preferred_leaders: tuple[str, ...] = field(default=(), kw_only=True)

@@ -26,8 +26,8 @@ from sim.scenario._infrastructure.matrix_notes import matrix_notes
 from sim.scenario._profiles.refusals import refused_values
 from sim.scenario._resolution.estimates import ADVICE, estimate_caveats
 from sim.scenario._resolution.load_files import load_file_caveats, outage_file_caveats
+from sim.scenario._resolution.placement_notes import placement_notes
 from sim.scenario._resolution.resolver import DEFAULT_BYTES
-from sim.scenario._resolution.unplaced_clients import unreached_client_caveats
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.machines import NetworkForm
 from sim.scenario.notes import Caveat, Note, _Clarification
@@ -65,7 +65,7 @@ def _file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Cavea
         notes += tuple(outage_file_caveats(scenario.forms[variant], model))
         notes += tuple(_calls_to_all_regions(scenario.forms[variant], model))
         notes += tuple(retries_without_a_server(scenario.forms[variant], model))
-        notes += tuple(unreached_client_caveats(scenario.forms[variant], model))
+        notes += tuple(placement_notes(scenario.forms[variant], model))
         notes += tuple(refused_values(scenario.forms[variant]))
         for note in dict.fromkeys(notes):
             affected.setdefault(note, []).append(variant)
@@ -101,7 +101,7 @@ def _ineffective_sampling(model: Model) -> Iterator[str]:
 
 def _collect_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Caveat]:
     cold = "A JIT compiler or a cache stays cold without requests; write e.g. warm_up: {requests: 5000, speed: 0.3}"
-    outside = "If it is an outside provider, write registry: static in it; otherwise give it nodes"
+    outside = "If it is an outside provider, write provider: true in it; otherwise give it nodes"
     affected: dict[tuple[str, str], list[str]] = {}
     for find, advice in (
         (_warm_ups_without_traffic, cold),

@@ -36,3 +36,14 @@ def in_nearest_region(all_hosts: HostTable, network: Network, client: str, membe
 
     region = hosts[min(members, key=distance)].region if members else ""
     return [member for member in members if hosts[member].region == region]
+
+
+def in_nearest_regions(all_hosts: HostTable, network: Network, client: str, members: Sequence[str]) -> list[str]:
+    """Return the same for a client in no region, which uses all regions that are equally near."""
+    origin = all_hosts.find_host(client).site or ""
+    hosts = {member: all_hosts.find_host(member) for member in members}
+    links = {member: network.links.get((origin, host.site or "")) for member, host in hosts.items()}
+    latencies_s = {member: 0.0 if link is None else link.latency.mean() for member, link in links.items()}
+    least_s = min(latencies_s.values(), default=0.0)
+    regions = {hosts[member].region for member in members if latencies_s[member] == least_s}
+    return [member for member in members if hosts[member].region in regions]

@@ -170,6 +170,8 @@ class LinkTables:
             self._routes = _ShortestRoutes(list(self.sites), up)
             self._fill_shortest_routes(routes, self._routes)
             np.fill_diagonal(routes, AT_ONCE)
+            if (outside := self.sites.get(self.model.network._outside_site)) is not None:
+                routes[outside, :] = routes[:, outside] = AT_ONCE
         else:
             for (sender, receiver), row in self.rows.items():
                 routes[self.sites[sender], self.sites[receiver]] = row

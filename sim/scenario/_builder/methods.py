@@ -249,7 +249,7 @@ class SystemMethods(ABC):
             edge: one instance next to the users of each region, which survives an `outage` of that region; in YAML e.g. `True`
             origin: the endpoint that it calls for the requests that miss; in YAML e.g. `media.get`
             hits: the share of requests that it answers without its `origin`; in YAML e.g. `95%`
-            provider: whether someone else operates it, so that its instances cost nothing; in YAML e.g. `True`
+            provider: whether someone else operates it, so that its instances cost nothing and are in no registry; in YAML e.g. `True`
             free_egress_within: the name of its cloud; its responses to an `edge` service with the same name pay no `prices.egress`; in YAML e.g. `aws`
             stored: the data that it holds, for `prices.storage`; in YAML e.g. `200TB`
         """

@@ -7,6 +7,7 @@ from dataclasses import replace
 from itertools import product
 from typing import NamedTuple
 
+from sim.core.names import unique_name
 from sim.model import Link, Network, Node, Service, Source, clients_site
 from sim.model._sites import Site
 from sim.model.forms.base import MistakeError, inside, unknown
@@ -45,7 +46,7 @@ class _LinkEntry(NamedTuple):
 
 
 class ZoneSites(Sites):
-    """The sites of a network of zones, including client-only zones that `network.between` names.
+    """The sites of a network of zones, including the zones that have only clients.
 
     A node's site is its rack, or its zone if it has no rack. A client's site is its zone.
     """
@@ -54,6 +55,8 @@ class ZoneSites(Sites):
         super().__init__(form, findings)
         self.zone_of: dict[str, str] = {}
         """The zone of each site that has nodes."""
+        self._near_sites: dict[str, str] = {}
+        """For each zone or region, the site of the unplaced nodes that have its distances."""
         self.clients_in = {source.from_.zone for source in form.traffic.values() if source.from_ and source.from_.zone}
         naming_keys = [*ZONES_COME_FROM.items(), *(_REGIONS_COME_FROM.items() if form.network.regions else ())]
         self.can_judge = not any(
@@ -63,9 +66,8 @@ class ZoneSites(Sites):
         )
         """Whether all zone names could be read."""
         self.region_of |= {clients_site(region): region for region in self.clients_in_regions}
-        self.linked = {zone for between in form.network.between for pair in between.pairs() for zone in pair}
-        self.linked -= form.network.regions.keys() - form.network.region_by_zone.keys()
-        self.linked |= set(filter(form.network.has_place, self.clients_in - set(form.network.regions)))
+        self._region_names = form.network.regions.keys() - form.network.region_by_zone.keys()
+        """The regions that share their name with no zone."""
 
     def pool_positions(self, name: str, pool: PoolForm) -> list[NodePosition]:
         if pool.at is not None:
@@ -85,26 +87,39 @@ class ZoneSites(Sites):
             self.findings.add(self.form, ("nodes",), text)
         return NodePosition(zone, site, rack, self.region_of.get(zone))
 
+    def site_near(self, area: str) -> str:
+        """Return the site of the nodes that are in no zone, but have the links of a zone or region."""
+        if area not in self._near_sites:
+            site = self._near_sites[area] = unique_name(f"near-{area}", {*self.zone_of, *self.all_sites})
+            if area in self.sites_with_nodes:
+                self.zone_of[site] = area
+            else:
+                self.zone_of[site], self.region_of[site] = site, area
+        return self._near_sites[area]
+
+    def vacate_default_zone(self) -> None:
+        """Remove the site of the default zone, after all its nodes have moved."""
+        self.zone_of.pop(DEFAULT_ZONE, None)
+
     @property
     def sites_with_nodes(self) -> set[str]:
         return set(self.zone_of.values())
 
     @property
     def all_sites(self) -> list[str]:
-        return sorted(self.sites_with_nodes | (self.clients_in & self.linked))
+        return sorted(self.sites_with_nodes | (self.clients_in - self._region_names))
 
     def client_site(self, where: FromForm) -> str:
         """Return the network location of a traffic source's clients. Raises: MistakesError if they are placed at a
-        graph vertex, or in a zone that has neither nodes nor a link of its own."""
+        graph vertex, or if their zone is the name of a region."""
         if where.zone is None:
             with inside("vertex"):
                 raise MistakeError(
                     "got a vertex, but the network has no topology; write zone: a, or add network: {topology: …}"
                 )
-        if where.zone not in self.sites_with_nodes | self.linked and self.can_judge:
-            outside = "clients that run on no node need their zone listed in network.between"
+        if where.zone in self._region_names and where.zone not in self.sites_with_nodes:
             with inside("zone"):
-                raise MistakeError(f"{unknown('zone', where.zone, self.sites_with_nodes)}; {outside}")
+                raise MistakeError(f"got {where.zone}, which is a region; write from: {{region: {where.zone}}}")
         return where.zone
 
     def network(self) -> Network:
@@ -135,6 +150,7 @@ class ZoneSites(Sites):
         def shared(sites: tuple[str, str], link: Link) -> Link:
             zones = site_zones[sites[0]], site_zones[sites[1]]
             is_within_rack = self.form.network.same_rack is not None and sites[0] == sites[1] and sites not in explicit
+            is_within_rack &= sites[0] not in self._near_sites.values()
             is_shared = link.bandwidth_bps is not None and zones != sites and not is_within_rack
             return replace(link, shared_as=zones) if is_shared else link
 
@@ -152,7 +168,7 @@ class ZoneSites(Sites):
         """Return the links that `same_rack`, `same_zone` and the like define. `site_zones` has the zone of each
         site."""
         network = self.form.network
-        has_racks = any(site != zone for site, zone in site_zones.items())
+        has_racks = any(site != zone and site not in self._near_sites.values() for site, zone in site_zones.items())
         classes = class_links(network, self.findings, has_racks=has_racks)
         has_trunks = network.across_regions is not None and network.across_regions.bandwidth is not None
         links: dict[tuple[str, str], Link] = {}
@@ -226,7 +242,8 @@ class ZoneSites(Sites):
         """Return the `network` keys that may apply between two sites, the most specific first."""
         a, b = site_zones[sender], site_zones[receiver]
         if a == b:
-            return ("same_rack", "same_zone") if sender == receiver and sender != a else ("same_zone",)
+            is_one_rack = sender == receiver and sender != a and sender not in self._near_sites.values()
+            return ("same_rack", "same_zone") if is_one_rack else ("same_zone",)
         regions = {self.region_of[zone] for zone in (a, b) if zone in self.region_of}
         return ("across_regions", "across_zones") if len(regions) > 1 else ("across_zones",)
 
@@ -246,8 +263,8 @@ class ZoneSites(Sites):
         self._check_racks()
 
     def _check_regions(self, used: set[str]) -> None:
-        """Validate the regions. `used` are the zones of the file's nodes and services; the default zone is near all
-        regions."""
+        """Validate the regions. `used` are the zones of the file's nodes and services; the default zone needs
+        no region."""
         regions = self.form.network.regions
         declared = {zone for pool in self.form.nodes.values() for zone in pool.zones}
         for region, zones in regions.items() if self.can_judge and not self.places_by_region else ():

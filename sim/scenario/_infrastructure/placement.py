@@ -5,7 +5,7 @@ from __future__ import annotations
 import heapq
 import math
 from collections import Counter
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import combinations
 
@@ -69,6 +69,10 @@ class Placement:
         """The node groups that host registries and stores."""
         self.flushed: set[str] = set()
         """The node groups whose disks a registry or a store flushes to."""
+        self.agents: set[str] = set()
+        """The built-in services that have an instance on each node of other services."""
+        self.assumed_regions: dict[str, str] = {}
+        """The region of each unplaced store that several regions call."""
         self.start_slots = StandbySlotPlanner(form, self.pools)
         self.instances = {
             name: self._create_service_instances(
@@ -220,7 +224,11 @@ class Placement:
         """
         wanted = self._regions_of_servers(store, count, key, has_nodes=pools is not None)
         if pools is None:
-            hosts = self._create_server_hosts(name, count, wanted, self._stores.get(store) if key == "nodes" else None)
+            assumed = [] if wanted else self._assumed_regions_of_servers(store, count)
+            settings = self._stores.get(store) if key == "nodes" else None
+            hosts = self._create_server_hosts(name, count, wanted or assumed, settings)
+            if assumed:
+                self.replace_nodes(replace(host, _has_assumed_region=True) for host in hosts)
         else:
             with inside(key):
                 read_each(pools, self._check_pool)
@@ -230,6 +238,26 @@ class Placement:
             hosts = self._choose_server_nodes(name, count, wanted, nodes, shards)
         self.instances[name] = tuple(Instance(f"{name}-{i}", host.name, host.cores) for i, host in enumerate(hosts, 1))
         return self.instances[name]
+
+    def _assumed_regions_of_servers(self, store: str, count: int) -> list[ServerRegion]:
+        region = self.assumed_regions.get(store)
+        self.sites.places_by_region |= region is not None
+        return [ServerRegion(region, ())] * count if region else []
+
+    def move_pool(self, pool: str, region: str) -> None:
+        """Spread a group of nodes over the zones of a region that dsim has chosen for it."""
+        self.sites.places_by_region = True
+        nodes = self.pools[pool]
+        zones = zone_of_each([region] * len(nodes), self._zones_by_region)
+        self.replace_nodes(
+            replace(node, zone=zone, site=self.sites.host_position(zone).site, region=region, _has_assumed_region=True)
+            for node, zone in zip(nodes, zones, strict=True)
+        )
+
+    def replace_nodes(self, nodes: Iterable[Node]) -> None:
+        """Put the nodes in the place of those with the same names."""
+        self.nodes.update({node.name: node for node in nodes})
+        self.pools.update({name: tuple(self.nodes[node.name] for node in pool) for name, pool in self.pools.items()})
 
     def _create_server_hosts(
         self, name: str, count: int, wanted: Sequence[ServerRegion], store: System | None
@@ -287,6 +315,7 @@ class Placement:
 
     def add_agents(self, name: str, nodes: Sequence[str], *, flushing: bool) -> tuple[Instance, ...]:
         """Add one agent instance on each of the given nodes, named after the node."""
+        self.agents.add(name)
         if flushing:
             self.flushed.update(name for name, pool in self.pools.items() if any(node.name in nodes for node in pool))
         self.instances[name] = tuple(Instance(f"{name}-{node}", node, self.nodes[node].cores) for node in nodes)

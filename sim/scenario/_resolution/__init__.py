@@ -15,6 +15,7 @@
 - `fields`: Note the fields of requests that no process takes.
 - `faults`: Resolve `failures` and `chaos` into injected faults with their times and targets.
 - `sources`: Resolve a traffic class into a `Source`: its targets, its location and its call policy.
+- `placement_notes`: The note that names the parts which dsim has placed, and those which no outage reaches.
 - `unplaced_clients`: Let network faults reach the clients of traffic classes without `from`.
 - `versions`: Resolve the new versions of services that rollouts release: their behaviour, and the placement of their
   instances.

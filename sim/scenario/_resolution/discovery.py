@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
 from sim.model import HealthCheck
 from sim.scenario._sections.document import ScenarioForm
+from sim.scenario._sections.machines import DEFAULT_ZONE
+from sim.scenario._sections.services import ServiceForm
+from sim.scenario._sections.traffic import TrafficForm
 from sim.scenario._variants.shards import group_of
 from sim.systems.base import System
 from sim.systems.registries.dns import Dns
@@ -15,8 +18,8 @@ from sim.systems.registries.dns import Dns
 STATIC = "static"
 CHECKED = HealthCheck.made("route53@2024", {}, system="route53@2024")
 DEFAULT_ENTRY_DNS = Dns.made("go-1.22", {"health": CHECKED}, version="go-1.22")
-"""The DNS through which clients in regions find their service if no registry is declared for it."""
-CALL_KEYS = ("call", "calls", "scatter", "broadcast", "to")
+"""The DNS through which users find their service if no registry is declared for it."""
+CALL_KEYS = ("call", "calls", "scatter", "broadcast", "to", "origin")
 """The keys of a service whose values, or whose own keys, name its callees."""
 
 
@@ -39,13 +42,13 @@ class DeclaredRegistry:
 def declared_registries(form: ScenarioForm) -> list[DeclaredRegistry]:
     """Return the scenario's registry, then those of single services. Services with equal settings share one."""
     found: list[DeclaredRegistry] = []
-    entries = regional_entry_services(form)
-    in_default_dns = _entries_in_default_dns(form, entries)
+    entries = regional_entry_services(form) | _other_entry_services(form)
+    in_default_dns = _entries_in_default_dns(form)
     if form.registry is not None:
         found.append(DeclaredRegistry(form.registry.kind, form.registry, {("registry",): form.given.get("registry")}))
     for name, service in form.services.items():
         written = service.given.get("registry")
-        if service.registry == STATIC or name in in_default_dns:
+        if service.registry == STATIC or name in in_default_dns or is_unlisted_provider(service):
             continue
         if form.registry is not None and (service.registry is None or written == form.registry.kind):
             found[0].services.append(name)
@@ -58,21 +61,83 @@ def declared_registries(form: ScenarioForm) -> list[DeclaredRegistry]:
     return found
 
 
-def _entries_in_default_dns(form: ScenarioForm, entries: set[str]) -> set[str]:
-    """Return the services that regional users find through DNS, although the scenario does not say so.
+def is_unlisted_provider(service: ServiceForm) -> bool:
+    """Return whether a service is a declared provider, and so is no member of the scenario's registry."""
+    return bool(service.provider) and service.registry is None
 
-    These users are outside the system, and so are no clients of a registry such as etcd. Such a registry lists an
-    entry only if services call that too, or if they call nothing in it, so that it can only be meant for the users.
+
+def public_entries(form: ScenarioForm) -> set[str]:
+    """Return the services that outside callers in no region find through the default DNS."""
+    others = _other_entry_services(form)
+    return others and others & _entries_in_default_dns(form)
+
+
+def _entries_in_default_dns(form: ScenarioForm) -> set[str]:
+    """Return the services that users and providers find through DNS, although the scenario does not say so.
+
+    These callers are outside the system, and so are no clients of a registry such as etcd. Such a registry lists an
+    entry only if it is called from inside too, or if nothing in it is, so that it can only be meant for the users.
     """
-    undeclared = {name for name in entries if form.services[name].registry is None}
-    if form.registry is None or not undeclared:
-        return undeclared
-    if not form.registry._has_only_inside_clients:
+    regional = {name for name in regional_entry_services(form) if form.services[name].registry is None}
+    if form.registry is None:
+        return regional
+    others = {name for name in _other_entry_services(form) if form.services[name].registry is None}
+    if not form.registry._has_only_inside_clients or not (regional or others):
         return set()
-    callees = {name for service in form.services.values() for name in _callee_names(service.given)}
-    called = {name for name in form.services if not callees.isdisjoint([name, group_of(form.given, name)])}
-    is_used_inside = any(form.services[name].registry is None for name in called)
-    return undeclared - called if is_used_inside else set()
+    providers = {name for name, service in form.services.items() if service.provider}
+    called = _called_by(form, (service for service in form.services.values() if not service.provider))
+    called |= _called_by_traffic(form, from_outside=False) - regional
+    is_used_inside = any(form.services[name].registry is None for name in called - providers)
+    return (regional & providers) | ((regional | others) - called - providers if is_used_inside else set())
+
+
+def _other_entry_services(form: ScenarioForm) -> set[str]:
+    """Return the services that providers and users in no region call, if the registry is only for inside callers."""
+    if form.registry is None or not form.registry._has_only_inside_clients:
+        return set()
+    providers = (service for service in form.services.values() if service.provider)
+    return _called_by_traffic(form, from_outside=True) | _called_by(form, providers)
+
+
+def _called_by(form: ScenarioForm, callers: Iterable[ServiceForm]) -> set[str]:
+    return _services_named(form, {name for caller in callers for name in _callee_names(caller.given)})
+
+
+def _called_by_traffic(form: ScenarioForm, *, from_outside: bool) -> set[str]:
+    """Return the services that traffic in no region calls from outside the system, or else from inside.
+
+    Traffic is inside if it is placed beside a service, unless it calls a proxy.
+    """
+    called, zones = set(), _zones_with_services(form)
+    for source in form.traffic.values():
+        if source.from_ is None or not source.from_.region:
+            is_beside = _is_beside_a_service(form.traffic.get(source.over or "", source), zones)
+            for name in _services_named(form, {reference.partition(".")[0] for reference in source.to}):
+                is_outside = not is_beside or form.services[name].forwards_sizes
+                if is_outside == from_outside:
+                    called.add(name)
+    return called
+
+
+def _is_beside_a_service(source: TrafficForm, zones: Collection[str]) -> bool:
+    return source.from_ is not None and (source.from_.vertex is not None or source.from_.zone in zones)
+
+
+def _zones_with_services(form: ScenarioForm) -> set[str]:
+    zones = set[str]()
+    for service in form.services.values():
+        if service.nodes:
+            zones.update(zone for pool in service.nodes if pool in form.nodes for zone in form.nodes[pool].zones)
+        elif service._counts_by_region:
+            zones.update(zone for region in service._counts_by_region for zone in form.network.regions.get(region, ()))
+        else:
+            zones.add(service.zone or DEFAULT_ZONE)
+    return zones
+
+
+def _services_named(form: ScenarioForm, names: Collection[str]) -> set[str]:
+    """Return the services that have one of the names, or that are shards of a service that has."""
+    return {name for name in form.services if name in names or group_of(form.given, name) in names}
 
 
 def _callee_names(written: object, key: str = "") -> Iterator[str]:

@@ -21,8 +21,15 @@ from sim.model.steps.transaction import TRANSACTION_ENDPOINT, TransactionSession
 from sim.scenario._calls.calls import CallPolicyResolver, callees_in, iter_calls_with_policies
 from sim.scenario._infrastructure.billing import provider_names
 from sim.scenario._infrastructure.placement import Placement
+from sim.scenario._infrastructure.unplaced_parts import place_in_first_region
 from sim.scenario._resolution.custom_code import any_custom
-from sim.scenario._resolution.discovery import STATIC, declared_registries, regional_entry_services, registry_kinds
+from sim.scenario._resolution.discovery import (
+    STATIC,
+    declared_registries,
+    is_unlisted_provider,
+    regional_entry_services,
+    registry_kinds,
+)
 from sim.scenario._resolution.store_users import StoreUsers
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario.findings import Findings
@@ -100,6 +107,10 @@ class RegistryAdditions:
     services: list[Service] = field(default_factory=list)
     talks: list[tuple[str, str]] = field(default_factory=list)
     """The pairs of services that exchange messages because of registries and stores."""
+    lookups: list[tuple[str, str]] = field(default_factory=list)
+    """Each service of a declared registry, with each of its clients."""
+    internal_peers: list[tuple[str, str]] = field(default_factory=list)
+    """The pairs of services that belong to the same registry or store."""
     directories: list[Directory] = field(default_factory=list)
     looked_up: set[str] = field(default_factory=set)
     """The services whose addresses are resolved by name."""
@@ -109,6 +120,7 @@ class RegistryAdditions:
     def add(self, registry: System, own: Sequence[Service], called: set[str]) -> None:
         """Add a registry or store with its own services. `called` names the services that have callers."""
         self.services += own
+        self.internal_peers += [(own[0].name, other.name) for other in own[1:]]
         hosts, agents, *_ = *(tuple(i.name for i in service.instances) for service in own), (), ()
         if registry._runs_daemons:
             self.components.append(replace(registry, hosts=hosts, agents=agents))
@@ -149,6 +161,8 @@ def resolve_registries(
         if registry._copy_region:
             occupied = tuple(node for node in occupied if placement.nodes[node].region == registry._copy_region)
         registry, using = replace(registry, name=name, registered=registered), store_users.services_using(name)
+        if not is_registry:
+            place_in_first_region(form, placement, registry, using, sources)
         scope = RegistryContext(name, placement, occupied, registry.uses_disk, described)
         try:
             own = registry.services(scope)
@@ -168,6 +182,8 @@ def resolve_registries(
         users = [s.name for s in using if any(lock.store == name for lock in lock_steps_in(s.steps))]
         clients = [*concerned, *users, *(service.name for service in own)]
         added.talks += [(one, other.name) for one in clients for other in own]
+        if is_registry and written[at] is not None:
+            added.lookups += [(server.name, client) for server in own for client in concerned]
         if not is_registry:
             text = f"no service uses it; remove it, or write e.g. {registry.use()}"
             findings._record_visible_effect(form, at, bool(users) or name in called, text)
@@ -312,6 +328,8 @@ def _check_registry_effects(form: ScenarioForm, called: set[str], kinds: Mapping
     if has_default:
         default = declared_registries(form)[0]
         text = f"all called services have {'their own registry' if called & kinds.keys() else 'registry: static'}"
+        if {is_unlisted_provider(form.services[name]) for name in called & form.services.keys()} == {True}:
+            text = "it lists no provider, and no other service is called"
         is_used = bool(called & {*(kinds.keys() & default.services), default.name})
         findings._record_visible_effect(form, ("registry",), is_used, text)
     entries = regional_entry_services(form)

@@ -31,6 +31,7 @@ from sim.scenario._infrastructure.billing import check_prices, with_billing
 from sim.scenario._infrastructure.network import ZoneSites
 from sim.scenario._infrastructure.placement import Placement
 from sim.scenario._infrastructure.resources import check_clocks, check_disks, check_memory
+from sim.scenario._infrastructure.unplaced_parts import move_near_peers
 from sim.scenario._infrastructure.user_latency import with_user_latencies
 from sim.scenario._infrastructure.vertices import GraphSites
 from sim.scenario._resolution.clients import check_clients, with_connection_keys
@@ -39,6 +40,7 @@ from sim.scenario._resolution.custom_code import code_controls_cluster
 from sim.scenario._resolution.data import initial_data, with_command_steps
 from sim.scenario._resolution.default_drain import with_default_drain
 from sim.scenario._resolution.default_scheduler import with_default_schedulers
+from sim.scenario._resolution.discovery import public_entries
 from sim.scenario._resolution.effects import RELAYS, effects_in_rules, resolve_effects, with_commit_steps
 from sim.scenario._resolution.estimates import check_route_factor
 from sim.scenario._resolution.faults import fault_targets, resolve_faults
@@ -61,7 +63,8 @@ from sim.scenario._resolution.registries import (
 )
 from sim.scenario._resolution.shards import ShardPlan
 from sim.scenario._resolution.sources import resolve_source
-from sim.scenario._resolution.unplaced_clients import check_unreached_clients, with_reachable_clients
+from sim.scenario._resolution.store_users import peers_of_services
+from sim.scenario._resolution.unplaced_clients import with_reachable_clients
 from sim.scenario._resolution.unused import check_unused_settings
 from sim.scenario._resolution.used_endpoints import used_endpoints
 from sim.scenario._resolution.versions import RolloutResolver
@@ -155,6 +158,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     added.probes += [probe for resharding in shards.reshardings for probe in resharding.probes()]
     elected = resolve_elections(form, services, findings)
     checks = health_checks(form, services, sources, policies, findings)
+    move_near_peers(form, placement, sources, [*peers_of_services(everything), *added.internal_peers], added.lookups)
     network = sites.network()
     check_route_factor(form, network, findings)
     unmoved, node_sites = sources, {node.site for node in placement.nodes.values()}
@@ -162,7 +166,6 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
     sources, network = with_reachable_clients(form, sources, network, node_sites)
     system = fault_targets(form, placement, everything, sources, network, added)
     faults, chaos = resolve_faults(form, run, system, findings)
-    check_unreached_clients(form, faults, everything, sources, findings)
     check_clients(form, services, sources, findings)
     check_auto_warmup(form, findings)
     check_closed_users(form, sources, findings)
@@ -221,6 +224,7 @@ def resolve_with_shards(shards: ShardPlan, variant: str, findings: Findings) -> 
         probes=(*added.probes, *(probe for health in checks for probe in health.probes)),
         checks=applicable_invariants(form, services),
         _regional_copies=shards.copies,
+        _public_entries=tuple(sorted(public_entries(form))),
         long_run=form.run.long_run,
     )
     if model._regional_copies and not findings.removed:  # an incomplete model cannot be analysed

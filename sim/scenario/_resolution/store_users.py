@@ -41,6 +41,13 @@ class StoreUsers:
         return [self._services[number] for number in sorted(self._users[store])]
 
 
+def peers_of_services(services: Sequence[Service]) -> Iterator[tuple[str, str]]:
+    """Yield pairs of services and stores that exchange messages. A pair may occur several times."""
+    yield from ((caller, callee) for (_, caller), (callee, _), _ in iter_calls_with_policies(services, ()))
+    for service in services:
+        yield from ((service.name, store) for store, user in _uses(service) if user == service.name)
+
+
 def _uses(service: Service) -> Iterator[tuple[str, str]]:
     """Yield a pair (store, user) for each use of a store that a service declares."""
     yield from ((lock.store, service.name) for lock in lock_steps_in(service.steps))

@@ -304,7 +304,7 @@ class ServiceForm(Form):
     registry: _ServiceRegistryField | None = declare_optional(
         "how clients find this service: any kind of registry, or `none` (`static`) for a fixed list of instances",
         "{dns: {ttl: 20s}}",
-        left_out="the scenario's; Kubernetes does not list providers",
+        left_out="the scenario's, which lists no provider",
     )
     leader_elected: ElectedForm | None = declare_optional(
         "the instances elect a leader, which does the work", "{store: locks, lease: 10s}"
@@ -324,7 +324,9 @@ class ServiceForm(Form):
     origin: Reference | None = declare_optional("the endpoint that it calls for the requests that miss", "media.get")
     hits: Probability | None = declare_optional("the share of requests that it answers without its `origin`", "95%")
     provider: Flag | None = declare_optional(
-        "whether someone else operates it, so that its instances cost nothing", True, left_out="inferred; see `prices`"
+        "whether someone else operates it, so that its instances cost nothing and are in no registry",
+        True,
+        left_out="inferred; see `prices`",
     )
     free_egress_within: Identifier | None = declare_optional(
         "the name of its cloud; its responses to an `edge` service with the same name pay no `prices.egress`", "aws"

@@ -176,7 +176,9 @@ class TrafficForm(CallPolicyForm):
     )
     priority: Priorities = declare_optional("an integer, higher is more important", "{0: 90%, 2: 10%}", "0")
     labels: Names = declare_optional("names for its requests", "[mobile, beta]", ())
-    from_: FromForm | None = declare_optional("where the clients are", "{zone: a}", left_out="no network", alias="from")
+    from_: FromForm | None = declare_optional(
+        "where the clients are", "{zone: a}", left_out="outside, at no distance", alias="from"
+    )
     latency: DistributionField | None = declare_optional(
         "the one-way latency from the clients to the system, or to the region, zone or vertex in `from`",
         "15ms",

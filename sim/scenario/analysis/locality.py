@@ -42,7 +42,8 @@ class InstanceRouting:
         looked_up = {service for found in model.directories if found.kind == "dns" for service in found.services}
         self._edge_sites = {paths.number[node.site] for node in model.nodes if node._is_edge}
         self._entered = regional_entries(model) & (looked_up | model._listed_across_regions)
-        self._looked_up = looked_up
+        self._looked_up, self._public = looked_up, model._public_entries
+        self._outside_site = paths.number.get(model.network._outside_site)
         self._served_nearby = {
             (service.name, endpoint.name)
             for service in model.services
@@ -55,7 +56,8 @@ class InstanceRouting:
         """Return whether calls go to all instances, wherever they come from."""
         by_level = bool(_supported_localities(policy))
         is_pinned = max_reachable_servers(policy, 1) < len(self._idle[callee])
-        is_regional = callee[0] in self._entered or callee in self._served_nearby or policy._to_region
+        is_entry = callee[0] in self._entered or callee[0] in self._public
+        is_regional = is_entry or callee in self._served_nearby or policy._to_region
         return not (by_level or is_pinned or self._idle[callee].any() or is_regional)
 
     def is_in_region(self, locations: InstanceLocations, region: str) -> np.ndarray:
@@ -116,6 +118,8 @@ class InstanceRouting:
 
     def _enters_nearby(self, site: int, service: str, policy: CallPolicy) -> bool:
         """Return whether the callers at a site know only the instances of their nearest region."""
+        if service in self._public and site >= 0 and self._places[site][1]:
+            return True
         is_outside = site >= 0 and (not self._places[site][0] or site in self._edge_sites)
         are_users = is_outside and not policy.filters.get("locality")
         return service in self._entered and (service in self._looked_up or bool(are_users))
@@ -131,7 +135,7 @@ class InstanceRouting:
     ) -> np.ndarray:
         """Return a boolean mask of the servers that callers at one network location use under locality-aware
         routing."""
-        if site < 0:
+        if site < 0 or site == self._outside_site:
             return usual
         zone, region = self._places[site]
         zones, regions = self._places[servers].T

@@ -1,6 +1,6 @@
 """Base classes for network impairments: partitions, packet loss and added latency.
 
-The endpoints are nodes, and the clients of sources that are placed in a zone. Messages within one node do not cross the
+The endpoints are nodes, and the clients of sources, wherever they are. Messages within one node do not cross the
 network and are not affected.
 """
 

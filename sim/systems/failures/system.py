@@ -222,9 +222,6 @@ class FaultTargetIndex:
     def _client_group_names_of(self, name: str) -> frozenset[str]:
         if name not in self.sources:
             raise MistakeError(unknown("source", name, self.sources))
-        if not self.sources[name].sites:
-            text = f"got {name}, whose clients cross no network"
-            raise MistakeError(f"{text}; give it from: {{zone: …}} in traffic")
         return frozenset(client_group.name for client_group in self.sources[name].client_groups)
 
     def _in_area(self, kind: str, name: str) -> frozenset[str]:

@@ -29,7 +29,9 @@ class PlacedStore(Store):
     _is_managed: ClassVar[bool] = False
     """Whether a provider spreads it over the zones of its region, so that it survives the loss of one."""
 
-    region: str | None = setting("name", "the region of its servers", None, example="eu", left_out="near all regions")
+    region: str | None = setting(
+        "name", "the region of its servers", None, example="eu", left_out="the first of several regions that call it"
+    )
     cores: float | None = setting(
         "cores", "the cores of each server, if it has no `nodes`", None, above=0, example="4", left_out="1, unpriced"
     )

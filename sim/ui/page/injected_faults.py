@@ -225,9 +225,6 @@ def _call_fault(model: Model, do: str, target: str) -> tuple[str, FaultEntry]:
 
 
 def _source_call_groups(source: Source, callee: str, hosts: Mapping[str, Sequence[str]]) -> list[dict[str, Any]]:
-    if not source.sites:
-        where = f"give traffic.{source.name} a location in the file, such as from: {{zone: a}}"
-        raise DsimError(f"There is no network between {source.name} and {callee} that could fail; {where}.")
     return [{"source": source.name}, {"node": list(dict.fromkeys(hosts[callee]))}]
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
 from sim.core.units import format_bit_rate
-from sim.model import Link, Model
+from sim.model import Link, Model, Node
 from sim.model.links import _latency_text
 from sim.scenario.analysis import Explanation, words
 
@@ -52,8 +52,8 @@ def graph_locations(model: Model) -> dict[str, NetworkLocation]:
 
 def zone_locations(model: Model) -> dict[str, NetworkLocation]:
     """Return the zones of nodes and clients, with a line for each rack and for the links inside the zone."""
-    zone_of = {node.site: node.zone for node in model.nodes}
-    regions = {node.zone: node.region or "" for node in model.nodes}
+    zone_of = {node.site: _drawn_zone(node) for node in model.nodes}
+    regions = {_drawn_zone(node): node.region or "" for node in model.nodes}
     regions |= {site: region for source in model.sources for site, region in source._regions_by_site.items()}
     clients = [(zone_of.get(site, site), name) for site, name in _client_sites(model)]
     names = dict.fromkeys([*sorted(regions), *(zone for zone, _ in clients)])
@@ -64,13 +64,18 @@ def zone_locations(model: Model) -> dict[str, NetworkLocation]:
             held = [node.name for node in model.nodes if node.rack == rack]
             place.lines.append(f"{rack.removeprefix(zone + '-')}: {_truncated_names(held)}")
         place.lines += _internal_links(model, zone, zone_of)
-    _add_occupants(places, ((node.zone, node.name) for node in model.nodes if not node.rack), clients)
+    _add_occupants(places, ((_drawn_zone(node), node.name) for node in model.nodes if not node.rack), clients)
     return places
+
+
+def _drawn_zone(node: Node) -> str:
+    """Return a node's zone. Unplaced nodes that are near a zone have links of their own, and so are drawn apart."""
+    return node.site if node._near else node.zone
 
 
 def drawn_links(model: Model, found: Explanation) -> list[DrawnLink]:
     """Return the links to draw: one for both directions if they are equal, and one for all racks of two zones."""
-    zone_of = {} if model.network.routed else {node.site: node.zone for node in model.nodes}
+    zone_of = {} if model.network.routed else {node.site: _drawn_zone(node) for node in model.nodes}
     stations = {station.name: station for station in found.stations if station.kind == "link"}
     looks: dict[tuple[str, str], DrawnLink] = {}
     for (sender, receiver), link in model.network.links.items():
@@ -97,7 +102,8 @@ def _merge_directions(looks: dict[tuple[str, str], DrawnLink]) -> Iterator[Drawn
 
 
 def _client_sites(model: Model) -> list[tuple[str, str]]:
-    return [(site, source.name) for source in model.sources for site in source.sites]
+    no_vertex = model.network._outside_site if model.network.routed else None
+    return [(site, source.name) for source in model.sources for site in source.sites if site != no_vertex]
 
 
 def _add_occupants(

@@ -87,7 +87,7 @@ def call_to(callee: str, system: SystemSummary) -> CallLimits:
         ({"services.search": "{region: us, cpu: 1ms}"}, "No traffic reaches search."),
         ({"services.api.endpoints.admin": "[{cpu: 1ms}]"}, "No traffic reaches api.admin."),
         ({"services.mailer.consume": "{jobs.mail: {retry: {attempts: 5}}}"}, "backoff 1 s to 10 min (dsim's default)"),
-        ({"stores.locks": "{redis: {region: us}}"}, "api the lock item in locks eu → us 25 % 10/s 80 ms"),
+        ({"stores.locks": "{redis: {region: eu}}"}, "api the lock item in locks us → eu 75 % 30/s 80 ms"),
         ({"services.api.profile": "haproxy"}, "4 attempts at the same server"),
         (
             {
@@ -120,7 +120,7 @@ def test_the_intended_system_is_described() -> None:
 
 def test_the_calls_that_cross_regions_are_those_of_the_distant_users() -> None:
     crossings = {(one.caller, one.callee): one for one in system_of(shop()).crossings}
-    assert set(crossings) == {("api", "pay.main"), ("api", "jobs.mail")}
+    assert set(crossings) == {("api", "pay.main"), ("api", "jobs.mail"), ("api", "the lock item in locks")}
     paid = crossings["api", "pay.main"]
     assert (paid.from_region, paid.to_region, paid.is_estimate) == ("eu", "us", False)
     assert (paid.share, paid.attempts_per_s, paid.round_trip_s) == pytest.approx((0.25, 10.0, 0.08))
@@ -216,7 +216,7 @@ variants:
     scenario = shop(GLOBAL_LOCK, variants)
     [sentence] = overload_sentences(scenario, scenario.variants)
     assert sentence.startswith("Overloaded even without faults in busy and broken (calculated, not simulated): ")
-    assert f"{100 / sim.explain(scenario, 'busy').factor:.0f} % of the lock on item at locks." in sentence
+    assert f"{100 / sim.explain(scenario, 'busy').factor:,.0f} % of the lock on item at locks." in sentence
 
 
 def test_an_overload_that_depends_on_an_unknown_hit_ratio_says_so() -> None:

@@ -1,13 +1,11 @@
-"""A fault between a role or a service and everyone else affects clients alike, with and without `from`."""
+"""A network fault with an open end affects clients alike, with and without `from`."""
 
 from __future__ import annotations
 
 import pytest
 
 import sim
-from sim.core.errors import ScenarioErrors
 from sim.engine import simulate
-from sim.scenario.diagnostics import scenario_notes
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.failures.impairment import ImpairmentForm
 
@@ -31,11 +29,16 @@ traffic: {users: {to: api, arrivals: poisson(40/s), timeout: 300ms}}
 IMPAIRMENTS = {"loss": "loss: 50%", "latency": "latency: 100ms"}
 ROLES = ("{leader: cron}", "{follower: cron}", "{followers: cron}", "{node: {leader: cron}}")
 GROUPS = (*ROLES, "{service: api}", "{instance: api-1}", "[{instance: api-1}, {node: app-3}]")
+GROUPS += ("{node: app-1}", "{nodes: app}", "{source: users}")
 OPEN_FAULTS = [
+    *IMPAIRMENTS.values(),
     *(f"partition: {role}" for role in ROLES),
     *(f"{harm}, {end}: {group}" for harm in IMPAIRMENTS.values() for end in ("from", "to") for group in GROUPS),
 ]
 CLOSED_FAULTS = [
+    "partition: [{source: users}, {nodes: app}]",
+    "partition: {from: {node: app-1}, to: {source: users}}",
+    *(f"{harm}, between: [{{source: users}}, {{service: api}}]" for harm in IMPAIRMENTS.values()),
     "partition: [{leader: cron}, {nodes: control}]",
     "partition: {from: {service: api}, to: {leader: locks}}",
     *(f"{harm}, between: [{{service: api}}, {{service: locks}}]" for harm in IMPAIRMENTS.values()),
@@ -52,8 +55,9 @@ def outcome(scenario: sim.Scenario) -> object:
     return [(scope.cohort.outcomes, f"{scope.latency.mean_s:.9f}") for scope in run.scopes]
 
 
-def warnings(scenario: sim.Scenario) -> list[str]:
-    return [str(note) for note in scenario_notes(scenario) if "has no from" in str(note)]
+def measured(scenario: sim.Scenario, measure: str) -> float:
+    results = sim.run(scenario, replications=1, workers=1)
+    return float(results.select(source="users").table(measure).value.item())
 
 
 def test_every_impairment_is_covered_here() -> None:
@@ -64,7 +68,6 @@ def test_every_impairment_is_covered_here() -> None:
 @pytest.mark.parametrize("fault", [*OPEN_FAULTS, *CLOSED_FAULTS])
 def test_adding_from_changes_nothing(fault: str) -> None:
     assert outcome(load(fault)) == outcome(load(fault, PLACED))
-    assert not warnings(load(fault))
 
 
 @pytest.mark.parametrize("transport", ["ideal", "tcp"])
@@ -92,21 +95,50 @@ def test_the_clients_notice_nothing_but_the_fault(override: str) -> None:
     assert outcome(harmless) == outcome(sim.load_text(FILE, "s.yaml", ["services.idle={cpu: 1ms}", override]))
 
 
-@pytest.mark.parametrize("ends", ["", ", to: {zone: a}", ", from: {node: app-1}", ", to: {nodes: app}"])
-@pytest.mark.parametrize("harm", IMPAIRMENTS.values())
-def test_a_fault_of_places_warns_of_the_clients_that_it_misses(harm: str, ends: str) -> None:
-    [warning] = warnings(load(harm + ends))
-    assert "“x” does not affect the traffic of users" in warning
-    assert not load(harm + ends).resolve("baseline").sources[0].sites
-    assert not warnings(load(harm + ends, PLACED))
+ONE_SERVICE = """
+run: {duration: 10s}
+services: {api: {io: 10ms}}
+traffic: {users: {to: api, arrivals: poisson(50/s), timeout: 1s}}
+"""
+NETWORKS = {
+    "none": (),
+    "zones": ("services.api.zone=a", "services.idle={zone: b, io: 1ms}", "network.across_zones.latency=5ms"),
+    "graph": ("network.topology={star: {leaves: 2, latency: 1ms}}",),
+}
 
 
-def test_a_fault_far_from_the_clients_has_no_warning() -> None:
-    assert not warnings(load("loss: 5%, to: {nodes: control}"))
+@pytest.mark.parametrize("network", NETWORKS)
+def test_a_fault_of_all_messages_reaches_users_without_from(network: str) -> None:
+    slow = sim.load_text(ONE_SERVICE, "s.yaml", [*NETWORKS[network], "failures.x={at: 0s, latency: 50ms}"])
+    dead = sim.load_text(ONE_SERVICE, "s.yaml", [*NETWORKS[network], "failures.x={at: 0s, loss: 100%}"])
+    assert measured(slow, "mean") == pytest.approx(0.11)
+    assert measured(dead, "errors") == 1.0
 
 
-def test_in_a_graph_the_affected_clients_need_a_vertex() -> None:
-    with pytest.raises(ScenarioErrors, match="clients of users, but they are at no vertex"):
-        load("loss: 5%, to: {service: api}", file=GRAPH)
-    assert not warnings(load("loss: 5%, to: {service: api}", "traffic.users.from={vertex: hub}", file=GRAPH))
-    assert not warnings(load("loss: 5%, to: {service: db}", file=GRAPH))
+@pytest.mark.parametrize("end", ["from", "to"])
+def test_a_fault_of_a_zone_reaches_the_users_who_call_it(end: str) -> None:
+    fault = f"failures.x={{at: 0s, latency: 50ms, {end}: {{zone: a}}}}"
+    assert measured(sim.load_text(ONE_SERVICE, "s.yaml", [*NETWORKS["zones"], fault]), "mean") == pytest.approx(0.06)
+
+
+@pytest.mark.parametrize("harm", IMPAIRMENTS)
+def test_the_faults_of_chaos_reach_users_without_from(harm: str) -> None:
+    chaos = f"chaos={{mix: {{{harm}: 1}}, every: 1s, lasting: 1s}}"
+    assert measured(sim.load_text(ONE_SERVICE, "s.yaml", [chaos]), "mean") > 0.011
+
+
+def test_in_a_graph_the_clients_are_no_shortcut_between_nodes() -> None:
+    harmless = load("latency: 100ms, to: {service: idle}", "services.idle={cpu: 1ms}", file=GRAPH)
+    assert outcome(harmless) == outcome(sim.load_text(GRAPH, "s.yaml", ["services.idle={cpu: 1ms}"]))
+
+
+def test_a_fault_does_not_confine_the_clients_to_one_region() -> None:
+    file = """
+run: {duration: 12s, warmup: 0s}
+network: {regions: {us: [us-a], eu: [eu-a]}, across_regions: {latency: 40ms}}
+services: {api: {instances: {us: 1, eu: 1}, steps: [{call: db}]}, db: {region: us, io: 1ms}, idle: {io: 1ms}}
+traffic:
+  users: {to: api, arrivals: poisson(50/s)}
+  locals: {to: api, from: {region: us}, arrivals: poisson(1/s)}
+"""
+    assert measured(load("latency: 1ms, to: {service: idle}", file=file), "mean") == pytest.approx(0.041, rel=0.1)

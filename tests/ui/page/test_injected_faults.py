@@ -50,6 +50,7 @@ def state(*done: tuple[str, str], variant: str = "plain", **changes: str) -> dic
         ("pause", "a", ["zone a stalls (app-1)", "zone a stalls (app-3)"]),
         ("cut", "a", ["zone a is cut off"]),
         ("cut", "users → shop.main", ["users → shop is cut"]),
+        ("cut", "near → shop.main", ["near → shop is cut"]),
         ("delay", "shop.main → db.main", ["slow network between the machines of shop and db"]),
         ("cut", "shop.main → cart.main", ["no network between app-1…4"]),
     ],
@@ -70,7 +71,6 @@ def test_every_offered_fault_can_be_injected() -> None:
 @pytest.mark.parametrize(
     "given, sentence",
     [
-        (state(("cut", "near → shop.main")), "There is no network between near and shop"),
         (state(("crash", "db-3"), nodes__db__count="3"), "Nothing runs on db-3"),
         (state(("crash", "app-9")), "got the unknown machine or zone app-9"),
         (state(services__db__instances="0"), "Instances of db: got 0; must be an integer from 1"),

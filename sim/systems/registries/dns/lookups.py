@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from sim.engine._control.regions import in_nearest_region
+from sim.engine._control.regions import in_nearest_region, in_nearest_regions
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.model._entries import regional_entries
@@ -189,6 +189,7 @@ class LatencyRouting:
         model = cluster.env.tables.model
         self._network = model.network
         self._entered = regional_entries(model)
+        self._public = model._public_entries
 
     def nearest_region_members(self, asker: str, service: str, members: Sequence[str]) -> tuple[str, ...]:
         """Return the healthy members to include in the answer to `asker`: the nearest region's, or all without regions.
@@ -196,18 +197,28 @@ class LatencyRouting:
         Standby members are included only if there are no others (Route 53's failover routing).
         """
         members = self._cluster.in_use(list(members))
-        if service not in self._entered or self._cluster.hosts.find_host(asker).site is None:
+        hosts, origin = self._cluster.hosts, self._cluster.hosts.find_host(asker)
+        if origin.site in (None, self._network._outside_site):
             return tuple(members)
-        return tuple(in_nearest_region(self._cluster.hosts, self._network, asker, members))
+        if service in self._public and not origin.region:
+            return tuple(in_nearest_regions(hosts, self._network, asker, members))
+        if service in self._public or service in self._entered:
+            return tuple(in_nearest_region(hosts, self._network, asker, members))
+        return tuple(members)
 
     def clients_behind_load_balancer(self, service: str) -> list[str]:
         """Return the clients that reach a service through a regional load balancer."""
+        if service in self._public:
+            return list(self._cluster.clients_of(service))
         clients = self._cluster.clients_of(service) if service in self._entered else []
         return [client for client in clients if self._cluster.hosts.find_host(client).region and ":" in client]
 
-    def in_same_region(self, members: Sequence[str]) -> bool:
-        """Return whether all members are in one region."""
-        return len({self._cluster.hosts.find_host(member).region for member in members}) == 1
+    def may_use(self, client: str, service: str, instance: str, known: Sequence[str]) -> bool:
+        """Return whether a new instance is behind the load balancer through which a client reaches `known`."""
+        hosts = self._cluster.hosts
+        if not hosts.find_host(client).region:
+            return instance in self.nearest_region_members(client, service, [instance, *known])
+        return len({hosts.find_host(member).region for member in (instance, *known)}) == 1
 
 
 class ZoneUpdate(NamedTuple):
@@ -290,8 +301,8 @@ class ZoneUpdater:
     """Updates DNS records and regional load balancers when instances start or stop.
 
     Orchestrators add a record when an instance is up, and remove it when the instance is told to stop (AWS Cloud Map
-    with Amazon ECS; Kubernetes' ExternalDNS). Clients in regions do not see that: their records name a regional load
-    balancer with a fixed address, which is notified of starts and stops directly.
+    with Amazon ECS; Kubernetes' ExternalDNS). Users in regions and of the default DNS do not see that: their records
+    name a regional load balancer with a fixed address, which is notified of starts and stops directly.
     """
 
     def __init__(
@@ -312,7 +323,7 @@ class ZoneUpdater:
         for client in self._regions.clients_behind_load_balancer(service):
             known = self._cluster.published(client, service)
             others = tuple(other for other in known if other != instance)
-            if is_present and self._regions.in_same_region([instance, *known]):
+            if is_present and self._regions.may_use(client, service, instance, known):
                 self._cluster.publish(client, service, (*others, instance))
             elif not is_present and others:
                 self._cluster.publish(client, service, others)

@@ -127,7 +127,15 @@ def client_sites(model: Plain) -> Iterator[tuple[str | None, str]]:
     for source in model["sources"]:
         suffix = source.get("site_suffix", "")
         sites = [clients_site(region) + suffix for region, _ in source.get("regions", ())] or [source.get("zone")]
-        yield from ((site, source["name"]) for site in sites)
+        yield from ((site if _is_on_the_network(site, model) else None, source["name"]) for site in sites)
+
+
+def _is_on_the_network(site: str | None, model: Plain) -> bool:
+    """Return False for a site that a graph neither has nor links to: that of the clients without a vertex."""
+    network = model["network"]
+    if not network.get("routed") or site in network.get("sites", ()):
+        return True
+    return any(site in (link["from"], link["to"]) for link in network["links"])
 
 
 def grouped[Item](items: Iterable[Item], key: Callable[[Item], Hashable]) -> list[list[Item]]:

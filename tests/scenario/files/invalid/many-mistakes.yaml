@@ -11,7 +11,7 @@
 # expect: 32: traffic.users.arrivals: got 100, which has no unit; write 100/s or 100/min
 # expect: 32: traffic.users.to: got weights that add up to 110%; must add up to 100%; lower some of them
 # expect: 33: traffic.robots.to: got the unknown service apy; must be one of api, cart or loop; did you mean api?
-# expect: 33: traffic.robots.from.zone: got the unknown zone c; must be one of a, b or default; clients that run on no node need their zone listed in network.between
+# expect: 33: traffic.robots.from.vertex: got a vertex, but the network has no topology; …
 # expect: 35: failures.boom.at: got -5s; must be a time of at least 0s; write e.g. at: 40s
 scenario: s
 run: {duration: 1min, warmup: 2min, seeds: 3}
@@ -30,6 +30,6 @@ services:
   loop: {endpoints: {a: [{call: loop.b}], b: [{call: loop.a}]}}
 traffic:
   users: {to: {api: 90%, loop.a: 20%}, arrivals: poisson(100)}
-  robots: {to: apy, arrivals: poisson(1/s), from: {zone: c}}
+  robots: {to: apy, arrivals: poisson(1/s), from: {vertex: c}}
 failures:
   boom: {at: -5s, crash: cart-2}
