@@ -139,6 +139,14 @@ def test_regions_are_as_far_apart_as_the_zones_that_an_entry_names():
     assert ("a", "b") not in found
 
 
+@pytest.mark.parametrize("usual, expected_s", [("same_zone", 0.04), ("across_zones", 0.001)])
+def test_distant_clients_are_not_near_the_zones_that_their_entry_omits(usual, expected_s):
+    network = f"{usual}: {{latency: 1ms}}, between: [{{zones: [office, a], latency: 40ms}}]"
+    found = links(network, ["traffic.users.from.zone=office"])
+    assert found["office", "b"].latency.mean() == found["c", "office"].latency.mean() == expected_s
+    assert found["a", "b"].latency.mean() == 0.001
+
+
 def test_a_queue_without_any_bandwidth_has_no_effect():
     (note,) = load("across_zones: {latency: 1ms, loss: 1%}, between: [{zones: [a, b], buffer: 1MB}]").notes
     assert "without a bandwidth nothing queues" in str(note)

@@ -11,7 +11,7 @@ from sim.model import Link
 from sim.model.forms import unknown
 from sim.model.network._geography import plain_name
 from sim.model.network._latency_matrix import Pair
-from sim.scenario._infrastructure.link_classes import INSTANT
+from sim.scenario._infrastructure.link_classes import INSTANT, has_latency
 from sim.scenario._infrastructure.matrix_notes import Area, absence_text, is_absent, matrix_for
 from sim.scenario._sections.machines import DEFAULT_ZONE, NetworkForm
 from sim.scenario.findings import Findings
@@ -49,22 +49,17 @@ def geographic_links(
     if network.locations:
         reason = "no link between two of these places lacks a latency; remove it"
         findings.record_setting_effect(network, ("locations",), bool(estimated), reason)
-    if _has_latency(network, "across_regions"):
+    if has_latency(network.across_regions):
         reason = "matrix or locations cover all regions; remove one of them"
         findings.record_setting_effect(network, ("across_regions", "latency"), falls_back, reason)
     return measured | estimated
-
-
-def _has_latency(network: NetworkForm, link_class: str) -> bool:
-    keys = getattr(network, link_class)
-    return keys is not None and keys.latency is not None
 
 
 def _check_fallback(network: NetworkForm, a: Area, b: Area, areas: Collection[Area], findings: Findings) -> bool:
     """Report two areas for which no key gives a latency. Return whether they are regions."""
     are_regions = len(a) > 1 and len(b) > 1
     key = "across_regions" if are_regions else "across_zones"
-    if not _has_latency(network, key) and DEFAULT_ZONE not in (a[-1], b[-1]):
+    if not has_latency(getattr(network, key)) and DEFAULT_ZONE not in (a[-1], b[-1]):
         text = f"gives no latency between {a[-1]} and {b[-1]}"
         matrix = matrix_for(network, areas)
         if matrix and (absent := [area for area in (a, b) if is_absent(matrix, area)]):

@@ -40,6 +40,11 @@ def class_links(network: NetworkForm, findings: Findings, *, has_racks: bool) ->
     return links
 
 
+def has_latency(keys: LinkKeys | None) -> bool:
+    """Return whether the file gives a link a latency of its own."""
+    return keys is not None and keys.latency is not None
+
+
 def with_distance_of(model: Link, link: Link) -> Link:
     """Return `link` with the latency, jitter and loss of `model`."""
     return replace(link, latency=model.latency, jitter=model.jitter, loss=model.loss)

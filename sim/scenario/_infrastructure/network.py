@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 from itertools import product
 from typing import NamedTuple
@@ -16,6 +16,7 @@ from sim.scenario._infrastructure.link_classes import (
     INSTANT,
     check_queue_keys,
     class_links,
+    has_latency,
     overridden,
     with_distance_of,
 )
@@ -43,6 +44,29 @@ class _LinkEntry(NamedTuple):
     form: BetweenForm
     ends: Pair
     pairs: list[Pair]
+
+
+def _links_like_named_ones(
+    defaults: dict[Pair, Link], entries: Iterable[_LinkEntry], area_of: dict[str, str]
+) -> dict[Pair, Link]:
+    """Return the links between two areas whose distance only entries for some of their sites give.
+
+    Their other sites, such as those of a region's users and providers, are as far apart as the nearest named ones.
+    """
+    named = {pair: entry.form for entry in entries if has_latency(entry.form) for pair in entry.pairs}
+    nearest: dict[Pair, Link] = {}
+    for (sender, receiver), between in named.items():
+        if sender in area_of and receiver in area_of and area_of[sender] != area_of[receiver]:
+            areas = area_of[sender], area_of[receiver]
+            link = overridden(defaults.get((sender, receiver), INSTANT), between)
+            nearest[areas] = min(nearest.get(areas, link), link, key=lambda one: one.latency.mean())
+    links = {}
+    sites = sorted(area_of) if nearest else []
+    for pair in product(sites, sites):
+        model, default = nearest.get((area_of[pair[0]], area_of[pair[1]])), defaults.get(pair, INSTANT)
+        if model is not None and pair not in named and model.latency.mean() > default.latency.mean():
+            links[pair] = with_distance_of(model, default)
+    return links
 
 
 class ZoneSites(Sites):
@@ -134,8 +158,9 @@ class ZoneSites(Sites):
             areas = {site: (zone, *filter(None, [self.region_of.get(zone)])) for site, zone in site_zones.items()}
             with_latency = {pair for entry in entries if entry.form.latency is not None for pair in entry.pairs}
             links |= geographic_links(network, areas, links, with_latency, self.findings)
-        elif network.across_regions is None or network.across_regions.latency is None:
-            links |= self._links_like_named_zones(links, entries, site_zones)
+        else:
+            for area_of in self._areas_without_a_latency(site_zones):
+                links |= _links_like_named_ones(links, entries, area_of)
         links = self._with_entries(links, entries)
         with_queue = {pair for entry in entries if entry.form.has_own_queue for pair in entry.pairs}
         links = with_named_trunks(self._with_shared_bandwidths(links, site_zones, with_queue))
@@ -215,28 +240,14 @@ class ZoneSites(Sites):
             check_queue_keys(between, [links[pair] for pair in pairs], self.findings)
         return links
 
-    def _links_like_named_zones(
-        self, defaults: dict[Pair, Link], entries: Collection[_LinkEntry], site_zones: dict[str, str]
-    ) -> dict[Pair, Link]:
-        """Return the links between two regions whose distance only entries for some of their zones give.
-
-        Their other zones, users, providers and edge are as far apart as the nearest of those zones.
-        """
-        nearest: dict[tuple[str | None, ...], Link] = {}
-        for between, ends, pairs in entries:
-            regions = tuple(self.region_of.get(end) for end in ends)
-            if between.latency is not None and pairs and None not in regions and regions[0] != regions[1]:
-                link = overridden(defaults.get(pairs[0], INSTANT), between)
-                nearest[regions] = min(nearest.get(regions, link), link, key=lambda one: one.latency.mean())
-        named = {pair for entry in entries if entry.form.latency is not None for pair in entry.pairs}
-        links = {}
-        sites = sorted(site_zones) if nearest else []
-        for pair in product(sites, sites):
-            model = nearest.get(tuple(self.region_of.get(site_zones[site]) for site in pair))
-            default = defaults.get(pair, INSTANT)
-            if model is not None and pair not in named and model.latency.mean() > default.latency.mean():
-                links[pair] = with_distance_of(model, default)
-        return links
+    def _areas_without_a_latency(self, site_zones: dict[str, str]) -> Iterator[dict[str, str]]:
+        """Yield each division of the sites into areas between which no class of links is given a latency: the regions,
+        and each zone that has only clients as opposed to all other sites."""
+        if not has_latency(self.form.network.across_regions):
+            yield {site: self.region_of[zone] for site, zone in site_zones.items() if zone in self.region_of}
+        if not has_latency(self.form.network.across_zones):
+            outside = self.clients_in - self.sites_with_nodes - self.region_of.keys()
+            yield {site: zone if zone in outside else "" for site, zone in site_zones.items()}
 
     def _link_kinds(self, sender: str, receiver: str, site_zones: dict[str, str]) -> tuple[str, ...]:
         """Return the `network` keys that may apply between two sites, the most specific first."""

@@ -32,7 +32,7 @@ traffic: {users: {to: api, from: {zone: default}, arrivals: poisson(10/s)}}
 failures: {stall: {at: 5s, partition: [{nodes: app}, {nodes: control}], for: 4s}}
 variants:
   dotted: {registry.etcd.lease: 2s, registry.etcd.ignore_empty: true}
-  replaced: {registry.etcd: {lease: 2s, ignore_empty: true}}
+  replaced: {replace: [registry.etcd], registry.etcd: {lease: 2s, ignore_empty: true}}
 """
 
 
