@@ -16,14 +16,17 @@ from sim.scenario.notes import Caveat, _Clarification
 
 
 def placement_notes(form: ScenarioForm, model: Model) -> Iterator[Caveat]:
-    """Yield one note on all parts without a place, if the scenario has several zones."""
+    """Yield one note on all parts without a place, if the scenario has several zones.
+
+    The file does not mention a store's auxiliary services, so these are named only if a zone or region fails.
+    """
     zones = {node.zone for node in model.nodes if not (node._is_edge or node._is_managed)}
     zones |= form.network.region_by_zone.keys()
     zones |= {source.from_.zone for source in form.traffic.values() if source.from_ and source.from_.zone}
     if len(zones - {DEFAULT_ZONE}) < 2:
         return
-    is_hit = any(fault.target == DEFAULT_ZONE and fault.takes_down for fault in model.faults)
-    unplaced = set() if is_hit else unplaced_nodes(form, model.nodes)
+    failing = {fault.target for fault in model.faults if fault.takes_down and fault.target_kind in ("zone", "region")}
+    unplaced = set() if DEFAULT_ZONE in failing else unplaced_nodes(form, model.nodes)
     by_region: dict[str, list[str]] = {}
     near: dict[str, str] = {}
     for part, hosts in _hosts_by_part(form, model).items():
@@ -32,7 +35,7 @@ def placement_notes(form: ScenarioForm, model: Model) -> Iterator[Caveat]:
         elif outside := [node for node in hosts if node.name in unplaced]:
             near[part if len(outside) == len(hosts) else f"some of {part}"] = outside[0]._near
     keys = ["nodes", *(["region"] if form.network.regions else [])] if by_region or near else []
-    for part, area, key in _unplaced_auxiliaries(form, model) if unplaced else ():
+    for part, area, key in _unplaced_auxiliaries(form, model) if unplaced and failing else ():
         near[part] = area
         keys.append(key)
     clauses = [f"dsim placed {listed(parts)} in region {region}" for region, parts in by_region.items()]

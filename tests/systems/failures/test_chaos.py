@@ -110,10 +110,11 @@ def test_nothing_that_is_down_is_restarted() -> None:
 
 
 def test_a_named_mix_omits_faults_without_a_target() -> None:
-    """One zone has no outage, one node no partition."""
+    """One zone has no outage, one node no partition. Loss and latency still reach the users."""
     one = "scenario: s\nnodes: {app: {cores: 2}}\nservices: {api: {nodes: app, cpu: 1ms}}\n"
     model = drawn(STORM, base=one + "traffic: {users: {to: api, arrivals: poisson(9/s)}}\n")
-    assert not {fault.target_kind for fault in model.faults} & {*AREAS, "traffic"}
+    assert not {fault.target_kind for fault in model.faults} & {*AREAS}
+    assert {type(fault).__name__ for fault in model.faults if fault.target_kind == "traffic"} == {"Loss", "Latency"}
     assert len(model.faults) > 20
 
 

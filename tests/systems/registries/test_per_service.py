@@ -75,7 +75,8 @@ def test_an_own_registry_handles_a_crash_like_that_of_the_scenario(kind: str) ->
 
 
 def test_equal_settings_share_a_registry() -> None:
-    found = model(CHAIN, "{etcd: {nodes: infra}}", web="dns", api="etcd", psp="{dns: {ttl: 60s}}")
+    inside = CHAIN.replace("to: web,", "to: web, from: {zone: default},")
+    found = model(inside, "{etcd: {nodes: infra}}", web="dns", api="etcd", psp="{dns: {ttl: 60s}}")
     assert listed(found) == {"etcd": ("api",), "dns": ("web", "psp")}
 
 

@@ -164,9 +164,11 @@ def test_a_registry_is_near_its_clients() -> None:
     assert note(load(ZONES, "registry=etcd")) == "etcd (near a) is in no zone, so no outage reaches it"
 
 
-def test_the_note_names_the_unplaced_helpers_of_a_placed_store() -> None:
-    assert note(with_store(ZONES, "postgres", "nodes: [app, spare], replicas: 1")).startswith("db-dcs is in no zone")
-    assert not note(with_store(ZONES, "postgres", "nodes: [app, spare], replicas: 1, dcs_nodes: app"))
+def test_the_note_names_the_unplaced_helpers_of_a_placed_store_if_a_zone_fails() -> None:
+    placed, outage = "nodes: [app, spare], replicas: 1", "failures.x={at: 1s, outage: {zone: b}}"
+    assert note(with_store(ZONES, "postgres", placed, outage)) == "db-dcs is in no zone, so no outage reaches it"
+    assert not note(with_store(ZONES, "postgres", placed))
+    assert not note(with_store(ZONES, "postgres", f"{placed}, dcs_nodes: app", outage))
 
 
 def test_a_file_with_one_zone_has_no_note() -> None:
