@@ -29,10 +29,15 @@ def replay_model(results: Replications, run: Run, action: str) -> Model:
         raise DsimError(f"{action}: the Python code of this scenario has changed since these runs; run it again")
     if run.sampled:
         raise DsimError(f"{action}: this run has skipped steady periods; run it with run.sampling: none")
-    plan = results.models[run.variant].run
+    return with_original_plan(results, scenario.resolve(run.variant))
+
+
+def with_original_plan(results: Replications, model: Model) -> Model:
+    """Return a variant's model with the seed and the warm-up of its runs, and without recording."""
+    plan = results.models[model.variant].run
     if plan.record != "none":  # recording had ruled out sampling
         plan = replace(plan, record="none", sampling="none")
-    return replace(scenario.resolve(run.variant), run=plan)
+    return replace(model, run=plan)
 
 
 def confirm_saved_run(results: Replications, run: Run, model: Model, action: str) -> None:
@@ -41,26 +46,40 @@ def confirm_saved_run(results: Replications, run: Run, model: Model, action: str
         return
     key, code = (run.variant, run.replication), code_version([model])
     if results._saved.confirmed.get(key) != code:
-        again = simulate_job(ReplicationJob(model, run.replication), lambda simulated_s, events: None)
-        check_same_run(results, run, again, action)
+        check_model_gives_run(results, run, model, action)
         results._saved.confirmed[key] = code
+
+
+def check_model_gives_run(results: Replications, run: Run, model: Model, action: str) -> None:
+    """Simulate a run again in full with a model. Raises: DsimError if its code, its data or its numbers differ."""
+    if results._saved is not None:
+        try:
+            results._saved.check_inputs(run.variant, model)
+        except DsimError as error:
+            raise DsimError(f"{action}: {error}") from error
+    again = simulate_job(ReplicationJob(model, run.replication), lambda simulated_s, events: None)
+    check_same_run(results, run, again, action)
 
 
 def check_same_run(results: Replications, run: Run, again: Run, action: str) -> None:
     """Raise DsimError unless a replay has the counts, latencies and control-plane events of the original run."""
-    if difference := next(_differences(run, again), None):
-        raise DsimError(
-            f"{action}: the replay of {run.variant}, replication {run.replication}, differs from the original run in "
-            f"{difference}: {_reason_and_remedy(results, run.variant)}"
-        )
+    if not (difference := next(_differences(run, again), None)):
+        return
+    symptom = (
+        f"the replay of {run.variant}, replication {run.replication}, differs from the original run in {difference}"
+    )
+    if results._saved is None or results._saved.original is None:
+        raise DsimError(f"{action}: {symptom}: {_reason_and_remedy(results)}")
+    if path := results._saved.differences.get(run.variant):
+        cause = f"the given scenario differs from the one that was run, at {path}"
+    else:
+        cause = "the given scenario is not the one that was run, or this version of dsim simulates it differently"
+    raise DsimError(f"{action}: {cause}; {GIVE_SCENARIO}. As a result, {symptom}")
 
 
-def _reason_and_remedy(results: Replications, variant: str) -> str:
+def _reason_and_remedy(results: Replications) -> str:
     if results._saved is None:
         return "its Python code depends on something that has changed; run the scenario again"
-    if results._saved.original is not None:
-        reason = "the given scenario is not the one that was run, or this version of dsim simulates it differently"
-        return "; ".join(filter(None, [reason, results._saved.difference_text(variant), GIVE_SCENARIO]))
     then = results.origin.versions
     changed = [f"{name} {then[name]}" for name, now in software_versions().items() if then.get(name, now) != now]
     remedy = f"install {', '.join(changed)}" if changed else "use the same dsim and Python code as then"

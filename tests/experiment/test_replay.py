@@ -8,6 +8,7 @@ import shutil
 import sys
 from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 import pytest
 from pandas.testing import assert_frame_equal
@@ -21,6 +22,7 @@ from sim.scenario._editing.pairing import pair_scenarios
 from sim.ui.cli import app
 from tests.experiment.test_store import change_manifest
 from tests.ui.cli.command import CachingRunner
+from tests.ui.page.test_report import held
 
 TEXT = """
 run: {duration: 4s, warmup: 1s, replications: 1}
@@ -111,7 +113,10 @@ def test_other_data_is_refused_and_the_original_is_accepted() -> None:
     assert_refused(sim.load_results("out"), "scenario=")
     assert len(sim.trace(sim.load_results("out", scenario="main/shop.yaml")).spans) > 0
     other = sim.load("main/shop.yaml", {"services.web.cpu": "1ms"})
-    assert_refused(sim.load_results("out", scenario=other), "at services.web")
+    assert_refused(
+        sim.load_results("out", scenario=other),
+        r"^\w+: the given scenario differs from the one that was run, at services\.web",
+    )
 
 
 def test_other_numbers_are_refused() -> None:
@@ -186,4 +191,74 @@ def test_the_report_of_a_folder_reads_a_data_file_or_its_copy() -> None:
     Path("parts/times.csv").unlink()
     assert CachingRunner().invoke(app, ["report", "out", "--out", "page.html"]).exit_code == 0
     shutil.rmtree("out/inputs")
-    assert "does not hold" in " ".join(CachingRunner().invoke(app, ["report", "out"]).output.split())
+    output = " ".join(CachingRunner().invoke(app, ["report", "out"]).output.split())
+    assert "does not hold" in output and "shop.yaml" in output
+
+
+def save_with_other_numbers(overrides: dict[str, object]) -> sim.Results:
+    """Save runs as a version with another model would have, and load them."""
+    results = sim.run(sim.load("main/plain.yaml", overrides), replications=2, workers=1)
+    for run in results.runs:
+        run.scope("source", "users").latency.mean_s *= 1.0001
+    results.save("out")
+    return sim.load_results("out")
+
+
+CRASH: dict[str, object] = {"failures.down": {"crash": "web-1", "at": "2s", "for": "1s"}}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("why", [False, True])
+def test_a_report_leaves_out_replays_that_would_differ(why: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    loaded, simulated, start = save_with_other_numbers(CRASH), [], Simulation.__init__
+
+    def counted(simulation: Simulation, *arguments: Any, **keywords: Any) -> None:
+        simulated.append(simulation)
+        start(simulation, *arguments, **keywords)
+
+    monkeypatch.setattr(Simulation, "__init__", counted)
+    html = sim.report(loaded, out="page.html", why=why).read_text("utf-8")
+    (entry,) = held(html)["states"]
+    reason = "this version of dsim simulates the scenario differently"
+    assert len(simulated) == 1  # only the check
+    assert reason in html and reason in entry["log"]["error"]
+    assert all(reason in journey["error"] for journeys in entry["journeys"].values() for journey in journeys)
+    assert entry["point"]["runs"] == 2 and entry["point"]["course"]["starts_s"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("saved, now", [(2, 3), (3, 1)])
+def test_a_report_opens_if_its_text_now_gives_another_system(saved: int, now: int) -> None:
+    sim.run(sim.load("main/plain.yaml", {"services.web.instances": saved} | CRASH), workers=1).save("out")
+    manifest = Path("out/manifest.json")
+    manifest.write_text(manifest.read_text("utf-8").replace(f"instances={saved}", f"instances={now}"), "utf-8")
+    done = CachingRunner().invoke(app, ["report", "out", "--out", "page.html"])
+    assert done.exit_code == 0 and "are left out" in done.output
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", sorted(SCENARIOS.keys() - {"change", "two files"}))
+def test_a_report_replays_unchanged_runs(kind: str) -> None:
+    sim.run(SCENARIOS[kind](), seed=7, workers=1).save("out")
+    for entry in held(sim.report(sim.load_results("out"), out="page.html").read_text("utf-8"))["states"]:
+        assert "events" in entry["log"]
+
+
+@pytest.mark.slow
+def test_causes_are_not_tested_against_runs_of_another_model() -> None:
+    with pytest.raises(sim.DsimError, match=r"why: .* simulates the scenario differently"):
+        sim.why(save_with_other_numbers(CRASH))
+
+
+@pytest.mark.slow
+def test_the_report_of_a_folder_names_its_plugin_and_loads_it_on_request() -> None:
+    sim.run(sim.load("code.yaml", plugins=["replayed.py"]), workers=1).save("out")
+    del plugins._loaded[Path("replayed.py").resolve()], sys.modules["replayed"]
+    command = ["report", "out", "--out", "page.html"]
+    refused = " ".join(CachingRunner().invoke(app, command).output.split())
+    assert "needs replayed.py" in refused and "--plugin" in refused and "replayed" not in sys.modules
+    done = CachingRunner().invoke(app, [*command, "--plugin", "replayed.py"])
+    assert done.exit_code == 0 and "left out" not in done.output
+    Path("replayed.py").write_text(FILES["replayed.py"].replace("0.001", "0.002"), "utf-8")
+    done = CachingRunner().invoke(app, [*command, "--plugin", "replayed.py"])
+    assert done.exit_code == 0 and "the plugin replayed.py, or a module that it imports, has changed" in done.output

@@ -304,9 +304,14 @@ CLAIMED: dict[str, Measure] = _Registry()
 def register[MeasureType: type[Measure]](kind: MeasureType, *arguments: Any) -> MeasureType:
     """Register a measure: as a class decorator, or with the arguments of one member of a family."""
     measure = kind(*arguments)
-    for known in filter(None, (MEASURES.get(measure.name), CLAIMED.get(measure.claim))):
-        if type(known) is kind or repr(type(known)) != repr(kind):  # a new definition of a class replaces the old one
-            raise ValueError(f"there is already a measure called {measure.name} or {measure.claim}")
+    for attribute, value, registry in (("name", measure.name, MEASURES), ("claim", measure.claim, CLAIMED)):
+        known = registry.get(value)
+        is_redefined = type(known) is not kind and repr(type(known)) == repr(kind)  # it replaces the old definition
+        if known is not None and not is_redefined:
+            raise ValueError(
+                f"{kind.__name__}.{attribute}: got {value}, which is already the {attribute} of the measure "
+                f"{known.name} ({known.label}); must be unique; choose another {attribute}"
+            )
     MEASURES[measure.name] = measure
     if measure.claim:
         CLAIMED[measure.claim] = measure

@@ -13,7 +13,7 @@ from sim.core.errors import DsimError
 from sim.core.plugins import PLUGIN_OPTION, Plugin, _imports, _reload_changed_plugins, loaded_plugins
 from sim.core.words import listed
 from sim.experiment._running.user_code import plugins_used_by
-from sim.model import RunPlan
+from sim.model import Model, RunPlan
 from sim.scenario import Scenario
 
 GIVE_SCENARIO = "give the original with sim.load_results(folder, scenario=…), or run the scenario again"
@@ -59,8 +59,9 @@ class SavedScenario:
         """Return the scenario if it still gives the models that were run. Raises: DsimError with the obstacle."""
         scenario = self.scenario_to_replay()
         if self.differences:
-            variant = next(iter(self.differences))
-            raise DsimError(f"{self.folder}: cannot be replayed: {self.difference_text(variant)}; {GIVE_SCENARIO}")
+            variant, path = next(iter(self.differences.items()))
+            difference = f"the model of {variant} differs from the one that was run, at {path}"
+            raise DsimError(f"{self.folder}: cannot be replayed: {difference}; {GIVE_SCENARIO}")
         return scenario
 
     def scenario_to_replay(self) -> Scenario:
@@ -78,10 +79,20 @@ class SavedScenario:
             raise DsimError(f"{self.folder}: its scenario is damaged ({error!r}); {GIVE_SCENARIO}") from error
         return self.built
 
-    def difference_text(self, variant: str) -> str:
-        """Return where the model of a variant differs from the saved description, or an empty string."""
-        path = self.differences.get(variant)
-        return f"the model of {variant} differs from the one that was run, at {path}" if path else ""
+    def missing_plugins(self) -> list[str]:
+        """Return the file names of the plugins that the runs used, and that are not loaded."""
+        return sorted(self.plugins.keys() - {plugin.path.name for plugin in loaded_plugins()})
+
+    def check_inputs(self, variant: str, model: Model) -> None:
+        """Raise DsimError if a plugin or a data file of a variant's model has changed since the runs."""
+        self._check_plugins()
+        self._check_data(variant, model)
+
+    def _check_data(self, variant: str, model: Model) -> None:
+        from sim.scenario.description import has_same_data
+
+        if not has_same_data(self.models[variant], model):
+            raise DsimError(f"a data file has changed since these runs; {GIVE_SCENARIO}")
 
     def _check_plugins(self) -> None:
         if self.plugins:
@@ -129,7 +140,7 @@ class SavedScenario:
         return list(dict.fromkeys(overrides))
 
     def _obstacle(self, error: DsimError) -> str:
-        missing = sorted(self.plugins.keys() - {plugin.path.name for plugin in loaded_plugins()})
+        missing = self.missing_plugins()
         if missing or PLUGIN_OPTION in str(error):
             return (
                 f"its scenario needs {listed(missing) if missing else 'Python code'}, and a folder never loads code; "
@@ -138,13 +149,12 @@ class SavedScenario:
         return f"its scenario cannot be built from the files in the folder; {GIVE_SCENARIO}"
 
     def _with_saved_plans(self, scenario: Scenario) -> Scenario:
-        from sim.scenario.description import first_difference, has_same_data
+        from sim.scenario.description import first_difference
 
         models = dict(scenario.models)
         for variant, plan in self.plans.items():
             model = scenario.resolve(variant)
-            if not has_same_data(self.models[variant], model):
-                raise DsimError(f"a data file has changed since these runs; {GIVE_SCENARIO}")
+            self._check_data(variant, model)
             if path := first_difference(self.models[variant], model):
                 self.differences[variant] = path
             models[variant] = replace(model, run=plan)

@@ -14,6 +14,7 @@ from sim.answer.harm import Harm, _harm_to_data, _other_harm
 from sim.answer.queues import summarize_queues
 from sim.answer.trends import deadlock_sentence, find_backlog_growth
 from sim.experiment import Results
+from sim.experiment._replay import check_model_gives_run, with_original_plan
 from sim.experiment._running.work import run_work
 from sim.search._work import has_python_steps, python_events_per_run
 from sim.search.budget import RunBudget
@@ -51,6 +52,8 @@ def find_causes(
         thorough: allow 60 reruns per variant whatever they cost, and also test slight harm and the slowest requests.
         executor: an executor that runs the reruns instead of this process.
         progress: called with a short text during the reruns.
+
+    Raises: DsimError if loaded results need reruns, but their own runs would now give other numbers.
     """
     budget = RunBudget(workers=executor or 1, progress=lambda _: progress(f"Testing causes: {budget.spent} reruns"))
     found = {
@@ -72,6 +75,9 @@ def prove_cause(
     if not (is_wanted and diagnosis.symptom and diagnosis.scenario and diagnosis.scenario.file):
         return diagnosis.cause
     model = diagnosis.scenario.models[variant]
+    if results._saved is not None:  # the reruns are compared with the saved runs
+        for run in runs:
+            check_model_gives_run(results, run, with_original_plan(results, model), "why")
     python_work = python_events_per_run(model) if has_python_steps(model) else 0.0
     cost = (fmean(map(run_work, runs)) + python_work + RUN_OVERHEAD_EVENTS) * len(results.variants)
     most = MOST_RUNS if thorough else min(max(MOST_EVENTS / cost, FEWEST_RUNS, 1.5 * len(runs)), MOST_RUNS)

@@ -78,6 +78,7 @@ def _write_report(
 
     `estimate` can add the long runs to fresh results, with progress. Otherwise they are estimated silently.
     """
+    from sim.core.plugins import load_plugin
     from sim.experiment import Results
     from sim.experiment._storage.folder import check_file_writable, write_atomically
     from sim.scenario import load
@@ -88,9 +89,10 @@ def _write_report(
     if isinstance(file, Results):
         precomputed, results = _report_from_results(file, why=why)
     elif isinstance(file, Path) and file.is_dir():
-        precomputed, results = _report_from_results(
-            load_saved_results(file, replace(given, workers=None), {"over": over or None}), why=why
-        )
+        saved = load_saved_results(file, replace(given, workers=None, plugins=None), {"over": over or None})
+        for plugin in given.plugins or ():
+            load_plugin(plugin)
+        precomputed, results = _report_from_results(saved, why=why)
     else:
         scenario = (
             options.load_command_scenario(file, fixed, given.plugins, strict=given.strict)
@@ -110,6 +112,8 @@ def _write_report(
         command = join_command(["dsim", "report", _without_folder(file), *words, *flags])
     target = out or Path(f"{precomputed.scenario.name}.html")
     write_atomically(target, written(precomputed, results, command, ask=ask).encode())
+    for refusal in dict.fromkeys(precomputed.refused_replays.values()):
+        print(escape_control_characters(refusal), file=sys.stderr)
     return target
 
 
@@ -128,20 +132,16 @@ def _run_all(stage: CommandStage, given: options.RunOptions, groups: Any, finish
 
 
 def _report_from_results(results: Results, *, why: bool = False) -> tuple[PrecomputedReport, Results]:
-    """Build the report's data from saved results. Only the traced requests that it shows are simulated."""
+    """Build the report's data from saved results. Only the runs whose traces it shows are simulated again."""
     from sim.core.errors import DsimError
-    from sim.experiment._running.execution import Experiment
     from sim.experiment._running.user_code import code_used_by, code_version
     from sim.ui.page.precomputed import PrecomputedReport, rebuild_scenario
 
     precomputed = PrecomputedReport(rebuild_scenario(results), results.variants, why=why)
-    plans = {variant: replace(results.models[variant].run, record="none") for variant in results.variants}
-    models = [replace(precomputed.scenario.resolve(variant), run=plan) for variant, plan in plans.items()]
+    models = [precomputed.scenario.resolve(variant) for variant in results.variants]
     if code_used_by(models) and results._code not in (None, code_version(models)):
         raise DsimError("the Python code of this scenario has changed since these runs; run the scenario again")
-    precomputed.add_variant_runs(
-        Experiment(models, results.runs, results.warmup), results.causes, _long_runs=results._long_runs
-    )
+    precomputed.add_results(results)
     return precomputed, results
 
 

@@ -38,12 +38,15 @@ WITH_FAILURES = "Percentiles without “ok”, as in the verdicts, are higher: t
 FIGURES = ("Answer", "Load", "Latency", "Availability")
 
 
-def summary_html(results: Results, found: Sequence[Answer], texts: Mapping[str, str]) -> str:
-    """Return the section. `texts` has the explanation of the scenario's author, if there is one."""
+def summary_html(
+    results: Results, found: Sequence[Answer], texts: Mapping[str, str], omissions: Iterable[str] = ()
+) -> str:
+    """Return the section. `texts` has the explanation of the scenario's author, if there is one, and `omissions` say
+    which parts the report lacks."""
     comparison = results.compare() if found[1:] else None
     slide = Slide(Overview(results, comparison), has_links=True)
     alerts = (f"{one.variant}: {alert}" if found[1:] else alert for one in found for alert in shown_alerts(one))
-    parts = [slide.html(), slide.all_variants_html(), paragraphs_html(alerts, "alert")]
+    parts = [slide.html(), slide.all_variants_html(), paragraphs_html([*alerts, *dict.fromkeys(omissions)], "alert")]
     parts += _comparison_parts(results, comparison, found) if comparison else _outcome_parts(results, found[0])
     if claims := claim_lines(results):
         parts += ["<h2>What the scenario expects</h2>", paragraphs_html(claims, "claim")]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import suppress
 from copy import copy
 from dataclasses import dataclass, replace
 from itertools import product
@@ -16,12 +15,16 @@ import numpy as np
 
 from sim.answer.diagnosis import needs_reruns
 from sim.core.errors import DsimError
+from sim.core.words import listed
 from sim.engine import simulate
+from sim.engine.observed.run import Run
 from sim.engine.observed.traces import Tracing
 from sim.experiment import Results
 from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._metrics.outlooks import outlook_if_shown
+from sim.experiment._replay import check_model_gives_run, with_original_plan
 from sim.experiment._running.execution import Experiment
+from sim.experiment._running.warmup import Warmup
 from sim.experiment._selection.breakdown.traced_request import (
     RequestTraces,
     message_sample,
@@ -85,13 +88,24 @@ def rebuild_scenario(results: Results) -> Scenario:
         try:
             return load(folder / next(iter(files)), given)
         except DsimError as error:
-            if results._saved:
-                with suppress(DsimError):  # the folder may have copies of the data files
-                    return results._saved.scenario()
-            raise DsimError(
-                "The scenario of these results needs a plugin or a data file, which their folder does not hold. "
-                "Make the report from the scenario file."
-            ) from error
+            if (saved := results._saved) is None:
+                raise _unbuildable_error([], str(error).replace(f"{folder}{os.sep}", "")) from error
+            try:  # the folder may have copies of the data files
+                return saved.scenario() if saved.original else saved.scenario_to_replay()
+            except DsimError as obstacle:
+                raise _unbuildable_error(saved.missing_plugins(), str(obstacle)) from error
+
+
+def _unbuildable_error(missing_plugins: Sequence[str], details: str) -> DsimError:
+    if missing_plugins:
+        return DsimError(
+            f"The scenario of these results needs {listed(missing_plugins)}, and a folder never loads code. If you "
+            "trust that code, give its path with --plugin, or with sim.load_results(folder, plugins=[…])."
+        )
+    return DsimError(
+        "The scenario of these results needs something that their folder does not hold. "
+        f"Make the report from the scenario file.\n{details}"
+    )
 
 
 class PrecomputedReport:
@@ -118,6 +132,8 @@ class PrecomputedReport:
         """The results of each variant as written in the file."""
         self.structures: list[Figures] = []
         self.states: list[Figures] = []
+        self.refused_replays: dict[str, str] = {}
+        """Why the parts that need a replay are left out, for each variant whose earlier runs cannot be repeated."""
 
     @property
     def slider_position_count(self) -> int:
@@ -127,37 +143,58 @@ class PrecomputedReport:
     def simulate_variants(
         self, run_all: RunAll, *, _long_runs_of: Callable[[Experiment], LongRuns | None] = lambda experiment: None
     ) -> Experiment:
-        """Simulate the variants as written."""
+        """Simulate the variants as written. They get their long runs, by default by estimating them."""
         experiments: dict[int, Experiment] = {}
         run_all(
             [[adapt_model_for_page(self.scenario.resolve(variant)) for variant in self.variants]],
             experiments.__setitem__,
         )
-        self.add_variant_runs(experiments[0], _long_runs=_long_runs_of(experiments[0]))
-        return experiments[0]
-
-    def add_variant_runs(
-        self, experiment: Experiment, causes: Mapping[str, Figures] | None = None, *, _long_runs: LongRuns | None = None
-    ) -> None:
-        """Add the runs of the variants as written, with the `causes` that reruns have tested already.
-
-        These variants get their long runs, by default by estimating them. Slider positions get none.
-        """
-        long_runs = _long_runs or LongRuns({model.variant: model for model in experiment.models})
+        experiment = experiments[0]
+        long_runs = _long_runs_of(experiment) or LongRuns({model.variant: model for model in experiment.models})
         for model in experiment.models:
             runs = [run for run in experiment.runs if run.variant == model.variant]
-            state = _State(model.variant, {}).to_dict()
-            knobs, limit = self._knobs[model.variant], outlook_if_shown(self.scenario, model.variant)
-            self.own[model.variant] = SimulatedState(
-                state, model, runs, knobs, experiment.warmup, outlook=limit, scenario=self.scenario
-            )
-            self.own[model.variant].keep_long_run(long_runs.of(model.variant, runs))
-            if causes and model.variant in causes:
-                self.own[model.variant].keep_causes({model.variant: causes[model.variant]})
-            if self._why:
-                _test_cause(self.own[model.variant])
+            state = self._add_variant(model, runs, experiment.warmup)
+            state.keep_long_run(long_runs.of(model.variant, runs))
+        self._add_variant_entries()
+        return experiment
+
+    def add_results(self, results: Results) -> None:
+        """Add earlier runs of the variants as written, with their long runs and the causes that reruns have tested.
+
+        A variant is replayed only if its model still gives these runs. Otherwise `refused_replays` has the reason.
+        """
+        for variant in self.variants:
+            model, runs = with_original_plan(results, self.scenario.resolve(variant)), results.of(variant)
+            state = self._add_variant(model, list(runs), results.warmup)
+            if results._saved is not None:
+                state.is_saved, state.outline = True, results.models[variant]
+            state.keep_long_run(results._long_run(variant))
+            if variant in results.causes:
+                state.keep_causes({variant: results.causes[variant]})
+            try:
+                for run in runs if self._why else [runs[state.representative_run]]:
+                    check_model_gives_run(results, run, model, "Traces, messages and reruns are left out")
+            except DsimError as error:
+                self.refused_replays[variant] = f"{error}."
+                state.outlook = results.outlooks.get(variant)
+                state.keep_causes(state.causes)  # renews the cached results
+        self._add_variant_entries()
+
+    def _add_variant(self, model: Model, runs: list[Run], warmup: Warmup | None) -> SimulatedState:
+        variant = model.variant
+        settings, outlook = _State(variant, {}).to_dict(), outlook_if_shown(self.scenario, variant)
+        self.own[variant] = SimulatedState(
+            settings, model, runs, self._knobs[variant], warmup, outlook=outlook, scenario=self.scenario
+        )
+        return self.own[variant]
+
+    def _add_variant_entries(self) -> None:
         traced = {}
         for variant, result in self.own.items():
+            if variant in self.refused_replays:
+                continue
+            if self._why:
+                _test_cause(result)
             self.own[variant], traced[variant] = _simulate_with_messages(
                 result, sampling_ratio(result.model, JOURNEY_SAMPLE)
             )
@@ -169,8 +206,13 @@ class PrecomputedReport:
                 for run in result.runs
                 if run.sample is None
             }
-            entry["journeys"] = _example_requests(traced[variant], entry["point"]["course"], result.model)
-            entry["log"] = _stored_log(result, initial_time_s(initial_view(self.scenario), entry["point"]))
+            series = entry["point"]["course"]
+            if refusal := self.refused_replays.get(variant):
+                entry["log"] = {"error": refusal}
+                entry["journeys"] = dict.fromkeys(("typical", "slow"), [entry["log"]] * len(series["starts_s"]))
+            else:
+                entry["log"] = _stored_log(result, initial_time_s(initial_view(self.scenario), entry["point"]))
+                entry["journeys"] = _example_requests(traced[variant], series, result.model)
             users = PartUsers(result.first_runs(len(result.runs)).results)
             entry["parts"] = {part: users.tables_json(own) for part, own in _services_of_parts(result.model).items()}
             entry["parts"] |= {part.name: users.resource_json(part) for part in result.machines.parts if part.meters}

@@ -64,7 +64,7 @@ def report(precomputed: PrecomputedReport, results: Results, command: str, *, as
     tested = {variant: cause for state in precomputed.own.values() for variant, cause in state.causes.items()}
     results = replace(results, causes=results.causes | tested)
     found = answers(results, MOST_SERVICES)
-    summary = summary_html(results, found, precomputed.scenario.texts)
+    summary = summary_html(results, found, precomputed.scenario.texts, precomputed.refused_replays.values())
     document = {
         "opening": _initial_metadata(precomputed, ask),
         "drawing": drawing_of(precomputed.scenario),

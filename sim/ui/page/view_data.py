@@ -70,6 +70,8 @@ class SimulatedState:
     """The scenario with these page settings, from which the accounting reads its keys."""
     causes: dict[str, Figures] = field(default_factory=dict)
     """The outcome of the reruns that tested the cause, as in `Results.causes`."""
+    is_saved: bool = False
+    """Whether the runs come from a folder. They then have only the fault-free runs that were saved with them."""
     machine_readings: dict[int, Figures] = field(default_factory=dict, init=False, repr=False)
     """By replication. Each further run sends the shown one again."""
     _long_runs: LongRuns | None = field(default=None, init=False, repr=False)
@@ -80,8 +82,9 @@ class SimulatedState:
         """Return the results of the first `replications` runs. They are cached, since comparisons reuse them."""
         if replications not in self._results:
             runs = self.runs[:replications]
-            for run in runs:
-                run.fault_free = run.fault_free or FaultFreeRun(self.model, run.replication)
+            if not self.is_saved:
+                for run in runs:
+                    run.fault_free = run.fault_free or FaultFreeRun(self.model, run.replication)
             outlines = {self.model.variant: self.outline}
             outlooks = {self.model.variant: self.outlook} if self.outlook else {}
             self._results[replications] = StateResults(

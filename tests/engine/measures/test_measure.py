@@ -98,3 +98,10 @@ def test_the_documents_have_every_claim() -> None:
     }
     of_other_tests = {measure.claim for name, measure in guarantees().items() if name not in built_in}
     assert [name for name in CLAIMED if f"`{name}`" not in text and name not in of_other_tests] == ["mishaps"]
+
+
+@pytest.mark.parametrize("taken, free", [("name", "claim"), ("claim", "name")])
+def test_the_error_says_whether_the_name_or_the_claim_is_taken(taken: str, free: str) -> None:
+    with pytest.raises(ValueError, match=f"Mine.{taken}: got mishaps, .* choose another {taken}") as error:
+        register(type("Mine", (Mishaps,), {free: "unused"}))
+    assert "unused" not in str(error.value)

@@ -136,7 +136,7 @@ def test_files_beside_the_folder_of_the_scenario_are_found() -> None:
 
 def test_saved_results_that_lack_a_file_say_what_to_do() -> None:
     text = TEXT.replace("exponential(5ms)", "{empirical: {file: times.csv}}")
-    with pytest.raises(DsimError, match="from the scenario file"):
+    with pytest.raises(DsimError, match=r"(?s)from the scenario file.*times\.csv"):
         rebuild_scenario(of_files({"tiny.yaml": text}))
 
 
