@@ -82,7 +82,7 @@ compile-core compile-hooks: compile-%: $(VENV)/.installed-run
 
 VERIFY_theory := $(addprefix tests/validation/,theory links papers worked_examples real effects protocols) tests/validation/long_run
 VERIFY_reference := tests/validation/reference
-VERIFY_swarm := tests/validation/swarm tests/validation/pairs tests/validation/neutral tests/validation/views
+VERIFY_swarm := $(addprefix tests/validation/,swarm pairs neutral sparse views)
 VERIFY_examples := tests/validation/gallery
 VERIFY_ordinary := tests/validation/ordinary/test_ordinary.py
 VERIFY_bounds := tests/validation/ordinary/test_bounds_checked.py
