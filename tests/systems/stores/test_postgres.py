@@ -5,6 +5,7 @@ rise 2)."""
 from __future__ import annotations
 
 from pathlib import Path
+from textwrap import dedent
 
 import pandas as pd
 import pytest
@@ -143,3 +144,16 @@ def test_a_short_absence_of_the_dcs_changes_nothing(tmp_path: Path) -> None:
         assert story.answered(0.0, 18.0) == 360
     gone = Story(tmp_path, "crash: orders-dcs-1", duration=90.0)
     assert 9.0 < gone.after_s("stepped_down", "orders-1") < 20.1
+
+
+def test_a_delayed_request_for_the_leader_lock_does_not_unseat_its_sender() -> None:
+    """The new primary's first request for the lock times out, and arrives after its second has succeeded."""
+    text = """
+    run: {duration: 60s, warmup: 40s, replications: 1}
+    stores: {db: {postgres: {synchronous: on, ttl: 4s, loop_wait: 1s, retry_timeout: 1s}}}
+    services: {web: {steps: [{call: db.write}]}}
+    traffic: {users: {to: web, arrivals: constant(4/s)}}
+    failures: {delay: {at: 5s, for: 10s, latency: 3s}}
+    """
+    run = Simulation(load_text(dedent(text), "delay.yaml").resolve("baseline")).run()
+    assert run.scope("source", "users").unsuccessful_count == 0

@@ -39,7 +39,12 @@ class RenewLeaderLock(NamedTuple):
 
 
 class AcquireLeaderLock(NamedTuple):
-    """Request to take the leader lock, unless another server holds it."""
+    """Request to take the leader lock, unless another server holds it or it has been taken since the sender saw `term`.
+
+    The comparison makes a delayed or repeated request harmless, as the conditional write of a real DCS does.
+    """
+
+    term: int
 
 
 class SetFailoverCandidates(NamedTuple):
@@ -80,7 +85,7 @@ class Dcs(Daemon):
             case RenewLeaderLock(term, last_bytes) if (host, term) == (state.leader, state.term):
                 self.kept["state"] = replace(state, last_bytes=last_bytes)
                 self._renew_lease()
-            case AcquireLeaderLock() if state.leader in (None, host):
+            case AcquireLeaderLock(term) if term == state.term and state.leader in (None, host):
                 self.kept["state"] = replace(state, leader=host, latest=host, term=state.term + 1)
                 self._renew_lease()
                 self._notify_watchers()

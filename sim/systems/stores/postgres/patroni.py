@@ -115,7 +115,7 @@ class Patroni(Daemon):
         if state.leader == self.host and state.term == self.term and self.is_primary:
             self._choose_voters(state)
         elif state.leader == self.host:
-            self._acquire()
+            self._acquire(state)
         elif state.leader is not None:
             if self._following != (state.leader, state.term):
                 self._follow(state.leader, state.term)
@@ -149,7 +149,7 @@ class Patroni(Daemon):
             if open_ == 0:
                 self._is_racing = False
                 if not is_beaten and (not is_sync or is_latest or votes >= state.votes):
-                    self._acquire()
+                    self._acquire(state)
 
         for other in self.others:
             self.ask(f"{other}/{NAME}", "status", lambda answer, o=other: heard(o, answer), STATUS_TIMEOUT_S)  # type: ignore[misc]
@@ -157,21 +157,22 @@ class Patroni(Daemon):
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         reply(MemberStatus(self.is_primary, self.cluster.groups.log_length(self.host)[0]))
 
-    def _acquire(self) -> None:
+    def _acquire(self, state: DcsState) -> None:
         if self._is_acquiring:
             return
         self._is_acquiring = True
 
         def ended(answer: RpcResult) -> None:
             self._is_acquiring = False
-            if answer.outcome == "ok" and answer.message.leader == self.host and not self.is_primary:
+            has_lock = answer.outcome == "ok" and answer.message.leader == self.host
+            if has_lock and answer.message.term > self.term and not self.is_primary:
                 self._promote_to_primary(
                     answer.message.term,
                     self.settings.required_sync_replicas if self.settings.strict else 0,
                     frozenset(),
                 )
 
-        self._ask_dcs(AcquireLeaderLock(), ended)
+        self._ask_dcs(AcquireLeaderLock(state.term), ended)
 
     # Roles
 
