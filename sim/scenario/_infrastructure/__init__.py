@@ -8,6 +8,7 @@
 - `sites`: The locations of nodes and clients, and the network between them: zones and racks, or the vertices of a
   graph.
 - `network`: Resolve a network of zones and racks into sites and the links between them.
+- `link_classes`: What a link inherits from the nearer class of links, or from the link that it overrides.
 - `trunks`: Let the pairs of zones of two regions share the bandwidth between these regions.
 - `vertices`: Resolve a network that is a graph: assign vertices to nodes, and check that every caller can reach its
   callees.

@@ -1,6 +1,7 @@
 """Derive documents from a file: includes, variants, overrides and ranges.
 
 - `dropped_keys`: Name the keys that are lost when a dotted key replaces a mapping.
+- `entries`: Recognize the dotted keys that name a whole entry, such as `nodes.app`, and nest them.
 - `includes`: Resolve `include:`, which merges other scenario files under the including one.
 - `patch`: Apply variants and overrides as JSON merge patches (RFC 7396), and report patches that would do nothing.
 - `traffic_defaults`: Give each traffic class the keys under `defaults.traffic`.
