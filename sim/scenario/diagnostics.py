@@ -65,12 +65,14 @@ def _file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Cavea
         notes += tuple(outage_file_caveats(scenario.forms[variant], model))
         notes += tuple(_calls_to_all_regions(scenario.forms[variant], model))
         notes += tuple(retries_without_a_server(scenario.forms[variant], model))
-        notes += tuple(placement_notes(scenario.forms[variant], model))
         notes += tuple(refused_values(scenario.forms[variant]))
         for note in dict.fromkeys(notes):
             affected.setdefault(note, []).append(variant)
     for note, names in affected.items():
         yield note if len(names) == len(variants) else replace(note, variants=tuple(names))
+    yield from placement_notes(
+        {name: (scenario.forms[name], scenario.models[name]) for name in variants if name in scenario.forms}
+    )
 
 
 def _shared_zone_link_notes(network: NetworkForm, model: Model) -> Iterator[Caveat]:

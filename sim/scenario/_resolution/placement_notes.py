@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from typing import NamedTuple
 
 from sim.core.words import listed
 from sim.model import Model, Node
@@ -15,10 +16,52 @@ from sim.scenario._variants.shards import group_of
 from sim.scenario.notes import Caveat, _Clarification
 
 
-def placement_notes(form: ScenarioForm, model: Model) -> Iterator[Caveat]:
-    """Yield one note on all parts without a place, if the scenario has several zones.
+class _AssumedPlace(NamedTuple):
+    """What dsim assumes about one part that the file does not place."""
 
-    The file does not mention a store's auxiliary services, so these are named only if a zone or region fails.
+    part: str
+    region: str
+    """The region in which dsim has placed it, or "" if it is in no zone."""
+    near: str
+    key: str
+    """The key that would place it."""
+
+
+def placement_notes(variants: Mapping[str, tuple[ScenarioForm, Model]]) -> Iterator[Caveat]:
+    """Yield one note on the parts without a place in all the variants that have several zones."""
+    found = {name: list(_assumed_places(*variant)) for name, variant in variants.items()}
+    by_region: dict[str, dict[str, dict[str, str]]] = {}
+    for variant, places in found.items():
+        for place in places:
+            by_region.setdefault(place.region, {}).setdefault(place.part, {})[variant] = place.near
+    labels = {
+        region: [_part_label(part, near, len(variants)) for part, near in parts.items()]
+        for region, parts in by_region.items()
+    }
+    clauses = [f"dsim placed {listed(parts)} in region {region}" for region, parts in labels.items() if region]
+    if outside := labels.get(""):
+        verb, pronoun = ("is", "it") if len(outside) == 1 else ("are", "them")
+        clauses.append(f"{listed(outside)} {verb} in no zone, so no outage reaches {pronoun}")
+    if clauses:
+        keys = dict.fromkeys(place.key for places in found.values() for place in places)
+        if "nodes" in keys and any(form.network.regions for form, _ in variants.values()):
+            keys["region"] = None
+        yield _Clarification("; ".join(clauses), "", f"To choose a place, write {listed(keys, 'or')}")
+
+
+def _part_label(part: str, near_by_variant: Mapping[str, str], variant_count: int) -> str:
+    """Return a part's name, with what it is near to if the variants agree, and with its variants unless all are."""
+    areas = set(near_by_variant.values())
+    details = [f"near {area}" for area in areas if area and len(areas) == 1]
+    if len(near_by_variant) < variant_count:
+        details.append(f"in variant{'s' if len(near_by_variant) > 1 else ''} {listed(near_by_variant)}")
+    return f"{part} ({', '.join(details)})" if details else part
+
+
+def _assumed_places(form: ScenarioForm, model: Model) -> Iterator[_AssumedPlace]:
+    """Yield the parts without a place, if the variant has several zones.
+
+    The file does not mention a store's auxiliary services, so these are included only if a zone or region fails.
     """
     zones = {node.zone for node in model.nodes if not (node._is_edge or node._is_managed)}
     zones |= form.network.region_by_zone.keys()
@@ -27,26 +70,15 @@ def placement_notes(form: ScenarioForm, model: Model) -> Iterator[Caveat]:
         return
     failing = {fault.target for fault in model.faults if fault.takes_down and fault.target_kind in ("zone", "region")}
     unplaced = set() if DEFAULT_ZONE in failing else unplaced_nodes(form, model.nodes)
-    by_region: dict[str, list[str]] = {}
-    near: dict[str, str] = {}
     for part, hosts in _hosts_by_part(form, model).items():
         if assumed := [node.region for node in hosts if node._has_assumed_region and node.region]:
-            by_region.setdefault(assumed[0], []).append(part)
+            yield _AssumedPlace(part, assumed[0], "", "nodes")
         elif outside := [node for node in hosts if node.name in unplaced]:
-            near[part if len(outside) == len(hosts) else f"some of {part}"] = outside[0]._near
-    keys = ["nodes", *(["region"] if form.network.regions else [])] if by_region or near else []
-    for part, area, key in _unplaced_auxiliaries(form, model) if unplaced and failing else ():
-        near[part] = area
-        keys.append(key)
-    clauses = [f"dsim placed {listed(parts)} in region {region}" for region, parts in by_region.items()]
-    if near:
-        parts = [f"{part} (near {area})" if area else part for part, area in near.items()]
-        clauses.append(
-            f"{listed(parts)} {'is' if len(parts) == 1 else 'are'} in no zone, so no outage reaches "
-            f"{'it' if len(parts) == 1 else 'them'}"
-        )
-    if clauses:
-        yield _Clarification("; ".join(clauses), "", f"To choose a place, write {listed(dict.fromkeys(keys), 'or')}")
+            yield _AssumedPlace(
+                part if len(outside) == len(hosts) else f"some of {part}", "", outside[0]._near, "nodes"
+            )
+    if unplaced and failing:
+        yield from _unplaced_auxiliaries(form, model)
 
 
 def _hosts_by_part(form: ScenarioForm, model: Model) -> dict[str, list[Node]]:
@@ -60,15 +92,12 @@ def _hosts_by_part(form: ScenarioForm, model: Model) -> dict[str, list[Node]]:
     return found
 
 
-def _unplaced_auxiliaries(form: ScenarioForm, model: Model) -> Iterator[tuple[str, str, str]]:
-    """Yield the auxiliary services, such as sentinels, that are in no zone although their store is placed.
-
-    Each comes with the zone or region that it is near to, and with the key that places it.
-    """
+def _unplaced_auxiliaries(form: ScenarioForm, model: Model) -> Iterator[_AssumedPlace]:
+    """Yield the auxiliary services, such as sentinels, that are in no zone although their store is placed."""
     nodes = {node.name: node for node in model.nodes}
     hosts = {one.name: nodes[one.instances[0].node] for one in model.services if one.instances}
     for name, store in form.stores.items():
         for auxiliary in replace(store, name=name)._auxiliary_services():
             key, host = f"{auxiliary.role}_nodes", hosts.get(auxiliary.name)
             if hasattr(store, key) and host and host.zone == DEFAULT_ZONE and hosts[name].zone != DEFAULT_ZONE:
-                yield f"{group_of(form.given, name)}-{auxiliary.role}", host._near, key
+                yield _AssumedPlace(f"{group_of(form.given, name)}-{auxiliary.role}", "", host._near, key)

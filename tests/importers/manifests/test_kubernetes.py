@@ -123,7 +123,10 @@ def test_zones_and_budgets_have_an_effect(tmp_path) -> None:
     web, cart = model.services[:2]
     zones = {node.name: node.zone for node in model.nodes}
     assert {zones[instance.node] for instance in cart.instances} == {"a", "b", "c"}
-    assert (web.budget, cart.budget.min_available) == (None, 0.5) and not scenario_notes(scenario)
+    assert (web.budget, cart.budget.min_available) == (None, 0.5)
+    assert [note.what for note in scenario_notes(scenario)] == [
+        "web and kubernetes are in no zone, so no outage reaches them"
+    ]
     run = Simulation(scenario.resolve("drain", ["run.duration=40s"])).run()
     assert run.logged("deregistered")[0].subject == "cart-1"
 

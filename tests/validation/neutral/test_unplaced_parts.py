@@ -178,3 +178,9 @@ def test_a_file_with_one_zone_has_no_note() -> None:
 def test_the_network_plot_draws_near_parts_apart_from_other_unplaced_ones() -> None:
     model = load(ZONES, *CHAIN, "services.idle={io: 1ms}").resolve("baseline")
     assert zone_locations(model)["near-a"].lines == ["first-host-1, second-host-1", "within 100 µs"]
+
+
+def test_all_variants_share_one_note() -> None:
+    variants = "variants: {plain: {}, listed: {registry: etcd}}"
+    expected = "first (near a), second (near a) and etcd (near a, in variant listed) are in no zone"
+    assert note(load(ZONES + variants, *CHAIN)).startswith(expected)
