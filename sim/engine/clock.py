@@ -57,6 +57,8 @@ class Environment(simpy.Environment):
         self.on_look: Callable[[], None] = lambda: None
         self.on_life: Callable[[int, int], None] = lambda act, row: None
         """Called whenever a host or process crashes, restarts, pauses or resumes."""
+        self._restore_fault_handler: Callable[[], None] | None = None
+        """Under a limit on the address space, undoes what the user's code has changed about SIGSEGV."""
         self._begun: dict[int, Callable[[str], None]] = {}
         self._begun_count = 0
         self._agenda: list[tuple[float, int, int, int, Callable[..., object], tuple[Any, ...]]] = []
@@ -237,18 +239,21 @@ class Environment(simpy.Environment):
             while not ended.wait(min(self.look_every_s, TIMEOUT_MAX)):
                 recalled[()] = 1
 
-        thread = Thread(target=recall, daemon=True)
-        thread.start()
-        try:
-            with flagging_growth(recalled.ctypes.data):
+        with flagging_growth(recalled.ctypes.data) as self._restore_fault_handler:
+            thread = Thread(target=recall, daemon=True)  # it inherits this thread's signal mask
+            thread.start()
+            try:
                 yield
-        finally:
-            ended.set()
-            thread.join()
+            finally:
+                self._restore_fault_handler = None
+                ended.set()
+                thread.join()
 
     def run_kernel(self, horizon: float) -> bool:
         """Run the kernel up to `horizon` seconds. Return False if it stopped earlier, which may have scheduled
         events."""
+        if self._restore_fault_handler is not None:
+            self._restore_fault_handler()
         if self._deferred:
             act, row, generation, pc, operation, amount = self._deferred
             self._deferred, entry, budget = None, self.tables.entry, self.slice_events

@@ -112,6 +112,42 @@ def test_other_faults_still_crash_and_reach_the_users_handler(steps: str, has_tr
     assert ("Fatal Python error" in done.stderr) == has_traceback
 
 
+BLOCK_SIGNALS = "signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "before, during",
+    [(BLOCK_SIGNALS, "pass"), ("pass", BLOCK_SIGNALS), ("pass", "faulthandler.enable()"),
+     ("faulthandler.enable()", "faulthandler.disable()")],
+)  # fmt: skip
+def test_a_run_survives_what_the_user_does_to_signals(before: str, during: str) -> None:
+    done = run_under_limit(f"""
+        import signal, sim
+
+        class Debug(sim.Fault):
+            def start(self, cluster):
+                {during}
+
+        {before}
+        shop = sim.System("shop", run={{"duration": "6s", "replications": 1}})
+        shop.service("web", io="4s")
+        shop.traffic("users", to="web", arrivals="poisson(8000/s)")
+        shop.failure("debug", Debug("web-1"), at="1s")
+        sim.run(shop, workers=1)
+    """)
+    assert (done.returncode, done.stderr) == (0, "")
+
+
+def test_a_buffer_grows_directly_after_faulthandler_is_enabled() -> None:
+    assert_passes("buffer = reserve(10**9); faulthandler.enable(); buffer[:: 10**8] = 1; assert buffer[10**8] == 1")
+
+
+def test_a_fault_directly_after_faulthandler_is_enabled_still_crashes() -> None:
+    done = run_under_limit("buffer = reserve(10**9); faulthandler.enable(); ctypes.string_at(8, 8)")
+    assert done.returncode == -signal.SIGSEGV and "Fatal Python error" in done.stderr
+
+
 def test_the_signal_handler_is_removed_with_the_last_buffer() -> None:
     assert_passes("""
         def is_caught():

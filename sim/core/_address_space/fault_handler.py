@@ -75,7 +75,15 @@ out_of_memory:
   unreachable
 
 pass_on:
-  ; A signal that was sent is not passed on: `faulthandler` sends one to return a fault to this handler.
+  ; A handler that has replaced this one, such as `faulthandler`, restores it and raises the signal again. That signal
+  ; lacks the address. After a return, the access faults once more, and then comes here first.
+  %is_raised = icmp eq i32 %code, -6  ; SI_TKILL
+  %has_passed_on = load volatile i32, ptr inttoptr (i64 {has_passed_on} to ptr)
+  %is_first = icmp eq i32 %has_passed_on, 0
+  %is_handed_back = and i1 %is_raised, %is_first
+  br i1 %is_handed_back, label %done, label %find_previous
+
+find_previous:
   %previous = load ptr, ptr inttoptr (i64 {previous} to ptr)
   %is_function = icmp ugt ptr %previous, inttoptr (i64 1 to ptr)  ; neither SIG_DFL nor SIG_IGN
   %is_fault = icmp sgt i32 %code, 0
@@ -83,6 +91,8 @@ pass_on:
   br i1 %is_handled, label %call_previous, label %crash
 
 call_previous:
+  ; The flag stays set, because a signal that the previous handler raises arrives only after this one has returned.
+  store volatile i32 1, ptr inttoptr (i64 {has_passed_on} to ptr)
   call void %previous(i32 %signal, ptr %info, ptr %context)
   br label %done
 
@@ -120,6 +130,8 @@ class FaultHandler:
         self._chunks = (ctypes.c_char * len(chunks)).from_buffer(chunks)
         self._message = ctypes.create_string_buffer(_MESSAGE_BYTES)
         self._previous = _SignalAction()
+        self._has_passed_on = ctypes.c_int()
+        self._signal_set = (ctypes.c_uint64 * 16)(1 << (signal.SIGSEGV - 1))
         self._action = _SignalAction(handler=self._compile(area_start), flags=_ACTION_FLAGS)
 
     def _compile(self, area_start: int) -> int:
@@ -139,6 +151,7 @@ class FaultHandler:
             flag_key=self._flag_key.value,
             message=ctypes.addressof(self._message),
             exit_status=_EXIT_STATUS,
+            has_passed_on=ctypes.addressof(self._has_passed_on),
             previous=ctypes.addressof(self._previous),
             **{name: f"inttoptr (i64 {address} to ptr)" for name, address in addresses.items()},
         )
@@ -155,8 +168,16 @@ class FaultHandler:
         If a mapping fails, the handler can neither go on nor raise. It prints `last_message` and ends the process.
         """
         self._message.value = f"{last_message}\n".encode()[: _MESSAGE_BYTES - 1]
+        self.reinstall()
+
+    def reinstall(self) -> None:
+        """Make this the first handler again, and unblock SIGSEGV in this thread. While blocked, a fault is fatal."""
+        self._libc.pthread_sigmask(signal.SIG_UNBLOCK, self._signal_set, None)
         if not self._is_installed():
-            self._libc.sigaction(signal.SIGSEGV, ctypes.byref(self._action), ctypes.byref(self._previous))
+            replaced = _SignalAction()
+            self._libc.sigaction(signal.SIGSEGV, ctypes.byref(self._action), ctypes.byref(replaced))
+            if replaced.handler != self._action.handler:  # otherwise, another thread was first
+                ctypes.memmove(ctypes.byref(self._previous), ctypes.byref(replaced), ctypes.sizeof(replaced))
 
     def uninstall(self) -> None:
         if self._is_installed():

@@ -14,7 +14,7 @@ import ctypes
 import gc
 import re
 import weakref
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from itertools import pairwise
 from pathlib import Path
@@ -112,12 +112,20 @@ def out_of_memory_message() -> str:
 
 
 @contextmanager
-def flagging_growth(flag_address: int) -> Iterator[None]:
-    """Set the 64-bit integer at an address to 1 whenever this thread makes a buffer grow."""
+def flagging_growth(flag_address: int) -> Iterator[Callable[[], None] | None]:
+    """Set the 64-bit integer at an address to 1 whenever this thread makes a buffer grow.
+
+    If any buffer grows on demand, this yields a function to call after the user's code, which may have blocked signals
+    or enabled `faulthandler`.
+    """
     if _area is None or not _area.threads:
-        yield
+        yield None
         return
+    handler = _area.handler
     with _lock:
-        _area.handler.install(out_of_memory_message())  # since the last call, the user may have enabled `faulthandler`
-    with _area.handler.setting_flag(flag_address):
-        yield
+        handler.install(out_of_memory_message())
+    with handler.setting_flag(flag_address):
+        try:
+            yield handler.reinstall
+        finally:
+            handler.reinstall()
