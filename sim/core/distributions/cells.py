@@ -1,4 +1,4 @@
-"""Parse numbers in table cells as users and spreadsheets write them: `1.043,75`, `"1,043"`, `12.5 ms`, `0:00:12`.
+"""Parse numbers in table cells as users and spreadsheets write them: `1.043,75`, `"1,043"`, `12.5 ms`, `PT30M`.
 
 A column uses one number format. An ambiguous cell such as `1,043` (1043 or 1.043) is therefore resolved by the other
 cells. If they do not resolve it, an error asks the user.
@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from sim.core._time_texts import formatted_duration_s, is_formatted_duration
 from sim.core.errors import DsimError
 from sim.core.units import MEASURES, UnitError
 
@@ -64,12 +65,19 @@ def read_cells(cells: Sequence[str], kind: str, scale: float | None, separator: 
     numbers = [match.group(2) if match else "" for match in found]
     are_counts = kind == "count" and not (separator == ";" and any("," in number for number in numbers))
     point = _detect_decimal_separator(numbers, separator, are_bytes or are_counts)
-    has_units = scale is None and any(match and match.group(3) for match in found)
+    are_formatted = [kind == "duration" and is_formatted_duration(text) for text in texts]
+    has_units = scale is None and (any(are_formatted) or any(match and match.group(3) for match in found))
     values = []
     for index, (text, match) in enumerate(zip(texts, found, strict=True)):
         if clock := _CLOCK.fullmatch(text) if kind == "duration" else None:
             hours, minutes, seconds = clock.groups()
             values.append(int(hours) * 3600 + int(minutes) * 60 + float(seconds.replace(",", ".")))
+            continue
+        if are_formatted[index]:
+            try:
+                values.append(formatted_duration_s(text))
+            except ValueError as error:
+                raise CellError(index, str(error)) from None
             continue
         if match is None:
             raise CellError(index, "must be a number")

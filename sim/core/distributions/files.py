@@ -104,6 +104,9 @@ def read_quantities(
     """
     import pandas as pd
 
+    if frame[column].dtype.kind == "m" and kind == "duration":
+        seconds = pd.to_timedelta(frame[column]).dt.total_seconds().to_numpy(np.float64, na_value=np.nan)
+        return _check_range(seconds, frame, path, column, at_least)
     if scale is None:
         try:
             scale = header_unit(column, kind)

@@ -12,6 +12,7 @@ from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 
+from sim.core._time_texts import is_formatted_duration
 from sim.core.distributions.cells import header_unit
 from sim.core.encodings import encoding_of
 
@@ -65,7 +66,9 @@ def row_line_numbers(path: Path, layout: TableLayout) -> list[int]:
 
 def is_value(cell: str) -> bool:
     """Return whether a cell is a number, quantity or time, and therefore not a column name."""
-    return bool(_VALUE.fullmatch(cell.strip()) or _QUANTITY.fullmatch(cell.strip()))
+    text = cell.strip()
+    is_duration = is_formatted_duration(text) and ("T" in text or ":" in text)  # `p1d` may be a name
+    return is_duration or bool(_VALUE.fullmatch(text) or _QUANTITY.fullmatch(text))
 
 
 def _split_lines(text: str) -> list[str]:

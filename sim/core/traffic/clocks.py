@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from sim.core.distributions.cells import CellError
 from sim.core.distributions.files import cell_error, load_table, read_quantities
 from sim.core.errors import DsimError
 from sim.core.traffic._dates import (
@@ -15,7 +16,7 @@ from sim.core.traffic._dates import (
     are_dates,
     are_serial_days,
     days_to_seconds,
-    possible_date_parses,
+    read_dates,
     stated_unit_s,
     unix_unit_s,
 )
@@ -40,7 +41,7 @@ def read_timestamps(frame: pd.DataFrame, path: Path, column: str, scale: float |
         _check_counted_from_zero(path, column, from_zero)
         return _seconds_since_first_date(frame, path, column)
     unit_s = scale or stated_unit_s(path, column)
-    if given.dtype.kind in "OTSU" and given.astype(str).str.contains(HAS_UNIT).any():
+    if given.dtype.kind == "m" or (given.dtype.kind in "OTSU" and given.astype(str).str.contains(HAS_UNIT).any()):
         read = read_quantities(frame, path, column, unit_s, at_least=lowest)
         elapsed_s: np.ndarray = read - read[0] if from_zero else read
         return elapsed_s
@@ -99,24 +100,16 @@ def _first_invalid_date(times: np.ndarray, column: str) -> int:
 
 
 def _seconds_since_first_date(frame: pd.DataFrame, path: Path, column: str) -> np.ndarray:
-    """Return the seconds since the first date. Raise DsimError for an invalid date, or an ambiguous day and month
-    order."""
+    """Return the seconds since the first date. Raise DsimError for an invalid date, or an ambiguous one."""
     import pandas as pd
 
     given = frame[column]
-    if given.dtype.kind == "M":
-        readings = [pd.to_datetime(given, utc=True)]
-    else:
-        readings = possible_date_parses(given)
-    found = [_elapsed_seconds(reading) for reading in readings if not reading.isna().any()]
-    if not found:
-        at = int(np.argmax(readings[0].isna()))
-        raise cell_error(frame, path, column, at, "must be a date and a time, such as 2024-03-04T09:00:01Z")
-    if len(found) > 1 and not np.array_equal(found[0], found[1]):
-        at = int(np.argmax(found[0] != found[1]))
-        options = " or ".join(str(reading.iloc[at].date()) for reading in readings)
-        raise cell_error(frame, path, column, at, f"may be {options}; write dates as 2024-03-04")
-    return found[0]
+    if given.dtype.kind == "M" and given.notna().all():
+        return _elapsed_seconds(pd.to_datetime(given, utc=True))
+    try:
+        return _elapsed_seconds(read_dates(given, is_relative=True))
+    except CellError as error:
+        raise cell_error(frame, path, column, error.cell, str(error)) from None
 
 
 def _elapsed_seconds(moments: pd.Series) -> np.ndarray:

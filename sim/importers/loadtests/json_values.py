@@ -5,9 +5,10 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator
-from datetime import datetime
+from datetime import UTC
 from typing import Any
 
+from sim.core._time_texts import parse_iso_date
 from sim.core.errors import DsimError
 from sim.importers.loadtests._rows import DroppedRows
 
@@ -31,8 +32,9 @@ def parse_json_values(text: str, dropped: DroppedRows | None = None) -> Iterator
 
 
 def timestamp_s(text: str) -> float:
-    """Return an RFC 3339 time as a Unix time. Raises: DsimError."""
+    """Return an RFC 3339 time as a Unix time. One without a zone is taken as UTC. Raises: DsimError."""
     try:
-        return datetime.fromisoformat(text).timestamp()
+        date = parse_iso_date(text)
     except ValueError:
         raise DsimError("has a time that is not in the format 2025-03-01T12:00:00.250Z") from None
+    return (date if date.tzinfo else date.replace(tzinfo=UTC)).timestamp()

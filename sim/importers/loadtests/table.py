@@ -5,7 +5,6 @@ from __future__ import annotations
 import csv
 import io
 import re
-import warnings
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -15,9 +14,11 @@ from operator import itemgetter
 
 import numpy as np
 
+from sim.core._time_texts import is_formatted_duration
 from sim.core.distributions.cells import CellError, read_cells
 from sim.core.distributions.layouts import SEPARATORS
 from sim.core.errors import DsimError
+from sim.core.traffic._dates import read_dates
 from sim.importers.loadtests._rows import DroppedRows, NoRowsError, Text, text_chunks
 
 MAX_TITLE_ROWS = 12
@@ -134,6 +135,8 @@ class CsvTable:
     def time_column_s(self, key: str, scale: float | None = None) -> np.ndarray:
         """Return a column of dates, Unix times, or times since the start in units of `scale`, as seconds."""
         cells = self.column_text(key)
+        if is_formatted_duration(cells[0]):
+            return self.parse_numeric_cells(key, cells, scale, is_required=True)
         if re.search(r"\d[-/.]\w+[-/.]\d+[T ,]|[A-Za-z]{3}.*\d:\d\d", cells[0]):
             return self._dates_s(key, cells)
         if "E" in "".join(cells) and (
@@ -160,14 +163,12 @@ class CsvTable:
     def _dates_s(self, key: str, cells: list[str]) -> np.ndarray:
         import pandas as pd
 
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore")  # about the order of day and month, which only matters across midnight
-            dates = pd.to_datetime(cells, format="ISO8601", errors="coerce", utc=True)
-            if dates.isna().any():
-                dates = pd.to_datetime(cells, format="mixed", errors="coerce", utc=True)
-        if dates.isna().any():
-            raise self.cell_error(key, int(dates.isna().argmax()), "must be a time such as 2025-03-01T12:00:00.250Z")
-        return self._check_times_span_one_test(key, np.asarray((dates - pd.Timestamp(0, tz="UTC")).total_seconds()))
+        try:
+            dates = read_dates(pd.Series(cells), is_relative=True, longest_s=_LONGEST_TEST_S)
+        except CellError as error:
+            raise self.cell_error(key, error.cell, str(error)) from None
+        times_s = (dates - pd.Timestamp(0, tz="UTC")).dt.total_seconds()
+        return self._check_times_span_one_test(key, times_s.to_numpy(copy=True))
 
     def _check_times_span_one_test(self, key: str, times_s: np.ndarray) -> np.ndarray:
         distance_s = np.abs(times_s - np.median(times_s))

@@ -10,7 +10,8 @@ import math
 import re
 from functools import lru_cache
 
-from sim.importers.monitoring._log_entries import LineFields, _parse_iso_date
+from sim.core._time_texts import parse_iso_date
+from sim.importers.monitoring._log_entries import LineFields
 
 _TIME = r"[0-9-]{10}T[0-9:.]++Z"
 _LINE = re.compile(
@@ -35,7 +36,7 @@ def parse_line(text: str) -> LineFields | None:
     if not (found := _LINE.search(text)):
         return None
     protocol, time, target, times, statuses, request = found.groups()
-    at_s = _parse_iso_date(time).timestamp()
+    at_s = parse_iso_date(time).timestamp()
     length_s, waited_s = _durations_s(times)
     code, is_timeout = _outcome(statuses)
     server, upstream = ("", "") if target == "-" else (target, "upstream")
@@ -43,7 +44,7 @@ def parse_line(text: str) -> LineFields | None:
         if length_s >= 0.0:
             at_s -= length_s
         elif created := _CREATED.search(text, found.end()):
-            length_s = at_s - _parse_iso_date(created[1]).timestamp()
+            length_s = at_s - parse_iso_date(created[1]).timestamp()
             at_s -= max(length_s, 0.0)
         upstream = group[1] if (group := _TARGET_GROUP.search(text, found.end())) else upstream
     proxy = "alb" if protocol else "elb"

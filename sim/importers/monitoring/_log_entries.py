@@ -9,9 +9,10 @@ from datetime import datetime
 from functools import lru_cache
 from typing import NamedTuple
 
+from sim.core._time_texts import parse_iso_date
+
 _MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
 _NAIVE_EPOCH = datetime(1970, 1, 1)
-_parse_iso_date = datetime.fromisoformat
 _FAILURE_FLAG = re.compile(r"\b(UT|UC|UR|UF|UH|UO|URX|LR|LH|FI|RL|DT|SI|UPE|UMSDR)\b")
 """Envoy's response flags for failures. The status stays 200 if the headers had been sent, and in gRPC."""
 NO_STATUS = "1"
@@ -153,7 +154,7 @@ def _common_log_time_s(date: str) -> float:
 def _unix_time_s(date: str) -> float:
     """Return a date as a Unix time. A date without a zone is taken as UTC. Raises: ValueError."""
     if len(date) > 4 and date[4] == "-":
-        found = _parse_iso_date(date)
+        found = parse_iso_date(date)
         return found.timestamp() if found.tzinfo else (found - _NAIVE_EPOCH).total_seconds()
     if date[2:3] == "/":
         return _common_log_time_s(date)

@@ -16,6 +16,7 @@ from typing import Any, Final, cast
 
 import msgspec
 
+from sim.core._time_texts import parse_iso_date
 from sim.importers._formats import LOG, detectors_and_readers, formats_of
 from sim.importers.monitoring._caddy import parse_console_line
 from sim.importers.monitoring._json_layouts import (
@@ -30,7 +31,6 @@ from sim.importers.monitoring._log_entries import (
     LineFields,
     _envoy_line,
     _nginx_line,
-    _parse_iso_date,
     _traefik_line,
     _tries_s,
     _unix_time_s,
@@ -174,7 +174,7 @@ def _parse_envoy(text: str) -> LineFields | None:
     if not (found := _ENVOY.search(text)):
         return None
     date, request, status, flags, length, authority, server, cluster, sni = found.groups("")
-    at_s = _parse_iso_date(date).timestamp()
+    at_s = parse_iso_date(date).timestamp()
     return _envoy_line(at_s, request, status, length, authority, server, cluster, sni, flags)
 
 

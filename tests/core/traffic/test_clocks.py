@@ -57,7 +57,7 @@ def test_plain_seconds_stay_seconds(tmp_path: Path) -> None:
 def test_days_and_months_may_change_places(tmp_path: Path) -> None:
     path = tmp_path / "requests.csv"
     assert times(path, "25/03/2024 09:00", "01/04/2024 09:00") == [0.0, 7 * 86400.0]
-    with pytest.raises(DsimError, match=re.escape("may be 2024-02-02 or 2024-02-02")):
+    with pytest.raises(DsimError, match=re.escape("may be 2024-02-01 or 2024-01-02")):
         times(path, "01/02/2024", "02/02/2024")
 
 

@@ -45,6 +45,19 @@ def notes_of(scenario: sim.Scenario) -> str:
         ("start,end\n45717,45717.04166667\n45717.08333333,45717.20833333", "unit: d"),
         ("start,end\n202503010000,202503010100\n202503010200,202503010500", ""),
         ("start,end\n0:00,1:00\n2:00,5:00", ""),
+        ("start,duration\n1740787200,3600000\n1740794400,10800000", "unit: ms"),
+        ("start,duration\n1740787200000,3600000000\n1740794400000,10800000000", "unit: us"),
+        ("start,duration\n2025-03-01T00:00Z,0 days 01:00:00\n2025-03-01T02:00Z,0 days 03:00:00", ""),
+        ("start,duration\n2025-03-01T00:00Z,PT60M\n2025-03-01T02:00Z,PT3H", ""),
+        ("start,time_span\n2025-03-01T00:00Z,PT1H\n2025-03-01T02:00Z,PT3H", ""),
+        ("started_by,start,resolved,closed_by,end\nann,0:00,true,bob,1:00\nbob,2:00,true,ann,5:00", ""),
+        ("start,closed_by,end\n1740787200,17,1740790800\n1740794400,23,1740805200", ""),
+        ("start,resolved,duration_h\n2025-03-01T00:00Z,1,1\n2025-03-01T02:00Z,1,3", ""),
+        ("start,assigned_to,downtime,duration_h\n2025-03-01T00:00Z,ann,yes,1\n2025-03-01T02:00Z,bob,yes,3", ""),
+        ("opened_by,created,duration\nann,2025-03-01T00:00Z,1h\nbob,2025-03-01T02:00Z,3h", ""),
+        ("detected,updated,duration\n2025-03-01T00:00Z,2025-04-01,1h\n2025-03-01T02:00Z,2025-04-01,3h", ""),
+        ("timestamp,status,duration\n1740787200,resolved,1h\n1740794400,resolved,3h", ""),
+        ("time_h,event,status,started_by\n0,disk,down,a\n1,disk,up,a\n2,cpu,down,b\n5,cpu,up,b", ""),
         ("a,b\n0,1\n2,5", "start: a, end: b, unit: h"),
         ("a,end,b\n0,9,1\n2,9,3", "start: a, duration: b, unit: h"),
         (HOURS + "2,4\n0,1\n3,3.5\n4,5", ""),
@@ -130,6 +143,13 @@ def test_the_independent_schedule_counts_targets_without_outages(tmp_path: Path)
             [(1, 2)],
             "has a. in the column 'i', which where leaves out",
         ),
+        (HOURS + "1,2\n3,", "length: 4h", [(1, 2), (3, 4)], "has 1 outage without an end; see line 3"),
+        (HOURS + "3,ongoing\n1,2", "length: 4h", [(1, 2), (3, 4)], "has 1 outage without an end; see line 2"),
+        (HOURS + "3,", "length: 4h", [(3, 4)], "has 1 outage without an end; see line 2"),
+        ("start_h,duration\n1,1h\n3,", "length: 4h", [(1, 2), (3, 4)], "has 1 outage without an end; see line 3"),
+        ("start_h,end_h,status\n1,,open\n2,3,resolved", "", [(1, 3)], "has 1 outage without an end; see line 2"),
+        (DATES + "2025-03-01T02:00Z,", "", [(0, 1)], "has 1 outage without an end; see line 3"),
+        (DATES + "2025-03-01T02:00Z,0001-01-01T00:00:00Z", "length: 3h", [(0, 1), (2, 3)], "without an end"),
         (HOURS + "1,2", "unit: d", [(1, 2)], "unit has no effect"),
         ("start,end\n1.8s,3.6s", "", [(0.0005, 0.001)], "repeat every 3.6s"),
     ],
@@ -144,7 +164,11 @@ def test_what_is_assumed_has_a_warning(tmp_path: Path, content: str, keys: str, 
     "content, keys, message",
     [
         (DATES + "\n2025-03-02T00:00Z,soon", "", "column 'end', line 4: got soon; must be a date"),
-        (DATES + "2025-03-02T00:00Z,", "", "column 'end', line 3: got nothing; must have a value"),
+        (DATES + ",2025-03-02T00:00Z", "", "column 'start', line 3: got nothing; must have a value"),
+        (HOURS + "1,\n3,", "", "line 2: got nothing; must have a value, since no row has one"),
+        (DATES + "2025-02-02T00:00Z,", "", "column 'end', line 3: got nothing; must have a value, since a later"),
+        ("start_h,end_h,status\n1,2,resolved\n3,,resolved", "", "line 3: got nothing; must have a value, since its"),
+        ("start,duration\n25-03-13 10:00,1h", "", "line 2: got '25-03-13 10:00'; may be 2013-03-25 or 2025-03-13"),
         (DATES + "2025-03-02T00:00Z,10:30", "", "line 3: got 10:30; must be a date"),
         (DATES + "2025-03-02T00:00Z,03/04/2025", "", "line 3: got 03/04/2025; must be a date"),
         (DATES + "2025-02-30T00:00Z,2025-03-04", "", "column 'start', line 3"),
@@ -188,7 +212,7 @@ def test_invalid_files(tmp_path: Path, content: str, keys: str, message: str) ->
 @pytest.mark.parametrize(
     "content, message",
     [
-        ('[\n{"start_h": 1,\n "end_h": 2},\n\n{"start_h": 3}\n]', "column 'end_h', line 5: got nothing"),
+        ('[\n{"start_h": 1,\n "end_h": 2},\n\n{"end_h": 3}\n]', "column 'start_h', line 5: got nothing"),
         ('[\n{"start_h": 1, "end_h": 2},\n7]', "line 3 is not an object"),
         ('[\n{"start_h": 1 "end_h": 2}]', "line 2 is not valid JSON"),
         ('{"start_h": 1}\n{"start_h": 2}', "a name ending in .jsonl"),
@@ -217,3 +241,36 @@ def test_a_graceful_restart_is_refused(tmp_path: Path) -> None:
 @pytest.mark.parametrize("content", ["created_at,resolved_at\n2,3\n", "created_at,started_at,resolved_at\n2.5,2,3\n"])
 def test_the_time_of_creation_is_the_start_unless_another_column_is(tmp_path: Path, content: str) -> None:
     assert schedules_of(load(tmp_path, content, "unit: s"))[0].spans_s == ((2.0, 3.0),)
+
+
+def test_an_offset_after_utc_is_ahead_of_utc(tmp_path: Path) -> None:
+    content = "start,end\n2025-06-03 03:00:00 UTC+02:00,2025-06-03 04:00:00 UTC+02:00"
+    assert spans_h(load(tmp_path, content, "from: 2025-06-03, length: 1d"))[0] == [(1, 2)]
+    assert spans_h(load(tmp_path, content, "from: 2025-06-03 02:00 GMT+2, length: 1d"))[0] == [(1, 2)]
+
+
+def test_large_elapsed_times_keep_their_unit(tmp_path: Path) -> None:
+    content = "start,duration\n1080000000,3600000\n3600000000,3600000"
+    assert spans_h(load(tmp_path, content, "unit: ms"))[0] == [(300, 301), (1000, 1001)]
+
+
+@pytest.mark.parametrize("name", ["o.csv", "o.json", "o.jsonl", "o.parquet"])
+def test_what_pandas_writes_with_an_open_incident(tmp_path: Path, name: str) -> None:
+    starts = pd.to_datetime(["2025-03-01 00:00", "2025-03-01 02:00"]).tz_localize("Europe/Berlin")
+    frame = pd.DataFrame({"start": starts, "duration": pd.to_timedelta(["1h", None])})
+    frame.to_csv(tmp_path / "o.csv")
+    frame.to_json(tmp_path / "o.json", orient="records", date_format="iso")
+    frame.to_json(tmp_path / "o.jsonl", orient="records", date_format="iso", lines=True)
+    frame.to_parquet(tmp_path / "o.parquet")
+    text = f"{SCENARIO}  x: {{crash: app-1, outages: {{file: {name}, length: 5h}}}}"
+    assert schedules_of(sim.load_text(text, "s", folder=tmp_path))[0].spans_s == ONE_AND_THREE
+
+
+def test_a_status_page_with_an_open_incident(tmp_path: Path) -> None:
+    incidents = [
+        {"status": "monitoring", "created_at": "2025-03-01T05:00:00.5-06:00", "resolved_at": None},
+        {"status": "resolved", "created_at": "2025-03-01T00:00:00.5-06:00", "resolved_at": "2025-03-01T07:00:00.5Z"},
+    ]
+    scenario = load(tmp_path, json.dumps({"page": {"name": "Shop"}, "incidents": incidents}), name="o.json")
+    assert spans_h(scenario)[0] == [(0, 1)]
+    assert "has 1 outage without an end" in notes_of(scenario)

@@ -15,6 +15,7 @@ from sim.core.distributions.cells import CellError, header_unit, read_cells
 from sim.core.distributions.files import pick_column
 from sim.core.distributions.layouts import is_value
 from sim.core.errors import DsimError
+from sim.core.traffic._column_content import Content, column_content
 from sim.core.traffic._tables.exports import value_error
 from sim.core.traffic._time_columns import DAY_S, named_unit_s
 
@@ -49,16 +50,33 @@ def names_time(name: str) -> bool:
 
 
 def time_column(frame: pd.DataFrame, path: Path, given: str | None) -> str:
-    """Return the column of the times: the given one, the one that is named like it, or the first. Raises: DsimError."""
+    """Return the column of the times: the given one, the one whose name or cells suggest it, or the first.
+
+    Raises: DsimError.
+    """
     named = list(filter(names_time, frame.columns))
     if not named and not named_unit_s(frame.columns[0]):
         named = [name for name in frame.columns if _PERIOD_NAME.fullmatch(name)]
+    if given is None:
+        named = _narrowed_by_content(frame, named)
     if given is None and len(named) <= 1:
         given = named[0] if named else frame.columns[0]
     column = pick_column(frame, path, given)
     if is_value(column):
         raise DsimError(f"{path}: starts with values; must have a header, such as time,count")
     return column
+
+
+def _narrowed_by_content(frame: pd.DataFrame, named: list[str]) -> list[str]:
+    """Leave out the named columns that hold text. If none remains, return the only column of dates, if there is one."""
+    if usable := [name for name in named if column_content(_sample(frame, name)) not in (Content.TEXT, Content.EMPTY)]:
+        return usable
+    content = {name: column_content(_sample(frame, name)) for name in frame.columns}
+    first = frame.columns[0]
+    if not named and (named_unit_s(first) or content[first] in (Content.DATES, Content.UNIX_TIMES, Content.DURATIONS)):
+        return []
+    dated = [name for name in frame.columns if content[name] is Content.DATES and frame[name].dropna().is_unique]
+    return dated if len(dated) == 1 else named
 
 
 def has_guessed_unit(frame: pd.DataFrame, column: str, times_s: np.ndarray) -> bool:

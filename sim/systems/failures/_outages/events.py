@@ -44,7 +44,7 @@ def read_events(
     texts = table.texts(column)
     named = {comparable(value): False for value in form.start_event or ()}
     named |= {comparable(value): True for value in form.end_event or ()}
-    is_end_by_text = {text: named.get(comparable(text), _means_end(text)) for text in set(texts)}
+    is_end_by_text = {text: named.get(comparable(text), means_end(text)) for text in set(texts)}
     events = []
     for row in rows:
         if (is_end := is_end_by_text[texts[row]]) is None:
@@ -54,7 +54,7 @@ def read_events(
     return sorted(events)
 
 
-def _means_end(text: str) -> bool | None:
+def means_end(text: str) -> bool | None:
     """Return whether the words of an event's name mean an end or a start, or None if they do not say."""
     words = set(name_words(text))
     for vocabulary in (_EDGE_WORDS, _STATE_WORDS) if words.isdisjoint(_NEGATIONS) else ():
@@ -77,9 +77,6 @@ def pair_events(table: OutageTable, column: str, events: Sequence[Event], target
     if unstarted := [outage.row for outage in outages if math.isinf(outage.start_s)]:
         text = f"has {count_text(len(unstarted), 'outage')} without a start"
         table.warn(text, "Such an outage counts from the start of the record", unstarted)
-    if unended := [outage.row for outage in outages if math.isinf(outage.end_s)]:
-        text = f"has {count_text(len(unended), 'outage')} without an end"
-        table.warn(text, "Such an outage lasts until the end of the record", unended)
     return outages
 
 

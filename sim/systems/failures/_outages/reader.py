@@ -14,9 +14,16 @@ from sim.core.errors import DsimError
 from sim.core.traffic._tables.rows import count_text
 from sim.core.traffic._time_columns import WEEK_S
 from sim.model.forms import MistakeError, inside
-from sim.systems.failures._outages.columns import EventColumns, SpanColumns, target_column, time_columns
+from sim.systems.failures._outages.columns import (
+    EventColumns,
+    SpanColumns,
+    has_duration_column,
+    target_column,
+    time_columns,
+)
 from sim.systems.failures._outages.events import RowOutage, pair_events, read_events
 from sim.systems.failures._outages.form import OutagesForm
+from sim.systems.failures._outages.open_incidents import check_open_incidents
 from sim.systems.failures._outages.record import EVERY_TARGET, OutageRecord, Spans
 from sim.systems.failures._outages.table import OutageTable
 from sim.systems.failures._outages.times import Times, check_unit_is_used, read_durations_s, read_instant_s, read_times
@@ -34,8 +41,12 @@ def read_record(path: Path, form: OutagesForm) -> OutageRecord:
     targets = _read_targets(table, form, is_selected)
     if isinstance(columns, SpanColumns):
         times, outages = _read_spans(table, form, columns, is_selected)
+        check_open_incidents(table, columns.end, outages, targets)
     else:
         times, outages = _read_events(table, form, columns, is_selected, targets)
+    if unended := [outage.row for outage in outages if np.isinf(outage.end_s)]:
+        text = f"has {count_text(len(unended), 'outage')} without an end"
+        table.warn(text, "Such an outage lasts until the end of the record", unended)
     check_unit_is_used(table, columns.numeric, form.unit)
     from_s, length_s = _observed_period(form, times)
     spans_s = _spans_by_target(table, outages, targets, from_s, length_s)
@@ -67,12 +78,12 @@ def _read_spans(
 ) -> tuple[Times, list[RowOutage]]:
     """Return the times of all rows and the selected outages, from a file with one row for each outage."""
     if columns.has_durations:
-        times = read_times(table, [columns.start], is_selected, form.unit)
-        durations_s = read_durations_s(table, columns.end, is_selected, form.unit)
+        times = read_times(table, [columns.start], is_selected, form.unit, has_durations=True)
+        durations_s = read_durations_s(table, columns.end, form.unit)
         times = times._replace(values_s=np.concatenate([times.values_s, times.values_s + durations_s]))
     else:
-        times = read_times(table, [columns.start, columns.end], is_selected, form.unit)
-    starts_s, ends_s = times.values_s
+        times = read_times(table, columns.numeric, is_selected, form.unit, has_durations=has_duration_column(table))
+    starts_s, ends_s = np.where(np.isnan(times.values_s), np.inf, times.values_s)
     if (is_reversed := is_selected & (ends_s < starts_s)).any():
         row = int(is_reversed.argmax())
         raise table.cell_error(columns.end, row, f"must not be before the start, {table.texts(columns.start)[row]}")

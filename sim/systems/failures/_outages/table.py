@@ -15,12 +15,15 @@ from sim.core._csv_text import csv_text
 from sim.core.distributions._json_rows import load_json_rows
 from sim.core.distributions.files import line_hint, load_table, pick_column
 from sim.core.errors import DsimError
+from sim.core.traffic._column_content import Content, column_content
 from sim.core.traffic._tables.exports import is_json
 from sim.core.traffic._tables.rows import FileWarning
 from sim.core.words import listed, truncate_names
 from sim.model.forms import show, suggestion
 
 DIGEST_BYTES = 8
+_NO_TIME = re.compile(r"(?i)[-–—]|null|none|na[nt]?|n/a|ongoing|open|active|unresolved|0001-01-01[T ]00:00.*")
+"""What exports write for a time that has not come yet. The year 1 is Go's zero time."""
 
 
 class OutageTable:
@@ -33,6 +36,7 @@ class OutageTable:
         self.columns: list[str] = list(self._frame.columns)
         self.separator: str = getattr(self._frame.attrs.get("layout"), "separator", "")
         self.warnings: list[FileWarning] = []
+        self._contents: dict[str, Content] = {}
 
     def __len__(self) -> int:
         return len(self._frame)
@@ -50,6 +54,16 @@ class OutageTable:
         """Return the cells of a column without surrounding spaces. A missing cell is an empty string."""
         cells = self._frame[column]
         return ["" if is_missing else str(cell).strip() for cell, is_missing in zip(cells, cells.isna(), strict=True)]
+
+    def time_texts(self, column: str) -> list[str]:
+        """Return the cells of a column of times or durations. One that stands for no time is an empty string."""
+        return ["" if _NO_TIME.fullmatch(text) else text for text in self.texts(column)]
+
+    def content(self, column: str) -> Content:
+        """Return what most cells of a column are."""
+        if column not in self._contents:
+            self._contents[column] = column_content(self.time_texts(column))
+        return self._contents[column]
 
     def select(self, where: Mapping[str, Sequence[str]]) -> np.ndarray:
         """Return for each row whether it has one of the accepted values in each of the columns."""

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 import numpy as np
 
+from sim.core._time_texts import with_plain_offset
 from sim.core.distributions.cells import CellError, read_cells
 from sim.core.errors import DsimError
 from sim.core.traffic import _dates
@@ -17,7 +18,8 @@ from sim.systems.failures._outages.table import OutageTable
 
 SERIAL_DAY_OF_1970 = 25_569
 """The number that spreadsheets give to 1 January 1970."""
-_DATE_EXAMPLE = "must be a date and a time like the other cells, such as 2024-03-04T09:00:01Z"
+_UNIX_SPREAD = 0.5
+"""Unix times span at most this share of the first one, which is 25 years today. Elapsed times start nearer to 0."""
 
 
 class Times(NamedTuple):
@@ -32,15 +34,10 @@ class Times(NamedTuple):
 class _Cells:
     """The cells of some columns that are not empty, as one sequence."""
 
-    def __init__(self, table: OutageTable, columns: Sequence[str], is_required: np.ndarray) -> None:
+    def __init__(self, table: OutageTable, columns: Sequence[str]) -> None:
         self.table, self.columns = table, columns
-        texts = np.array([table.texts(column) for column in columns], dtype=object)
+        texts = np.array([table.time_texts(column) for column in columns], dtype=object)
         self._is_filled = texts != ""
-        for column, row in np.argwhere(is_required & ~self._is_filled)[:1]:
-            advice = (
-                "if the outage is still open, write the time of the export" if column else "add it, or remove the row"
-            )
-            raise table.cell_error(columns[column], row, f"must have a value; {advice}")
         self.texts: list[str] = texts[self._is_filled].tolist()
 
     def error(self, position: int, text: str) -> DsimError:
@@ -75,29 +72,46 @@ class _Cells:
         return self.error(0, "must have a unit; write that of the file's numbers, e.g. unit: s, unit: h or unit: d")
 
 
-def read_times(table: OutageTable, columns: Sequence[str], is_required: np.ndarray, unit_s: float | None) -> Times:
-    """Read columns of times on one axis. The rows in `is_required` must not be empty. Raises: DsimError."""
-    cells = _Cells(table, columns, is_required)
+def read_times(
+    table: OutageTable,
+    columns: Sequence[str],
+    is_required: np.ndarray,
+    unit_s: float | None,
+    *,
+    has_durations: bool = False,
+) -> Times:
+    """Read columns of times on one axis. Raises: DsimError.
+
+    The rows in `is_required` must have a value in the first column. If the file `has_durations`, `unit_s` may be
+    meant only for those.
+    """
+    for row, text in enumerate(table.time_texts(columns[0])):
+        if is_required[row] and not text:
+            raise table.cell_error(columns[0], row, "must have a value; add it, or remove the row")
+    cells = _Cells(table, columns)
     if cells.are_mostly_dates:
         have_dates = not all(re.match(_dates.CLOCK_TIME, text) for text in cells.texts)
         return Times(cells.by_column_and_row(_date_times_s(cells) if have_dates else _clock_times_s(cells)), have_dates)
-    stated_s = [_header_unit_s(table, column, unit_s) for column in columns]
-    default_s = unit_s or next(filter(None, stated_s), None)
-    read = [
-        _number_times(_Cells(table, [column], is_required), column_unit_s or default_s)
-        for column, column_unit_s in zip(columns, stated_s, strict=True)
-    ]
-    if read[0].are_dates != read[-1].are_dates:
-        raise _mixed_numbers_error(table, columns[0] if read[-1].are_dates else columns[-1], is_required)
-    return Times(np.concatenate([times.values_s for times in read]), read[0].are_dates)
+    stated_s = {column: _header_unit_s(table, column, unit_s) for column in columns}
+    default_s = unit_s or next(filter(None, stated_s.values()), None)
+    values_s = np.full((len(columns), len(table)), np.nan)
+    are_dates: dict[str, bool] = {}
+    for position, column in enumerate(columns):
+        if (own := _Cells(table, [column])).texts:
+            is_unit_shared = has_durations and stated_s[column] is None
+            times = _number_times(own, stated_s[column] or default_s, is_unit_shared=is_unit_shared)
+            values_s[position], are_dates[column] = times.values_s[0], times.are_dates
+    if len(set(are_dates.values())) > 1:
+        raise _mixed_numbers_error(table, columns[-1] if are_dates[columns[0]] else columns[0], is_required)
+    return Times(values_s, are_dates[columns[0]])
 
 
-def read_durations_s(table: OutageTable, column: str, is_required: np.ndarray, unit_s: float | None) -> np.ndarray:
+def read_durations_s(table: OutageTable, column: str, unit_s: float | None) -> np.ndarray:
     """Return the duration in each row, or nan for an empty cell. Raises: DsimError."""
-    cells = _Cells(table, [column], is_required)
+    cells = _Cells(table, [column])
     unit_s = _header_unit_s(table, column, unit_s) or unit_s
     durations_s: np.ndarray = cells.by_column_and_row(cells.numbers(unit_s))[0]
-    if unit_s is None and not cells.have_units:
+    if unit_s is None and cells.texts and not cells.have_units:
         raise cells.missing_unit_error()
     return durations_s
 
@@ -106,20 +120,19 @@ def check_unit_is_used(table: OutageTable, columns: Sequence[str], unit_s: float
     """Warn if the scenario states a unit that no cell has."""
     if unit_s is None:
         return
-    cells = (
-        text for one in columns if _header_unit_s(table, one, unit_s) in (None, unit_s) for text in table.texts(one)
-    )
+    unitless = (column for column in columns if _header_unit_s(table, column, unit_s) in (None, unit_s))
+    cells = (text for column in unitless for text in table.time_texts(column))
     if not any(text and not re.search(_dates.HAS_UNIT, text) and not re.match(_dates.IS_DATE, text) for text in cells):
         table.warn("states the units of its times itself, so unit has no effect", "Remove it")
 
 
 def read_instant_s(text: str, times: Times, unit_s: float | None) -> float:
     """Return a time from the scenario on the axis of `times`. Raises: MistakeError."""
-    import pandas as pd
-
     if times.are_dates:
-        date = pd.to_datetime(text, format="ISO8601", utc=True, errors="coerce") if text[:1].isdigit() else pd.NaT
-        if pd.isna(date):
+        import pandas as pd
+
+        iso_text = with_plain_offset(text) if text[:1].isdigit() else ""
+        if pd.isna(date := pd.to_datetime(iso_text, format="ISO8601", utc=True, errors="coerce")):
             raise MistakeError(f"got {show(text)}; must be a date, as the times in the file; write e.g. 2025-01-01")
         return float(date.timestamp())
     try:
@@ -146,20 +159,15 @@ def _date_times_s(cells: _Cells) -> np.ndarray:
     import pandas as pd
 
     texts = pd.Series(cells.texts)
-    # The parser would read a time without a date as today, and guess the order of day and month in a stray cell.
-    is_numeric = texts.str.match(_dates.NUMERIC_DATE)
-    is_stray = is_numeric != (is_numeric.mean() >= 0.5)
-    is_invalid = is_stray | texts.str.match(_dates.CLOCK_TIME) | ~texts.str.match(_dates.IS_DATE)
+    # The parser would read a time without a date as today.
+    is_invalid = texts.str.match(_dates.CLOCK_TIME) | ~texts.str.match(_dates.IS_DATE)
     if is_invalid.any():
-        raise cells.error(int(np.argmax(is_invalid)), _DATE_EXAMPLE)
-    readings = sorted(_dates.possible_date_parses(texts), key=lambda reading: reading.isna().sum())
-    if readings[0].isna().any():
-        raise cells.error(int(np.argmax(readings[0].isna())), _DATE_EXAMPLE)
-    if not readings[-1].isna().any() and (differs := readings[0] != readings[-1]).any():
-        position = int(np.argmax(differs))
-        options = " or ".join(str(reading.iloc[position].date()) for reading in readings)
-        raise cells.error(position, f"may be {options}; write dates as 2024-03-04")
-    return _seconds_since_1970(readings[0].dt.tz_localize(None).to_numpy())
+        raise cells.error(int(np.argmax(is_invalid)), _dates.DATE_EXAMPLE)
+    try:
+        dates = _dates.read_dates(texts)
+    except CellError as error:
+        raise cells.error(error.cell, str(error)) from None
+    return _seconds_since_1970(dates.dt.tz_localize(None).to_numpy())
 
 
 def _clock_times_s(cells: _Cells) -> np.ndarray:
@@ -168,16 +176,20 @@ def _clock_times_s(cells: _Cells) -> np.ndarray:
     return cells.numbers(None)
 
 
-def _number_times(cells: _Cells, unit_s: float | None) -> Times:
-    """Read a column of numbers, which are dates if they lie in the range of a known format."""
+def _number_times(cells: _Cells, unit_s: float | None, *, is_unit_shared: bool) -> Times:
+    """Read a column of numbers, which are dates if they lie in the range of a known format.
+
+    With `is_unit_shared`, the unit may be only that of the durations.
+    """
     if cells.have_units:
         return Times(cells.by_column_and_row(cells.numbers(unit_s)), are_dates=False)
     numbers, [column] = cells.numbers(1.0), cells.columns
     unix_unit_s = _dates.unix_unit_s(numbers)
     is_day_count = unit_s == DAY_S or names_calendar(column)
-    if unit_s in (None, DAY_S) and (dates := compact_dates(numbers, column)) is not None:
+    may_ignore_unit = is_unit_shared and np.ptp(numbers) <= _UNIX_SPREAD * numbers.min()
+    if (unit_s in (None, DAY_S) or may_ignore_unit) and (dates := compact_dates(numbers, column)) is not None:
         dates_s = _seconds_since_1970(dates.to_numpy())
-    elif unix_unit_s and unix_unit_s <= (unit_s or unix_unit_s):  # a coarser unit is that of the durations
+    elif unix_unit_s and (may_ignore_unit or unix_unit_s <= (unit_s or unix_unit_s)):  # or the unit is too coarse
         dates_s = numbers * unix_unit_s
     elif (unit_s is None or is_day_count) and _dates.are_serial_days(numbers, is_date=is_day_count):
         dates_s = _dates.days_to_seconds(numbers - SERIAL_DAY_OF_1970)
