@@ -27,7 +27,6 @@ The terminal, the web page, notebooks and JSON all show the same `Answer` (see `
 - `_link`: One line of a causal chain.
 - `locks`: Name the most contended database lock or mutex: a hot row, or a table behind a blocked migration.
 - `long_runs`: Sentences about long runs, such as a day of traffic: whether the objective holds, and what was sampled.
-- `_slow_start`: Say when a verdict rests on the slow start of idle paths, which only one variant simulates.
 - `_outcome`: The outcome of a variant in one line: the harm on the list of concerns, and the objectives that it
   misses.
 - `outlier_groups`: Sentences about traffic classes and endpoints that perform much worse than the total.

@@ -9,7 +9,6 @@ from dataclasses import replace
 
 from sim.answer._breakdown_tables import rows_table
 from sim.answer._budget.rows import is_of_long_run
-from sim.answer._slow_start import slow_start_note
 from sim.core.errors import DsimError
 from sim.core.grid import TextTable
 from sim.core.names import _FlowName, _RegionalUsers
@@ -55,7 +54,7 @@ def verdict_breakdowns(
     for variant, verdict in comparison.overall.items():
         for cell in (*cells_to_explain(verdict), *(_cells_of_runs(verdict) if with_long_run else ())):
             if explanation := explain_cell(results, comparison, variant, cell):
-                table = _cell_table(results, cell, *explanation)
+                table = _cell_table(cell, *explanation)
                 tables[variant] += [] if table in tables[variant] else [table]
     return tables
 
@@ -141,10 +140,8 @@ def _is_moved_by_failures(subject: SubjectBreakdown, more_failures: float, cell:
     return (after_s - before_s) / change_s < MOST
 
 
-def _cell_table(results: Replications, cell: Cell, subject: SubjectBreakdown, rows: Rows) -> TextTable:
-    table = rows_table(subject, rows, "in the whole run" if cell.span else "", MOST_ROWS, NEGLIGIBLE)
-    note = slow_start_note(results, subject, rows.cohort or Cohort("all"))
-    return replace(table, caption="\n".join(filter(None, [table.caption, note])))
+def _cell_table(cell: Cell, subject: SubjectBreakdown, rows: Rows) -> TextTable:
+    return rows_table(subject, rows, "in the whole run" if cell.span else "", MOST_ROWS, NEGLIGIBLE)
 
 
 def _compared_parts(source: PathSource, variants: tuple[str, str], cell: Cell) -> list[Part]:

@@ -175,7 +175,7 @@ def deadlock_sentence(run: Run) -> str:
 
 
 def hanging_calls_sentence(results: Results, variant: str) -> str:
-    """Return a sentence about calls that wait forever for a dead host, or "" if there are only a few."""
+    """Return a sentence about calls that still wait for a dead host, or "" if there are only a few."""
     counts = Counter[CallName]()
     runs = results.of(variant)
     for run in runs:
@@ -191,7 +191,7 @@ def hanging_calls_sentence(results: Results, variant: str) -> str:
     caller = call.caller._replace(handler="")
     return (
         f"{round(count / len(runs)):,} calls{' a run' if len(runs) > 1 else ''} from {caller} to "
-        f"{call.to.service} wait forever: a dead host never responds, and the calls have no timeout"
+        f"{call.to.service} still wait at the end: their host was dead, and they have no timeout"
     )
 
 

@@ -10,10 +10,11 @@ from sim.engine.arrivals import end_think_time, handle_arrival
 from sim.kernel.resources.pauses import defer_event, defer_if_paused, is_paused
 from sim.kernel.resources.timeouts import pop_expired_attempt
 from sim.kernel.rpc import call_completion, calls
-from sim.kernel.rpc._read_timeouts import extend_read_timer
+from sim.kernel.rpc._read_timeouts import extend_for_upload, extend_read_timer
 from sim.kernel.rpc.admission import deliver_request
 from sim.kernel.rpc.servers import handle_cancel
-from sim.kernel.state import _client_tables, codes
+from sim.kernel.state import _client_tables, _link_tables, codes
+from sim.kernel.state._bodies import body_under_way
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import call_compiled_unit, call_replica_group_hook
 from sim.kernel.state.rows import free_task
@@ -25,6 +26,9 @@ from sim.model.steps import run_task
 @kernel(void, STATE, i8, inline=True)
 def receive_response(S, row):
     task = S.task[row]
+    has_body = S.links_unit != 0 and body_under_way(S, row) != NONE
+    if has_body and call_by_address(S.links_unit, address_of(S), row, np.uint64(0), 0, 0.0, _link_tables.HOLD_RESPONSE):
+        return
     if task.call != NONE:
         call_completion.end_attempt(S, task.call, row, task.result)
     free_task(S, row)
@@ -43,7 +47,7 @@ def time_out_attempt(S, row):
 @kernel(void, STATE, i8)
 def expire_attempt(S, row):
     """Handle the expiry of an attempt's timeout. A paused caller notices it when it resumes."""
-    if S.read_timeouts and extend_read_timer(S, row):
+    if (S.read_timeouts and extend_read_timer(S, row)) or (S.links_unit and extend_for_upload(S, row)):
         return
     if S.paused and is_paused(S, S.task[row].client_instance):
         S.task[row].timed = codes.EXPIRED_IN_PAUSE

@@ -17,6 +17,7 @@ MAX_PREOPENED, MAX_COUNT = 1000, 10**9
 counters."""
 LOCAL_PORTS = 28232
 """The size of Linux's default `ip_local_port_range`, 32768 to 60999."""
+RECEIVE_WINDOW_BYTES = 6291456.0
 SEGMENT_BYTES = 1460.0
 """The payload of a TCP segment on Ethernet, which is the smallest window that lets a message pass."""
 _FOR_EVER_S = 365 * 86400.0
@@ -25,18 +26,17 @@ _MAX_DOUBLINGS = 30
 
 @dataclass(frozen=True)
 class Ideal(Settings):
-    """Connections are always open and never full; lost messages are sent again.
+    """TCP over connections that are always open: it has slow start and a window, and sends lost messages again.
 
-    The retransmission timeout doubles each time, up to `resend_max_s`."""
+    The retransmission timeout doubles each time, up to `resend_max_s`. A request is given up as by `Tcp`."""
 
     resend_s: float = setting("duration", "time before a lost message is sent again", 0.2, above=0)
     resend_max_s: float = 120.0
-    receive_window_bytes: float | None = setting(
+    receive_window_bytes: float = setting(
         "size",
         "the maximum bytes of a message in flight",
-        None,
+        RECEIVE_WINDOW_BYTES,
         example="64KiB",
-        left_out="unlimited",
         at_least=SEGMENT_BYTES,
         at_most=SIZE["at_most"],
     )
@@ -140,7 +140,7 @@ class Tcp(Settings):
     tls: bool = setting("flag", "add one round trip to connection setup (TLS 1.3)", False)
     segment_bytes: float = setting("size", "the maximum segment size", SEGMENT_BYTES, **SIZE)
     initial_window: int = setting("integer", "the initial congestion window, in segments", 10, at_least=1)
-    receive_window_bytes: float = setting("size", "the maximum bytes in flight", 6291456.0, **SIZE)
+    receive_window_bytes: float = setting("size", "the maximum bytes in flight", RECEIVE_WINDOW_BYTES, **SIZE)
     rto_min_s: float = setting("duration", "the minimum retransmission timeout", 0.2, above=0)
     rto_initial_s: float = setting("duration", "the initial retransmission timeout of a handshake", 1.0, above=0)
     rto_max_s: float = setting("duration", "the maximum retransmission timeout", 120.0, above=0)
@@ -321,6 +321,13 @@ def closes_spare_connections(streams: int | None, max_idle: int | None, max_conn
 
 
 Transport = Ideal | Udp | Tcp
+
+
+def first_window_bytes(transport: Transport) -> float:
+    """Return the size of the part of a message that is sent at once on an idle path."""
+    tcp = transport if isinstance(transport, Tcp) else Tcp()
+    initial_bytes = tcp.initial_window * tcp.segment_bytes
+    return initial_bytes if isinstance(transport, Udp) else min(initial_bytes, transport.receive_window_bytes)
 
 
 @dataclass(frozen=True, slots=True)

@@ -80,3 +80,8 @@ class Network:
     """The hosts that share a subnet, and so find a dead neighbour by ARP: those of each `zone`, or `all`."""
     _outside_site: str = ""
     """The site of the clients without a location, if faults must reach them. It is no distance from any other site."""
+
+    @property
+    def has_latency(self) -> bool:
+        """Whether some link delays its messages."""
+        return any(link.latency.mean() > 0.0 for link in self.links.values())

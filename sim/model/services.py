@@ -175,6 +175,8 @@ class Service:
     """The service's own readiness probe, or None to use the registry's."""
     bandwidth_bps: float | None = None
     """The rate at which each instance can send, and at which it can receive, in bits per second; None: unlimited."""
+    streams_uploads: bool = field(default=False, kw_only=True)
+    """Whether it is a proxy that forwards a request while it receives it."""
     buffering: bool = True
     """False if a worker is held while the request is uploaded and the response is downloaded."""
     when_caller_leaves: CallerReaction | None = None

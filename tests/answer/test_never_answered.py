@@ -20,7 +20,7 @@ services: {shop: {steps: [{call: price}]}, price: {io: 20ms}}
 traffic: {users: {to: shop, arrivals: poisson(10/s)}}
 failures:
   process dies: {at: 10s, crash: {instance: price-1}, for: 4s}
-  host is silent: {at: 30s, crash: price-host-1, for: 20s}
+  host is silent: {at: 40s, crash: price-host-1}
 """
 POOL = """
 services:
@@ -40,7 +40,7 @@ def test_users_who_are_stuck_are_not_served() -> None:
     results = run(USERS)
     assert results.estimates("baseline", "users")["availability"].value == pytest.approx(1 / 3, abs=0.01)
     assert results.availability().loc[("baseline", "source", "users"), "mttr_s"] == pytest.approx(40.0, abs=1.5)
-    assert answer(results, "baseline").alerts[0].startswith("40 calls a run from users to api wait forever")
+    assert answer(results, "baseline").alerts[0].startswith("40 calls a run from users to api still wait at the end")
 
 
 def test_a_timeout_is_better_than_none() -> None:

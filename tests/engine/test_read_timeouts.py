@@ -9,7 +9,7 @@ from tests.engine.single_request import SingleRequest, simulate_request
 FILE = """
 scenario: s
 run: {duration: 100s, warmup: 0s}
-nodes: {front: {}, middle: {}, back: {zones: [b]}}
+nodes: {front: {zones: [a]}, middle: {zones: [a]}, back: {zones: [b]}}
 network: {same_zone: {latency: 1ms}, across_zones: {latency: 1ms}}
 services:
   proxy: {nodes: front, steps: [{call: files}], calls: {default: {read_timeout: 2s}}}

@@ -199,12 +199,10 @@ def windows(account: Account) -> Iterator[Resource]:
 
 
 def _ideal_windows(account: Account) -> Iterator[Resource]:
-    """Yield the receive windows of the default transport. It has none unless one is given."""
+    """Yield the receive windows of the default transport."""
 
     def window_bytes(policy: CallPolicy) -> float:
-        if not isinstance(policy.transport, Ideal):
-            return math.inf
-        return policy.transport.receive_window_bytes or math.inf
+        return policy.transport.receive_window_bytes if isinstance(policy.transport, Ideal) else math.inf
 
     for name, edges in account.edges_by_callee(lambda policy: window_bytes(policy) < math.inf):
         endpoints = account.services[name].endpoints if name in account.services else ()

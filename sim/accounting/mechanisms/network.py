@@ -64,7 +64,7 @@ def _delayed_services(account: Account) -> tuple[str, ...]:
     "network bandwidth",
     stations=["link"],
     keys="link.bandwidth link.sharing link.buffer node.bandwidth service.bandwidth service.request service.response "
-    "service.forwards_sizes",
+    "service.forwards_sizes service.streams_uploads",
 )
 def bandwidth(account: Account) -> Iterator[Resource]:
     busy = {name: account.during_harm("link", [name]) for name in link_names(account.runs[0])}

@@ -92,7 +92,7 @@ class Overview:
             yield Paragraph(headline.outcome_lines(self.results, self.variants))
         else:
             title = headline.baseline_heading(self.comparison, with_runs=False)
-            notes = [*verdict_remarks(self.comparison), *self._why.notes(self.why_sections)]
+            notes = list(verdict_remarks(self.comparison))
             verdicts = headline.verdict_lines(self.comparison)
             yield Paragraph(verdicts, title) if verdicts else Paragraph([Line("", title)])
             yield Paragraph(labelled("", notes))

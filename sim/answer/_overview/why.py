@@ -16,7 +16,6 @@ from sim.answer._overview.blocks import without_repeated_labels
 from sim.answer._overview.flow_rows import MOST_SIDE_BY_SIDE, is_side_by_side, scorecard_name
 from sim.answer._overview.flow_table import ABSENT
 from sim.answer._overview.headline import ranked_verdicts
-from sim.answer._slow_start import slow_start_note
 from sim.answer._tables.figures import SHORTEST_S, Figures, estimate_text
 from sim.answer._tables.flows import FAILED, Flows, NamedFlow
 from sim.answer._tables.over_time import MANY_FAILED
@@ -98,12 +97,6 @@ class Why:
         timed = (flow for flow in self.shown if flow.label in only_timed)
         failing = (flow for flow in timed if self._largest(flow, flow.failure_measure) > MANY_FAILED)
         return [section for flow in failing for section in self._section(source, flow, self.variants, None)]
-
-    def notes(self, sections: Sequence[Section]) -> list[str]:
-        """Return the sentences on verdicts that rest on a slow start, which only one of the variants simulates."""
-        timed = (one for one in sections if self.comparison and len(one.rows.values) == 2)
-        notes = (slow_start_note(self._source.results, one.subject, one.rows.cohort or Cohort("all")) for one in timed)
-        return list(dict.fromkeys(filter(None, notes)))
 
     # Verdicts
 

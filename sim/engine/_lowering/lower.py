@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cached_property
 from math import inf
 from typing import Any
 
@@ -33,7 +34,7 @@ from sim.kernel.state.hooks import set_arrays
 from sim.kernel.state.tables import annex
 from sim.model import CallPolicy, Endpoint, Model
 from sim.model._departures import WATCHING
-from sim.model.clients import Udp
+from sim.model.clients import Ideal, Udp, first_window_bytes
 from sim.model.steps import call
 from sim.model.steps._body import BodyTransfer
 from sim.model.steps._process import RunProcess
@@ -114,7 +115,13 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         lowered.version_entries = self.version_entries
         lowered._program_steps = self.program._steps
         lowered.default_health = self._default_health
-        if needs_transport_model(self.model, self.transport_row) or self.state.network.has_transfers:
+        self._mark_edges_with_windows()
+        messages = annex(self.state)["edge_messages"][: len(self.edges)]
+        # A proxy needs transfers to stream a large message, also between two legs of `tcp`.
+        is_streamed = any(map(self._can_be_large, np.flatnonzero(messages["is_forwarded"]).tolist()))
+        lowered.has_windows = is_streamed or bool(messages["has_window"].any())
+        needs_packets = needs_transport_model(self.model, self.transport_row, has_windows=lowered.has_windows)
+        if needs_packets or self.state.network.has_transfers:
             lowered.enable_links()
         return lowered
 
@@ -223,7 +230,11 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             to.request_bytes, to.response_bytes = called.request_bytes, called.response_bytes
             annex(S)["edge_sizing"][row] = _SIZING[called._unsized]
             self._fill_edge_messages(row, edge.policy, called)
-            annex(S)["edge_messages"]["is_forwarded"][row] = edge.client in proxies
+            messages = annex(S)["edge_messages"][row]
+            messages["is_forwarded"] = edge.client in proxies
+            messages["streams_uploads"] = service.streams_uploads and "request" in called._forwarded
+            # A broker sends a delivery again by its own rules.
+            messages["resends"] = isinstance(edge.policy.transport, Ideal) and edge.client not in brokers
             to.about, to.asks, to.ttl = edge.about, edge.asks, edge.ttl_s
             if (protection := edge.protection) is not None:
                 to.jitter, to.retention = protection.jitter, protection.retention_s
@@ -259,6 +270,28 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         if policy.bandwidth_bps is not None:
             messages["max_rate"] = policy.bandwidth_bps / 8.0
             self.state.network.has_transfers = 1
+
+    def _mark_edges_with_windows(self) -> None:
+        """Mark the calls of the default transport to services that can have a message beyond the first window. Small
+        messages on such a path keep its window open; all others stay cheap."""
+        messages = annex(self.state)["edge_messages"]
+        with_large_messages = {edge.service for row, edge in enumerate(self.edges) if self._can_be_large(row)}
+        for row, edge in enumerate(self.edges):
+            is_ideal = isinstance(edge.policy.transport, Ideal)
+            messages["has_window"][row] = is_ideal and edge.service in with_large_messages
+
+    @cached_property
+    def _has_processes(self) -> bool:
+        """Whether users' code decides the sizes of some messages."""
+        return any(one._unsized is not None for service in self.model.services for one in service.endpoints)
+
+    def _can_be_large(self, row: int) -> bool:
+        """Return whether a message of a call edge can exceed its first window."""
+        edge, messages = self.state.edge[row], annex(self.state)["edge_messages"][row]
+        has_content = self._has_processes and annex(self.state)["edge_sizing"][row]
+        varies = messages["request_sizes"] or messages["response_sizes"] or has_content
+        first_bytes = first_window_bytes(self.edges[row].policy.transport)
+        return bool(varies or max(edge.request_bytes, edge.response_bytes) > first_bytes)
 
     def _fill_call_policy(self, to: Any, policy: CallPolicy) -> None:
         to.timer = NONE

@@ -1,7 +1,8 @@
 """Find the calls that were still open when the run ended, and those that can never be answered.
 
-A call to a dead host without a timeout waits forever (`SILENT`). A worker pool deadlocks if all its workers wait for
-another worker of the same pool (github.com/r2dbc/r2dbc-pool, issue 213, shows this for connections).
+A call without a timeout waits for a dead host (`SILENT`) until that returns or TCP gives up, and for ever if the host
+had accepted it. A worker pool deadlocks if all its workers wait for another worker of the same pool
+(github.com/r2dbc/r2dbc-pool, issue 213, shows this for connections).
 """
 
 from __future__ import annotations

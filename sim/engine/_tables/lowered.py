@@ -109,6 +109,8 @@ class KernelTables:
     """Each broker's own tables, by broker name."""
     wires: LinkTables | None = None
     """The link tables, or None if messages only have a latency."""
+    has_windows: bool = False
+    """Whether a message can be larger than its first window."""
     default_health: set[str] = field(default_factory=set)
     """The services whose instances have one more statistics row than endpoints, for default probes."""
     version_entries: dict[int, list[int]] = field(default_factory=dict)
@@ -233,6 +235,7 @@ class KernelTables:
         self.update_distributions()
         self.state.instances += len(wires.stations)
         self.state.transport_unit = TRANSPORT_UNIT.address(handle_transport_operation)
+        self.state.network.has_transfers |= self.has_windows
         if wires.stations or self.state.network.has_transfers:
             self.state.links_unit = LINKS_UNIT.address(handle_link_operation)
         self.wires = wires

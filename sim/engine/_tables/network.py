@@ -39,10 +39,14 @@ def _has_interfaces(model: Model) -> bool:
     return any(node.bandwidth_bps for node in model.nodes) or any(one.bandwidth_bps for one in model.services)
 
 
-def needs_transport_model(model: Model, transports: Iterable[Transport]) -> bool:
-    """Return whether the model needs the transport model, because latencies alone do not describe its network."""
+def needs_transport_model(model: Model, transports: Iterable[Transport], *, has_windows: bool) -> bool:
+    """Return whether the model needs the transport model, because latencies alone do not describe its network.
+
+    It `has_windows` if some message can be larger than its first window.
+    """
     return (
         model.network.routed
+        or (has_windows and model.network.has_latency)
         or _has_interfaces(model)
         or any(not has_only_latency(link) for link in model.network.links.values())
         or any(transport != Ideal() for transport in transports)
@@ -57,11 +61,8 @@ def add_transport(S: Any, row: int, transport: Transport) -> None:
     to.initial, to.window = Tcp().initial_window, Tcp().receive_window_bytes
     match transport:
         case Ideal():
-            to.kind, to.segment, to.window = IDEAL, Tcp().segment_bytes, np.inf
-            to.resend_least, to.resend_most = transport.resend_s, transport.resend_max_s
-            if transport.receive_window_bytes is not None:
-                to.window, to.has_window = np.floor(transport.receive_window_bytes), 1
-                S.network.has_transfers = 1
+            to.kind, to.segment, to.window = IDEAL, Tcp().segment_bytes, np.floor(transport.receive_window_bytes)
+            to.resend_least, to.resend_most, to.tries = transport.resend_s, transport.resend_max_s, Tcp().retries
         case Udp():
             to.kind, to.segment, to.window = UDP, transport.datagram_bytes, np.inf
         case Tcp():

@@ -282,8 +282,8 @@ class _TracedAttempts:
     def __init__(self, records: _TraceRecords, end_s: float) -> None:
         self.notes = records
         self.count = len(records.sent)
-        self.arrived_s, _ = self._first_record(traces.ARRIVED)
-        self.ended_s, self.at_server = self._first_record(traces.ENDED)
+        self.arrived_s, _ = self._last_record(traces.ARRIVED)  # a dead host may have lost it before
+        self.ended_s, self.at_server = self._last_record(traces.ENDED)
         self.back_s, self.outcome = self._first_record(traces.BACK)
         stalled_s, _ = self._first_record(traces.STALLED)
         self.begun_s, self.waited_s = self._waiting_times(np.where(np.isnan(self.ended_s), end_s, self.ended_s))
@@ -296,7 +296,13 @@ class _TracedAttempts:
 
     def _first_record(self, kind: int) -> tuple[np.ndarray, np.ndarray]:
         """Return the time and the value of each attempt's first record of this kind."""
-        records = self.notes.records_of_kind(kind)[::-1]
+        return self._by_attempt(self.notes.records_of_kind(kind)[::-1])
+
+    def _last_record(self, kind: int) -> tuple[np.ndarray, np.ndarray]:
+        return self._by_attempt(self.notes.records_of_kind(kind))
+
+    def _by_attempt(self, records: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+        """Return the time and the value of each attempt's last record among these."""
         task = records["mark"] - 1
         time_s, value = np.full(self.count, np.nan), np.full(self.count, NONE)
         time_s[task], value[task] = records["time"], records["what"]

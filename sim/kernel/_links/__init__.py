@@ -15,8 +15,10 @@ throttled until it is gone. So small messages take their share of the capacity, 
 - `transfers`: the path, window and progress of a transfer.
 - `windows`: the congestion windows of paths without connections.
 - `messages`: start and end the transfers of packets.
+- `proxies`: the bodies of the messages that proxies forward while they receive them.
 - `backlogs`: whether a large message of TCP is sent as packets or as a transfer.
 - `reservations`: the bandwidth of messages on the fast path.
 - `streams`: replication streams, each of which has at most one transfer at a time.
-- `entry`: the entry points of this compilation unit, which a run without a bandwidth does not load.
+- `entry`: the entry points of this compilation unit, which a run loads only if it has a bandwidth, or messages beyond
+  the first window.
 """

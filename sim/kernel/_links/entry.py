@@ -5,8 +5,9 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, kernel, void
-from sim.kernel._links import backlogs, messages, reservations, resources, sharing, streams, timers, transfers
+from sim.kernel._links import backlogs, messages, proxies, reservations, resources, sharing, streams, timers, transfers
 from sim.kernel.state import _link_tables, _payloads, codes
+from sim.kernel.state._bodies import body_bytes, body_under_way, upload_before_proxy
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import HOOK, state_at
 from sim.kernel.state.tables import STATE, annex
@@ -59,8 +60,12 @@ def handle_link_operation(address, row, key, value, amount, operation):
     - SET_CAPACITY: the resource `row` now sends `amount` bytes per second.
     - REVIEW: the network has changed, or a process has crashed.
     - READ_GAUGES: the gauges and the usages will be read.
+    - STREAM_UPLOAD, STREAM_DOWNLOAD: the attempt `row` sends a message, which a proxy may forward at once.
+    - HOLD_REQUEST, HOLD_RESPONSE: a message of the attempt `row` has arrived. The result is 1 if it waits for a body.
     """
     S, result = state_at(address), 0
+    if _link_tables.STREAM_UPLOAD <= operation <= _link_tables.HOLD_RESPONSE:
+        return proxies.handle_proxy_operation(S, row, operation)
     if operation == _link_tables.RESERVE:
         return 1 if reservations.reserve_path(S, row) else 0
     if operation == _link_tables.FIND_WAIT:
@@ -104,7 +109,16 @@ def run_body_step(address, row, key, value, amount, operation):
     is_unbuffered = S.links_unit != 0 and annex(S).edge_messages[task.edge].is_unbuffered != 0
     if not is_unbuffered or S.edge[task.edge].route != codes.BY_NETWORK:
         return 0
+    owner = NONE if annex(S).edge_messages[task.edge].streams_uploads or not is_upload else upload_before_proxy(S, row)
+    if not is_upload and body_under_way(S, row) != NONE:
+        owner = row
+    if owner != NONE:  # it runs this step again when the body that a proxy streams has arrived
+        task.state = codes.IN_IO
+        if proxies.wait_for_body(S, row, owner, codes.STEP, 0.0):
+            task.pc -= 1
+            return 1
     size_bytes = _payloads.request_bytes(S, row) if is_upload else _payloads.response_bytes(S, row)
+    size_bytes -= body_bytes(S, row, codes.REQUEST if is_upload else codes.RESPONSE)
     transport = 0 if task.call == NONE else S.channel[S.call[task.call].channel].transport
     size_bytes -= _routes.first_window_bytes(S, transport)
     if size_bytes <= 0.0:
@@ -112,6 +126,8 @@ def run_body_step(address, row, key, value, amount, operation):
     if task.call == NONE:  # the caller has closed its connection
         task.pc = codes.FAILED_PC
         return 0
+    if not is_upload:
+        proxies.stream_download(S, row)
     client, server = packets.client_location(S, row), S.instance[task.instance].node
     p = _parcels.new_parcel(S, client if is_upload else server, server if is_upload else client, size_bytes, task.edge)
     packet, envelope = S.packet[p], annex(S).envelope[p]

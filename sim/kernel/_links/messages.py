@@ -60,10 +60,23 @@ def trace_packet_path(S, p):
 
 
 @kernel(b1, STATE, i8, inline=True)
+def uses_path_window(S, p):
+    """Return whether a packet follows TCP's rules without a connection, and so uses the window of its path."""
+    return S.packet[p].connection == NONE and S.transport[S.packet[p].transport].kind != codes.UDP
+
+
+@kernel(b1, STATE, i8, inline=True)
+def has_path_window(S, p):
+    """Return whether that window can limit a packet, because its path can have a latency or a loss."""
+    packet = S.packet[p]
+    crosses_network = network_site(S, packet.sender) != NONE and network_site(S, packet.receiver) != NONE
+    return uses_path_window(S, p) and crosses_network and packet.sender != packet.receiver
+
+
+@kernel(b1, STATE, i8, inline=True)
 def is_shared(S, p):
     """Return whether anything but a `first_come` link limits the rate on a packet's traced path."""
-    has_window = S.transport[S.packet[p].transport].has_window
-    return S.path.capacity < np.inf or annex(S).envelope[p].max_rate < np.inf or has_window != 0
+    return S.path.capacity < np.inf or annex(S).envelope[p].max_rate < np.inf or has_path_window(S, p)
 
 
 @kernel(b1, STATE, i8)
@@ -196,6 +209,8 @@ def end_transfer(S, t):
     if packet.task != NONE and annex(S).task_transfer[packet.task] == t + 1:
         annex(S).task_transfer[packet.task] = 0
         _progress.end_flow(S, packet.task)
+        if packet.is_body:
+            annex(S).progress[packet.task].moved = S.now
     if annex(S).envelope[transfer.packet].is_stream:
         flow = annex(S).connection[packet.connection].flow[direction_of(S, transfer.packet)]
         window = transfers.final_window(S, t, sent_bytes) / transfers.segment_bytes(S, t)
@@ -265,7 +280,8 @@ def review_transfer(S, t):
     if is_cut_off or not trace_packet_path(S, p):
         interrupt_transfer(S, t)
     elif has_sender_died and packet.kind == codes.RESPONSE and not is_retransmission(S, p):
-        S.task[packet.task].result = codes.RESET  # the sender's host closes the connection
+        if S.task[packet.task].generation == packet.task_generation:
+            S.task[packet.task].result = codes.RESET  # the sender's host closes the connection
         complete_transfer(S, t)
     elif has_sender_died or not transfers.has_room_for_path(S):
         interrupt_transfer(S, t)
@@ -328,7 +344,6 @@ def pass_resources(S, p, first_bytes):
     """Queue the first bytes of a packet on its traced path, and start a transfer for the rest. Return False if it can
     depart at once."""
     packet = S.packet[p]
-    has_path_window = packet.connection == NONE and S.transport[packet.transport].kind != codes.UDP
     has_rest = first_bytes < packet.bytes and not is_turned_away(S, p) and transfers.has_room_for_path(S)
     buffers_s = resources.enqueue_on_path(S, first_bytes, has_rest)
     queueing_s = max(buffers_s - first_bytes / S.path.capacity, 0.0)
@@ -338,11 +353,11 @@ def pass_resources(S, p, first_bytes):
         t = start_transfer(S, p, packet.bytes - first_bytes, _routes.first_window_bytes(S, packet.transport))
         transfer = annex(S).transfer[t]
         transfer.earliest, transfer.unshared_end = passed_s, S.now + first_s if queueing_s > 0.0 else 0.0
-        if has_path_window:
+        if uses_path_window(S, p):
             use_path_window(S, t, first_bytes)
         route_transfer(S, t)
         return True
-    if has_path_window and packet.bytes > 0.0:
+    if uses_path_window(S, p) and packet.bytes > 0.0:
         windows.keep_path_busy(S, p)
     if passed_s == S.now:
         return False
@@ -382,7 +397,7 @@ def send(S, p):
             packet.sent += uniform(packets.hop_random_key(S, p), JITTER_WORD) * packets.retransmission_timeout(S, p)
             packets.lose_packet(S, p)
             return True
-        if packet.kind != codes._PARCEL and S.transport[packet.transport].kind != codes.IDEAL:
+        if packet.kind != codes._PARCEL and not uses_path_window(S, p):
             if packet.tries == 0:
                 packets.lose_packet(S, p)
                 return True

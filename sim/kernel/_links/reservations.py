@@ -10,7 +10,6 @@ import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel._links import backlogs, messages, resources, usage, windows
-from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import _routes
@@ -89,7 +88,7 @@ def reserve_path(S, p):
         return False
     if packet.bytes > 0.0:
         occupy_path(S, p)
-        if packet.connection == NONE and S.transport[packet.transport].kind != codes.UDP and messages.is_shared(S, p):
+        if messages.uses_path_window(S, p) and messages.is_shared(S, p):
             windows.keep_path_busy(S, p)
     return True
 

@@ -1,4 +1,5 @@
 """The congestion windows of the transport `ideal`, which has no connections: one for each sender and receiver.
+Each user of a closed loop is a sender of their own.
 
 As a TCP connection does (RFC 5681, section 4.1), such a path keeps its window until it has been idle for a
 retransmission timeout. An idle path is then the same as an unknown one, so its row of the hash table is simply reused.
@@ -22,20 +23,24 @@ PROBES = 16
 
 @kernel(u8, STATE, i8, i8, inline=True)
 def end_key(S, location, instance):
-    """Return the hash of one end of a path. The clients at a site count as one caller, so that their windows do not
-    depend on how they are divided into traffic classes and client groups."""
+    """Return the hash of one end of a path. Open arrivals at a site count as one caller, so that their windows do
+    not depend on how they are divided into traffic classes and client groups."""
     place = location if location < NODES else NODES + 1 + network_site(S, location)
     return derive(derive(S.lookup_key, np.uint64(place)), np.uint64(instance + 1))
 
 
 @kernel(u8, STATE, i8, inline=True)
 def path_key(S, p):
-    """Return the hash of a packet's path. The body that an unbuffered worker moves over TCP has that of its
+    """Return the hash of a packet's path. A body that is moved apart from its TCP connection has the hash of that
     connection, so that it starts slowly on a new one."""
     packet, envelope = S.packet[p], annex(S).envelope[p]
     key = end_key(S, packet.sender, envelope.sender_instance)
-    if S.transport[packet.transport].kind == TCP and packet.task != NONE and S.task[packet.task].connection >= 0:
-        key = derive(key, annex(S).connection[S.task[packet.task].connection].key)
+    if packet.task != NONE:
+        task = S.task[packet.task]
+        if S.transport[packet.transport].kind == TCP and task.connection >= 0:
+            key = derive(key, annex(S).connection[task.connection].key)
+        elif task.call != NONE and S.call[task.call].user != NONE:
+            key = derive(key, np.uint64(S.call[task.call].user + 1))
     return derive(derive(key, np.uint64(0)), end_key(S, packet.receiver, envelope.receiver_instance))
 
 

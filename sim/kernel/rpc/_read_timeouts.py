@@ -12,6 +12,7 @@ import numpy as np
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.resources.timeouts import apply_clock_drift, start_timer_at
 from sim.kernel.state import codes
+from sim.kernel.state._bodies import body_under_way, upload_end_s
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE, annex
 
@@ -27,7 +28,9 @@ def longest_silence_s(S, edge_row):
 @kernel(b1, STATE, i8)
 def is_flowing(S, row):
     """Return whether a continuous flow carries bytes of an attempt, or of the attempt that forwards it."""
-    progress = annex(S).progress[row]
+    progress, body = annex(S).progress[row], body_under_way(S, row)
+    if body != NONE and annex(S).envelope[body].transfer:
+        return True
     if progress.carrier == 0:
         return False
     carrier = S.task[progress.carrier - 1]
@@ -69,4 +72,18 @@ def extend_read_timer(S, row):
         return False
     S.sequence += 1
     start_timer_at(S, row, due_s)
+    return True
+
+
+@kernel(b1, STATE, i8)
+def extend_for_upload(S, row):
+    """Set the timer of a forwarded attempt again if it has fired too soon after a streamed upload. A proxy's timeouts
+    begin when it has the whole request. Return whether it was set."""
+    task, edge = S.task[row], S.edge[S.task[row].edge]
+    limit_s = min(longest_silence_s(S, task.edge), edge.total_timeout if edge.total_timeout else np.inf)
+    end_s = upload_end_s(S, row)
+    if end_s == -np.inf or min(end_s + limit_s, task.due) <= S.now:
+        return False
+    S.sequence += 1
+    start_timer_at(S, row, min(end_s + limit_s, task.due))
     return True

@@ -19,10 +19,10 @@ from sim.kernel.resources.processors import (
     update_accounting,
     update_speed,
 )
-from sim.kernel.rpc import tied_requests
+from sim.kernel.rpc import resends, tied_requests
 from sim.kernel.rpc._size_limits import refuses_message
 from sim.kernel.rpc.responses import drop_response, send_response
-from sim.kernel.state import _client_tables, codes, traces
+from sim.kernel.state import _client_tables, _link_tables, codes, traces
 from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule, wake_task
 from sim.kernel.state.hooks import call_compiled_unit
@@ -256,20 +256,44 @@ def _fails_on_arrival(S, row):
     return error_share != 0.0 and uniform(derive(task.fresh, _ERROR_SALT), 0) < error_share
 
 
+@kernel(void, STATE, i8)
+def _lose_at_dead_host(S, row):
+    """Handle a request that arrives at a dead host. It counts as lost once, however often it is sent again."""
+    if not resends.has_met_dead_host(S, row):
+        count_offered_request(S, S.task[row].stat, S.task[row].measured)
+        count_unserved_request(S, row, codes.LOST)
+        traces.trace_event(S, traces.ARRIVED, row, 0)
+    resends.start_resend_timer(S, row)
+    drop_response(S, row)
+
+
+@kernel(b1, STATE, i8, inline=True)
+def _waits_for_upload(S, row):
+    """Return whether the proxy that forwards a request has not received all of it yet."""
+    if S.links_unit == 0 or not annex(S).edge_messages[S.task[row].edge].is_forwarded:
+        return False
+    return call_by_address(S.links_unit, address_of(S), row, np.uint64(0), 0, 0.0, _link_tables.HOLD_REQUEST) != 0
+
+
 @kernel(void, STATE, i8, inline=True)
 def deliver_request(S, row):
-    """Handle a request that arrives at its instance, or whose delay by a limit is over."""
+    """Handle a request that arrives at its instance, whose delay by a limit is over, or that is to be sent again."""
     task = S.task[row]
     host = task.instance
     instance = S.instance[host]
     if task.state == codes.HELD_BACK:
         admit_delayed(S, row)
         return
-    count_offered_request(S, task.stat, task.measured)
+    if task.state == codes.SILENT and resends.has_met_dead_host(S, row):
+        resends.resend_request(S, row)
+        return
     if S.node[instance.node].down:
-        count_unserved_request(S, row, codes.LOST)
-        drop_response(S, row)
-    elif instance.down or instance.closed or (S.clients_unit and _has_no_connection_slot(S, row)):
+        _lose_at_dead_host(S, row)
+        return
+    if not instance.down and _waits_for_upload(S, row):
+        return
+    count_offered_request(S, task.stat, task.measured)
+    if instance.down or instance.closed or (S.clients_unit and _has_no_connection_slot(S, row)):
         count_unserved_request(S, row, codes.REFUSED)
         send_response(S, row, codes.REFUSED)
     elif S.ties and tied_requests.has_started_elsewhere(S, row):

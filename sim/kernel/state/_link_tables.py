@@ -10,6 +10,7 @@ TIMER_STACK = 64
 
 SEND, START_STREAM, ABORT, REVIEW, SET_CAPACITY, READ_GAUGES, APPEND = range(32, 39)
 RESERVE, FIND_WAIT, GIVE_BACK = range(39, 42)
+STREAM_UPLOAD, STREAM_DOWNLOAD, HOLD_REQUEST, HOLD_RESPONSE = range(42, 46)
 """Operations of the unit; `sim.kernel._links.entry` describes them."""
 
 AS_PACKETS, AS_TRANSFER, AFTER_DEPARTURE = range(3)
@@ -24,7 +25,7 @@ CONTROL_PLANE = -1
 """The owner of the messages of daemons. Other owners are call edges, and below this value, services."""
 
 NETWORK = row(
-    ("has_transfers", "i8"),  # 1: some path is shared fairly, or has a limit on its rate or window
+    ("has_transfers", "i8"),  # 1: some path is shared fairly, or limits the rate or the window of a message
     ("is_full", "i8"),  # 1: there was no room for a transfer
     ("fixed_resources", "i8"),  # links and interfaces; later rows are the windows of connections
     ("first_dirty", "i8"),  # 1 + the first resource whose load has changed; 0: none
@@ -172,7 +173,24 @@ EDGE_MESSAGES = row(
     ("response_sizes", "i4"),
     ("is_unbuffered", "i4"),  # 1: its handler transfers all but the first window of each message
     ("is_forwarded", "i4"),  # 1: its caller is a proxy, which passes the sizes of its messages on
+    ("streams_uploads", "i4"),  # 1: its callee is a proxy that forwards a request while it receives it
+    ("has_window", "i4"),  # 1: its callee has messages beyond the first window, so that its paths need their windows
+    ("resends", "i4"),  # 1: a request that reaches a dead host is sent again (`sim.kernel.rpc.resends`)
 )
+
+BODY = row(
+    ("generation", "i4"),  # of the attempt; the row is stale if that differs
+    ("packet", "i4"),  # 1 + its row; 0: it has arrived, or was given up
+    ("kind", "i4"),  # codes.REQUEST or codes.RESPONSE
+    ("waiter", "i4"),  # the attempt that waits for it; -1
+    ("waiter_generation", "i4"),
+    ("waiter_state", "i4"),
+    ("event", "i4"),  # the kind of event with which the waiter goes on
+    ("delay", "f8"),  # s from its arrival to that event
+    ("bytes", "f8"),
+    ("uploaded", "f8"),  # s, when the body of the attempt's request has arrived; -inf
+)
+"""The part of a message that a proxy streams (`sim.kernel._links.proxies`), by the row of its attempt."""
 
 DISK_JOB = row(
     ("blocks", "i8"),  # that follow the current one

@@ -41,7 +41,7 @@ AT_CHANNEL, IN_WORK, HELD_BACK, INTERRUPTED, REPORTING = range(13, 18)
 - ON_CPU, CPU_WAIT: its burst is running, or waits for the CPU.
 - IN_IO: it waits for a delay or an I/O job.
 - IN_CALL, IN_JOIN, IN_BEHAVIOUR: it waits for a call, its branches, or a behaviour's generator.
-- SILENT: it will never respond (lost, or killed with its host), and the caller is still waiting.
+- SILENT: it is lost, or was killed with its host, and the caller is still waiting. It may be sent again.
 - DIALLING: its request waits for a connection.
 - AT_CHANNEL: it is a work item in a Go channel, or a blocked sender.
 - IN_WORK: it waits for the reply to its work item.

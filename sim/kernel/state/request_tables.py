@@ -124,6 +124,13 @@ _PROGRESS = row(
 )
 """What the read timeout of an attempt depends on (`sim.kernel.transport._progress`)."""
 
+_RESEND = row(
+    ("generation", "i4"),  # of the attempt; the row is stale if that differs
+    ("tries", "i4"),  # that have reached a dead host
+    ("sent", "f8"),  # s, of the latest try
+)
+"""A request that is sent again to a dead host (`sim.kernel.rpc.resends`)."""
+
 _TRIED_SERVER = row(("endpoint", "i4"), ("next", "i4"))
 
 EVENT = time_ordered_row_type(("slot", "i4"), ("generation", "i4"))

@@ -35,6 +35,7 @@ from sim.kernel.state.request_tables import (
     _NAMED_KEY,
     _PAYLOAD,
     _PROGRESS,
+    _RESEND,
     _TRIED_SERVER,
     ARMED,
     BRANCH,
@@ -211,7 +212,7 @@ STATE_FIELDS = (
     ("batches", "i8"),  # started so far
     ("periods", PERIODS),
     ("request_starts", WRITE_INDEX),
-    ("links_unit", "u8"),  # address of `sim.kernel._links.entry.handle_link_operation`; 0: nothing has a bandwidth
+    ("links_unit", "u8"),  # address of `sim.kernel._links.entry.handle_link_operation`; 0: no bandwidth or window
     ("network", _link_tables.NETWORK),
     ("path", _link_tables.PATH),
     ("resources", ROWS),
@@ -283,6 +284,7 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "own_write": (WRITE, 1 << 17),  # the last write of each request
     "own_bucket": ("i4", 1 << 17),
     "read_counts": ("i8", 1 << 20),  # by store, client group and `version_tables.READS` …
+    "body": (_link_tables.BODY, TASKS),
 }
 """Row type and capacity of each table."""
 ANNEXED: dict[str, tuple[Any, Any]] = {
@@ -358,9 +360,10 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "peer_stream": (_link_tables.PEER_STREAM, TABLES["peer"][1]),
     "task_transfer": ("i4", TASKS),  # 1 + the transfer of its request or response; 0: none
     "task_paced": ("f8", TASKS),  # s, when its rate limit has let the packets of its message pass that TCP has sent
-    "path_window": (_link_tables.PATH_WINDOW, 1 << 16),
+    "path_window": (_link_tables.PATH_WINDOW, 1 << 18),
     "edge_messages": (_link_tables.EDGE_MESSAGES, TABLES["edge"][1]),
     "progress": (_PROGRESS, TASKS),
+    "resend": (_RESEND, TASKS),
     "disk_job": (_link_tables.DISK_JOB, TASKS),
 }
 """Tables in a second record directly after the state, because NumPy limits a record to 2 GiB: `annex(S).connection`."""

@@ -36,7 +36,6 @@ TRANSPORT = row(
     ("segment", "f8"),  # bytes
     ("initial", "f8"),  # congestion window, segments
     ("window", "f8"),  # receive window, bytes
-    ("has_window", "i4"),  # 1: that window makes transfers of large messages even on paths without a bandwidth
     ("resend_least", "f8"),  # s, lower bound of what RTO adds to the smoothed round trip
     ("resend_first", "f8"),  # s, RTO of a handshake
     ("resend_most", "f8"),  # s
@@ -232,7 +231,8 @@ PACKET = row(
     ("here", "i4"),  # 1: has arrived completely
     ("known", "i4"),  # 1: its acknowledgement has reached the sender
     ("delivered", "i4"),  # 1: it has been delivered in order
-    ("waits", "i4"),  # 1: it waits for its retransmission timer
+    ("waits", "i2"),  # 1: it waits for its retransmission timer
+    ("is_body", "i2"),  # 1: it is the part of a message that a proxy streams (`sim.kernel._links.proxies`)
     ("begun", "i2"),  # 1: what is left of a message of which a part was sent
     ("is_planned", "i2"),  # 1: it is on the fast path, and has a row in `plan`
     ("tries", "i4"),  # sent before

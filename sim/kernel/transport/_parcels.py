@@ -17,13 +17,13 @@ from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import _routes, packets
 
 
-@kernel(b1, STATE, i8, i8, i8, i8)
-def has_limited_path(S, sender, receiver, sender_instance, receiver_instance):
-    """Return whether there is a bandwidth between two locations, or between two instances there (or -1)."""
+@kernel(b1, STATE, i8, i8, i8, i8, f8)
+def has_limited_path(S, sender, receiver, sender_instance, receiver_instance, size_bytes):
+    """Return whether a bandwidth or a window limits a message between two locations, or two instances there (or -1)."""
     if S.links_unit == 0:
         return False
     _routes.trace_path(S, sender, receiver, sender_instance, receiver_instance, _routes.pair_key(S, sender, receiver))
-    return S.path.length > 0
+    return S.path.length > 0 or (S.path.latency_s > 0.0 and size_bytes > _routes.first_window_bytes(S, 0))
 
 
 @kernel(i8, STATE, i8, i8, f8, i8)

@@ -3,8 +3,8 @@
 Bytes move as packets, or as a continuous flow: a transfer, or a large message at the transmitter of a `first_come`
 link. A request that fits into one packet does not count, because its sender has written it at once.
 
-A proxy passes bytes on as it gets them, although dsim sends its response only when it has all of them. So the bytes of
-a forwarded attempt also count for the attempts before it, as long as their paths work.
+A proxy passes bytes on as it gets them. So the bytes of a forwarded attempt also count for the attempts before it, as
+long as their paths work. The body of a streamed message takes that role once the rest of the message is on its way.
 """
 
 from __future__ import annotations
@@ -22,6 +22,8 @@ def attempt_of_packet(S, p):
     """Return the attempt whose request or response a packet carries, or -1."""
     packet = S.packet[p]
     if packet.task == NONE or (packet.kind > codes.RESPONSE and packet.kind != codes._PARCEL):
+        return NONE
+    if packet.is_body and S.task[packet.task].state != codes.REPLYING:
         return NONE
     return packet.task if S.task[packet.task].generation == packet.task_generation else NONE
 

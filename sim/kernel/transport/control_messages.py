@@ -41,7 +41,7 @@ def message_time_entry_point(address, sender, receiver, bytes_, pair, moment):
 def _idle_transmission_time(address, sender, receiver, sender_instance, receiver_instance, bytes_):
     """Return the part of `message_time` that a parcel replaces, or -1 if the message needs none."""
     S = state_at(address)
-    if not _parcels.has_limited_path(S, sender, receiver, sender_instance, receiver_instance):
+    if not _parcels.has_limited_path(S, sender, receiver, sender_instance, receiver_instance, bytes_):
         return -1.0
     return _routes.transmission_time(S, sender, receiver, bytes_)
 

@@ -4,7 +4,7 @@ This module is compiled separately and called by address, so scenarios with a la
 run it. There are three transports:
 
 - `udp`: a message is lost if any of its segments is.
-- `ideal`: connections are always open and windows are unlimited; lost segments are resent after a timeout.
+- `ideal`: connections are always open; windows and retransmissions follow TCP's rules.
 - `tcp`: see `sim.kernel.transport.streams` and `sim.kernel.transport.connections`.
 """
 
@@ -114,11 +114,12 @@ def send_cancel(S, row):
 
 @kernel(void, STATE, i8)
 def handle_partial_loss(S, p):
-    """Handle lost segments of a message that is sent without a connection: UDP loses the whole message, and the `ideal`
-    transport resends those segments."""
+    """Handle lost segments of a message that is sent without a connection: UDP loses the whole message.
+    Otherwise these segments, which belong to its last window, are sent again after a timeout."""
     packet = S.packet[p]
-    if S.transport[packet.transport].kind == codes.IDEAL:
-        packet.bytes = np.ceil(packet.bytes * packet.lost / packet.segments)
+    rules = S.transport[packet.transport]
+    if rules.kind != codes.UDP:
+        packet.bytes = min(np.ceil(packet.bytes * packet.lost / packet.segments), packet.lost * rules.segment)
         packet.segments = packet.lost
     packets.lose_packet(S, p)
 
@@ -204,7 +205,8 @@ def receive_packet(S, p):
     elif packet.lost > 0:
         handle_partial_loss(S, p)
     else:
-        streams.deliver_message(S, p)
+        if not packet.is_body:  # freeing a body wakes the attempt that waits for it
+            streams.deliver_message(S, p)
         packets.free_packet(S, p)
 
 
@@ -232,6 +234,10 @@ def handle_retransmission_timer(S, p):
         packets.free_packet(S, p)
     elif S.task[packet.task].call == NONE or packets.has_sender_crashed(S, p):
         packets.discard_packet(S, p)
+    elif packet.kind == codes.REQUEST and packet.tries >= S.transport[packet.transport].tries:  # TCP gives up
+        row = packet.task
+        packets.discard_packet(S, p)
+        schedule_disconnect(S, row)
     else:
         _progress.end_flow(S, packet.task)
         packet.tries += 1
@@ -265,12 +271,14 @@ def resume_packet(S, p):
 @kernel(void, STATE, i8)
 def _keep_what_is_left(S, p):
     """Let the packet of a message stand for what its transfer has left. If that is complete, this is the last window,
-    since only a loss there needs a timeout. UDP and `first_come` links still need the whole message."""
-    packet, envelope = S.packet[p], annex(S).envelope[p]
-    needs_all = S.transport[packet.transport].kind == codes.UDP or (envelope.has_first_come and not envelope.is_stream)
-    if envelope.stage == _link_tables.TRANSFERRED and not needs_all:
+    since only a loss there needs a timeout. UDP can lose any datagram, and a `first_come` link sends all bytes."""
+    packet, envelope, rules = S.packet[p], annex(S).envelope[p], S.transport[S.packet[p].transport]
+    whole_bytes = packet.bytes
+    if envelope.stage == _link_tables.TRANSFERRED and rules.kind != codes.UDP:
         packet.bytes = min(packet.bytes, _routes.first_window_bytes(S, packet.transport))
     packets.count_segments(S, p, packet.transport)
+    if envelope.has_first_come and not envelope.is_stream:
+        packet.bytes = whole_bytes
     packet.sent = S.now
 
 

@@ -18,6 +18,7 @@ from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.core.distributions import sample
 from sim.kernel.resources.io_jobs import start_io_job
 from sim.kernel.rpc.latency import network_site, sample_zone_latency
+from sim.kernel.rpc.resends import doubled_timeout
 from sim.kernel.rpc.responses import drop_response
 from sim.kernel.state import _link_tables, _path_codes, codes
 from sim.kernel.state.codes import DATA, NONE
@@ -31,7 +32,6 @@ from sim.kernel.transport._routes import AT_ONCE, NO_ROUTE
 SENDS, RECEIVES = 1, 2
 HOP_SALT, LOSS_SALT, JITTER_SALT, FAULT_SALT = (np.uint64(n << 48) for n in (1, 2, 3, 4))
 _TRY_SHIFT = np.uint64(16)
-_MAX_DOUBLINGS = 30
 
 
 @kernel(i8, STATE, i8, i8, i8, i8, u8, i8)
@@ -59,6 +59,7 @@ def new_packet(S, kind, transport, sender, receiver, key, index):
     packet.delivered = 0
     packet.begun = 0
     packet.waits = 0
+    packet.is_body = 0
     packet.link = NONE
     packet.wait = _path_codes.NETWORK
     return p
@@ -82,8 +83,22 @@ def attach_to_connection(S, p, c):
 
 
 @kernel(void, STATE, i8)
+def wake_waiter(S, owner):
+    """Let the attempt that waits for the body of the attempt `owner` go on, unless it has been lost since."""
+    body = S.body[owner]
+    if body.waiter != NONE and S.task[body.waiter].state == body.waiter_state:
+        schedule(S, S.now + body.delay, DATA, body.event, body.waiter, body.waiter_generation)
+    body.waiter = NONE
+
+
+@kernel(void, STATE, i8)
 def free_packet(S, p):
     packet = S.packet[p]
+    if packet.is_body and S.body[packet.task].packet == p + 1:
+        S.body[packet.task].packet = 0
+        if packet.kind == codes.REQUEST:
+            S.body[packet.task].uploaded = S.now
+        wake_waiter(S, packet.task)
     packet.generation += 1
     free_row(S.packets, S.packet, p)
     if packet.connection != NONE:
@@ -215,11 +230,6 @@ def apply_impairments(S, p, key):
     return more
 
 
-@kernel(f8, f8, i8, f8, inline=True)
-def _doubled_timeout(timeout_s, doublings, longest_s):
-    return min(timeout_s * 2.0 ** min(max(doublings, 0), _MAX_DOUBLINGS), longest_s)
-
-
 @kernel(f8, STATE, i8)
 def retransmission_timeout(S, p):
     """Return the seconds after which a lost packet is retransmitted (RFC 6298; Linux, `tcp_retransmit_timer`).
@@ -227,14 +237,14 @@ def retransmission_timeout(S, p):
     The later rounds of a handshake are those of TLS. They are data to TCP, as pings and GOAWAY are.
     """
     packet, rules = S.packet[p], S.transport[S.packet[p].transport]
-    if rules.kind != codes.TCP:
-        return _doubled_timeout(rules.resend_least, packet.tries, rules.resend_most)
+    if packet.connection == NONE:
+        return doubled_timeout(rules.resend_least, packet.tries, rules.resend_most)
     connection = annex(S).connection[packet.connection]
     is_handshake = packet.kind == codes.SYN or packet.kind == codes.SYN_ACK
     if is_handshake and connection.rounds == 0:
-        return _doubled_timeout(rules.resend_first, packet.tries - rules.linear_dials, rules.resend_most)
+        return doubled_timeout(rules.resend_first, packet.tries - rules.linear_dials, rules.resend_most)
     if is_handshake or codes.GOAWAY <= packet.kind <= codes.PONG:
-        return _doubled_timeout(connection.flow[0].resend, packet.tries - rules.probes_tail, rules.resend_most)
+        return doubled_timeout(connection.flow[0].resend, packet.tries - rules.probes_tail, rules.resend_most)
     return connection.flow[0 if packet.kind == codes.REQUEST else 1].resend
 
 
@@ -244,7 +254,7 @@ def user_timeout_at(S, p):
     TCP_USER_TIMEOUT)."""
     packet = S.packet[p]
     limit = S.transport[packet.transport].user_timeout
-    return packet.since + limit if limit > 0.0 and packet.kind == codes.REQUEST else np.inf
+    return packet.since + limit if limit > 0.0 and packet.kind == codes.REQUEST and not packet.is_body else np.inf
 
 
 @kernel(void, STATE, i8)

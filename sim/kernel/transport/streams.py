@@ -18,8 +18,10 @@ from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.core.compiled.keys import NETWORK_BACK, NETWORK_OUT
 from sim.kernel.rpc.responses import drop_response
 from sim.kernel.state import _link_tables, _payloads, codes
+from sim.kernel.state._bodies import body_bytes
 from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule
+from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import _routes, _tracing, congestion, packets
@@ -39,8 +41,8 @@ append_message, take_message = fifo_list("backlog_head", "backlog_tail", "next")
 
 
 @kernel(i8, STATE, i8, i8)
-def new_message(S, row, kind):
-    """Allocate a packet that holds a task's whole request or response."""
+def whole_message(S, row, kind):
+    """Allocate a packet that holds a task's whole request, or its whole response if it succeeds."""
     task = S.task[row]
     server, client = S.instance[task.instance].node, packets.client_location(S, row)
     transport = S.channel[S.call[task.call].channel].transport
@@ -50,17 +52,37 @@ def new_message(S, row, kind):
     else:
         p = packets.new_packet(S, kind, transport, server, client, derive(task.fresh, NETWORK_BACK), task.index)
         S.packet[p].deaths = S.instance[task.instance].silent_deaths
-        if task.result == OK:
-            S.packet[p].bytes = np.ceil(_payloads.response_bytes(S, row))
-        elif task.result == codes.ERROR:
-            S.packet[p].bytes = min(np.ceil(_payloads.response_bytes(S, row)), _MAX_ERROR_BYTES)
+        S.packet[p].bytes = np.ceil(_payloads.response_bytes(S, row))
+    S.packet[p].task = row
+    S.packet[p].task_generation = task.generation
+    return p
+
+
+@kernel(f8, STATE, i8, i8, inline=True)
+def streamed_bytes(S, row, kind):
+    """Let proxies stream a message that is sent now, and return the bytes that do not travel with it."""
+    edge = annex(S).edge_messages[S.task[row].edge]
+    if kind == codes.REQUEST and edge.streams_uploads:
+        call_compiled_unit(S, S.links_unit, _link_tables.STREAM_UPLOAD, row, 0)
+    elif kind == codes.RESPONSE and edge.is_forwarded:
+        call_compiled_unit(S, S.links_unit, _link_tables.STREAM_DOWNLOAD, row, 0)
+    return body_bytes(S, row, kind)
+
+
+@kernel(i8, STATE, i8, i8)
+def new_message(S, row, kind):
+    """Allocate the packet of a task's request or response, without the bytes that a worker or a proxy moves."""
+    task, p = S.task[row], whole_message(S, row, kind)
+    transport = S.packet[p].transport
+    if kind == codes.RESPONSE and task.result != OK:
+        S.packet[p].bytes = min(S.packet[p].bytes, _MAX_ERROR_BYTES) if task.result == codes.ERROR else 0.0
+    elif S.links_unit:
+        S.packet[p].bytes -= streamed_bytes(S, row, kind)
     is_unbuffered = S.links_unit != 0 and annex(S).edge_messages[task.edge].is_unbuffered != 0
     if is_unbuffered and (kind == codes.REQUEST or task.result == OK):
         S.packet[p].bytes = min(S.packet[p].bytes, _routes.first_window_bytes(S, transport))
     if S.links_unit and annex(S).edge_messages[task.edge].max_rate > 0.0:
         annex(S).task_paced[row] = S.now
-    S.packet[p].task = row
-    S.packet[p].task_generation = task.generation
     packets.count_segments(S, p, transport)
     return p
 

@@ -153,6 +153,7 @@ class SystemMethods(ABC):
         response: MessageSize | None = None,
         max_request_size: Literal['none'] | Number | str | None = None,
         forwards_sizes: bool | str | None = None,
+        streams_uploads: bool | str | None = None,
         bandwidth: str | None = None,
         buffering: bool | str | None = None,
         memory: ServiceMemoryDict | None = None,
@@ -220,6 +221,7 @@ class SystemMethods(ABC):
             response: size of responses, or a distribution; in YAML e.g. `10kB`
             max_request_size: a larger request fails with `error`, before its handler runs; in YAML e.g. `4MiB`
             forwards_sizes: it is a proxy: unless it sets `request` or `response`, these are those of the endpoint that it calls; in YAML e.g. `True`
+            streams_uploads: a proxy forwards a request while it receives it, as it does a response; in YAML e.g. `True`
             bandwidth: the rate at which each instance can send, and at which it can receive; in YAML e.g. `1Gbps`
             buffering: `false`: a worker is held while its client uploads the request and downloads the response; in YAML e.g. `False`
             memory: the memory use and limit of an instance; in YAML e.g. `{per_request: 2MB}`

@@ -4094,6 +4094,7 @@ ServiceFormPatchDict = TypedDict("ServiceFormPatchDict", {
     "steps": "Sequence[Step] | None",
     "stop": "ServiceFormPatchStopDict | None",
     "stored": "Number | str | None",
+    "streams_uploads": "bool | str | None",
     "when_caller_leaves": "Literal['continue', 'skip_queued', 'stop'] | None",
     "workers": "Mapping[Any, WorkersFormPatch | None] | None",
     "zone": "str | None",

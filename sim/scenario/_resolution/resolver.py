@@ -281,6 +281,7 @@ def _resolve_service(name: str, scope: CallerScope, placement: Placement, sessio
         _is_stateful=form.stateful,
         bandwidth_bps=form.bandwidth,
         buffering=form.buffering,
+        streams_uploads=form.streams_uploads,
         max_request_bytes=form.max_request_size,
         _counts_by_region=form._counts_by_region,
         _scaled_regions=form._scaled_regions,

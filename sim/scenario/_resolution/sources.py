@@ -56,7 +56,7 @@ def resolve_source(
         findings.record_setting_effect(form, ("locality",), False, text)
         policy = replace(policy, filters={stage: uses for stage, uses in policy.filters.items() if stage != "locality"})
     if form.long_lived and isinstance(policy.transport, Ideal) and not policy._time_limits:
-        # This transport has no dials that could fail, so a client that chose a dead host would be lost for ever.
+        # A reconnect is a dial, which TCP gives up much sooner than a request on an open connection.
         policy = replace(policy, timeout_s=Tcp()._unanswered_dial_s)
     if shared_caches(policy):
         text = "got shared, which only services can use; write it under calls: of a service"

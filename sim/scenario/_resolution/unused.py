@@ -167,17 +167,16 @@ def _check_message_sizes(
     sources: Sequence[Source],
     findings: Findings,
 ) -> None:
-    """Warn about message sizes that have no effect. Sizes matter only for bandwidth-limited or lossy links, real
-    transports, caches sized in bytes, and prices of data."""
+    """Warn about message sizes that have no effect. Sizes matter only for links with a bandwidth, a latency or
+    a loss, for other transports than the default, for caches sized in bytes, and for prices of data."""
     policies = [policy for _, _, policy in iter_calls_with_policies(services, sources)]
     sizes_matter = any(link.bandwidth_bps is not None or link.loss > 0.0 for link in network.links.values())
     limits_ends = any(node.bandwidth_bps for node in nodes)
     limits_ends |= any(service.bandwidth for service in form.services.values())
     limits_ends |= any(policy.bandwidth_bps for policy in policies)
-    limits_ends |= any(isinstance(p.transport, Ideal) and p.transport.receive_window_bytes for p in policies)
-    sizes_matter |= limits_ends or bool(form.failures or form.chaos)
+    sizes_matter |= limits_ends or network.has_latency or bool(form.failures or form.chaos)
     sizes_matter |= not all(isinstance(policy.transport, Ideal) for policy in policies)
-    text = "no link has a bandwidth or loses packets, and no transport is tcp or udp; give a link a bandwidth"
+    text = "no link has a latency, a bandwidth or a loss; give a link one of these"
     external_only = "only traffic without from: calls it, and that uses no network; write from: {zone: …} in traffic"
     reached = {callee for service in services for callee, _ in callees_in(service.steps)}
     reached |= {target.service for source in sources if source.sites or limits_ends for target in source.targets}
@@ -196,8 +195,13 @@ def _check_message_sizes(
             paths += [("endpoints", endpoint, key) for key in keys]
         if not service.buffering:
             has_bandwidth = limits_ends or any(link.bandwidth_bps for link in network.links.values())
-            why = "nothing has a bandwidth, so no upload or download takes time; give the clients one, or remove it"
-            findings.record_setting_effect(form, ("services", name, "buffering"), has_bandwidth, why)
+            why = "nothing has a bandwidth or a latency, so no transfer takes time; give the clients one, or remove it"
+            findings.record_setting_effect(
+                form, ("services", name, "buffering"), has_bandwidth or network.has_latency, why
+            )
+        if "streams_uploads" in service.given:
+            why = "only a proxy forwards uploads; write forwards_sizes: true, or remove it"
+            findings.record_setting_effect(form, ("services", name, "streams_uploads"), service.forwards_sizes, why)
         for path in paths:
             why = text if not sizes_matter else external_only
             useful = (sizes_matter and name in reached) or (path[-1] == "response" and name in kept)

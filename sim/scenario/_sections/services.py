@@ -235,6 +235,9 @@ class ServiceForm(Form):
         True,
         False,
     )
+    streams_uploads: Flag = declare_optional(
+        "a proxy forwards a request while it receives it, as it does a response", True, False
+    )
     bandwidth: BitRate | None = declare_optional(
         "the rate at which each instance can send, and at which it can receive", "1Gbps", left_out="unlimited"
     )

@@ -12,19 +12,20 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from graphlib import CycleError, TopologicalSorter
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 
 from sim.core.distributions import Distribution
 from sim.kernel.resources.io_jobs import _BLOCK_BYTES
-from sim.model import CallPolicy, Disk, EventLoop, Ideal, Model, Node, ReplicatedLog, Retry, Service, Source
+from sim.model import CallPolicy, Disk, Endpoint, EventLoop, Ideal, Model, Node, ReplicatedLog, Retry, Service, Source
+from sim.model.clients import SEGMENT_BYTES, first_window_bytes
 from sim.model.steps._items import items_by_handler
 from sim.model.steps._server_cpu import cost_key, stated_costs, steps_with_cpu
 from sim.model.steps.call import Call
 from sim.model.steps.disk import DiskOperation
 from sim.model.steps.step import EndpointName, FailureRates, Step, sequence_failure_rate, walk_steps
-from sim.scenario.analysis._transmission import IdlePath, first_window_bytes, transmission_s
+from sim.scenario.analysis._transmission import IdlePath, transmission_s
 from sim.scenario.analysis.locality import InstanceRouting
 from sim.scenario.analysis.moments import Moments, mixture, order_statistic
 from sim.scenario.analysis.network_latency import NetworkPaths
@@ -54,6 +55,8 @@ class UncontendedLatency:
             (s.name, e.name): (e.request_bytes, e.response_bytes) for s in model.services for e in s.endpoints
         }
         """The request and response size of each endpoint, in bytes."""
+        self._streamed = {(s.name, e.name): _streamed(s, e) for s in model.services for e in s.endpoints}
+        """For each endpoint of a proxy, whether it streams requests and responses, and the calls that it makes."""
         self._has_links = bool(self.paths.per_bit.any())
         """Whether some link has a bandwidth."""
         nodes = {node.name: (number, node) for number, node in enumerate(model.nodes)}
@@ -147,6 +150,7 @@ class UncontendedLatency:
         residence = self._residence_of(callee, policy)
         self._asked.add(callee)
         mean = away[0] + residence.mean + back[0].T + self.transmissions_s(caller, callee, policy)
+        mean = mean - np.minimum(self._overlap_s(caller, callee, policy), residence.mean)
         variance = away[1] + residence.variance + back[1].T
         return mean, variance + mean**2
 
@@ -155,17 +159,41 @@ class UncontendedLatency:
         (callers, instances)."""
         return self._exchange_s(caller, self.locations[callee[0]], self.sizes[callee], policy)
 
+    def _overlap_s(self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy) -> np.ndarray | float:
+        """Return the time in which both legs of a proxy carry the same message, with shape (callers, instances)."""
+        overlap_s: np.ndarray | float = 0.0
+        for direction in self._streamed[callee].directions:
+            own_s = self._leg_s(caller, callee, policy, direction)
+            overlap_s = overlap_s + np.minimum(own_s, self._forwarding_s(callee, direction, {callee}))
+        return overlap_s
+
+    def _leg_s(self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy, direction: int) -> np.ndarray:
+        """Return the part of `transmissions_s` that a proxy can overlap, for a request (0) or a response (1)."""
+        sizes_bytes = [0.0, 0.0]
+        if self.sizes[callee][direction] > 2 * SEGMENT_BYTES:
+            sizes_bytes[direction] = self.sizes[callee][direction] - SEGMENT_BYTES
+        return self._exchange_s(caller, self.locations[callee[0]], sizes_bytes, policy)
+
+    def _forwarding_s(self, proxy: EndpointName, direction: int, passed: set[EndpointName]) -> float:
+        """Return the mean time of the slowest leg behind a proxy."""
+        legs_s = [0.0]
+        for call in self._streamed[proxy].calls:
+            legs_s.append(float(self._leg_s(self.locations[proxy[0]], call.callee, call.policy, direction).mean()))
+            if call.callee not in passed and direction in self._streamed[call.callee].directions:
+                legs_s.append(self._forwarding_s(call.callee, direction, passed | {call.callee}))
+        return max(legs_s)
+
     def body_transfers_s(self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy) -> np.ndarray:
         """Return the part of `transmissions_s` after the first window of each message. For so long, a service with
         `buffering: false` holds a worker."""
-        first_bytes = [min(size_bytes, first_window_bytes(policy)) for size_bytes in self.sizes[callee]]
+        first_bytes = [min(size_bytes, first_window_bytes(policy.transport)) for size_bytes in self.sizes[callee]]
         first_s = self._exchange_s(caller, self.locations[callee[0]], first_bytes, policy)
         return np.asarray(self.transmissions_s(caller, callee, policy) - first_s)
 
     def _exchange_s(
         self, caller: InstanceLocations, server: InstanceLocations, sizes_bytes: Sequence[float], policy: CallPolicy
     ) -> np.ndarray:
-        has_window = isinstance(policy.transport, Ideal) and policy.transport.receive_window_bytes is not None
+        has_window = isinstance(policy.transport, Ideal) and max(sizes_bytes) > first_window_bytes(policy.transport)
         if not (self._has_links or caller._interfaces or server._interfaces or policy.bandwidth_bps or has_window):
             return np.zeros((len(caller.site), len(server.site)))
         request_s = transmission_s(self._idle_path(caller, server), sizes_bytes[0], policy)
@@ -254,6 +282,22 @@ class UncontendedLatency:
             mean = np.where(same, self.same_node.mean(), mean)
             variance = np.where(same, self.same_node.variance(), variance)
         return mean, variance
+
+
+class _Streamed(NamedTuple):
+    """What an endpoint forwards while it receives it."""
+
+    directions: tuple[int, ...]
+    """0 for requests, and 1 for responses."""
+    calls: tuple[Call, ...]
+
+
+def _streamed(service: Service, endpoint: Endpoint) -> _Streamed:
+    if not endpoint._forwarded:
+        return _Streamed((), ())
+    streams_uploads = service.streams_uploads and "request" in endpoint._forwarded
+    calls = tuple(call for step in walk_steps(endpoint.steps) for call in step.calls_made())
+    return _Streamed((0, 1) if streams_uploads else (1,), calls)
 
 
 def _interfaces_of(service: Service, nodes: Sequence[Node]) -> tuple[Interfaces, ...]:

@@ -77,10 +77,10 @@ def _schedule_arrival(S, broker, sender, receiver, producer, consumer, size_byte
     """Schedule a broker's timer for when a message has arrived, which takes `transit_s` on an idle network.
 
     `producer` is the instance that sends it, and `consumer` the row of the consumer that receives it; -1 for a server.
-    Return the parcel that carries it, or -1 if its path has no bandwidth.
+    Return the parcel that carries it, or -1 if nothing limits it.
     """
     consumer_instance = NONE if consumer == NONE else S.consumer[consumer].instance
-    if not _parcels.has_limited_path(S, sender, receiver, producer, consumer_instance):
+    if not _parcels.has_limited_path(S, sender, receiver, producer, consumer_instance, size_bytes):
         schedule_broker_timer(S, S.now + transit_s, broker, row, value)
         return NONE
     store = _routes.service_as_owner(S.instance[S.broker[broker].instance].service)

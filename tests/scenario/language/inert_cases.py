@@ -726,6 +726,12 @@ TALKING = BEHAVING.replace("services:", "network: {same_zone: {latency: 1ms, ban
 )
 MESSAGES = {
     **{f"ServiceForm.{key}": case(NARROW, f"services.db.{key}", "5kB", "2KiB") for key in ("request", "response")},
+    "ServiceForm.streams_uploads": case(
+        NARROW,
+        "services.api.streams_uploads",
+        "true",
+        also="services.api.forwards_sizes=true;services.db.request=5kB;traffic.users.bandwidth=2Mbps",
+    ),
     "ServiceForm.forwards_sizes": case(
         NARROW, "services.api.forwards_sizes", "true", also="services.db.response=5kB;traffic.users.bandwidth=2Mbps"
     ),

@@ -220,7 +220,8 @@ def test_streams_of_one_connection_share_its_window():
 def test_first_come_sends_one_whole_message_after_the_other():
     changes = {f"{LINK}.sharing": "first_come", f"{LINK}.buffer": None, "traffic.users.timeout": None}
     finished = run(changes=changes | {"traffic.users.arrivals": {"once": "11s"}})
-    assert mean_s(finished, "users") == pytest.approx(BACKUP_S - 1.0, abs=1e-3)
+    window_s = 80e-6 * (np.log2((6 << 20) / 14600) + 200e6 / (6 << 20))  # slow start, and then 6 MiB per round trip
+    assert mean_s(finished, "users") == pytest.approx(BACKUP_S - 1.0 + window_s, abs=1e-3)
 
 
 def test_udp_is_dropped_at_a_full_buffer():

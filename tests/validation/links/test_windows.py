@@ -4,10 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 import pytest
-import yaml
 
-import sim
-from sim.answer._breakdowns import verdict_breakdowns
 from tests.validation.links.runs import FIRST_WINDOW_BYTES, LINK, mean_s, results, run
 
 ROUND_TRIP_S = 0.05
@@ -38,8 +35,9 @@ def test_with_steady_traffic_an_ample_bandwidth_gives_the_result_of_none(size, t
 
 
 @pytest.mark.quick
-def test_the_default_transport_has_no_receive_window_with_a_bandwidth_either():
-    assert fetch_s({"services.api.response": "30MB", **AMPLE}) == pytest.approx(ROUND_TRIP_S, rel=0.01)
+def test_a_busy_path_sends_one_receive_window_per_round_trip():
+    three_windows = {"services.api.response": "18MiB", **AMPLE}
+    assert fetch_s(three_windows) == pytest.approx(3 * ROUND_TRIP_S, rel=0.01)
 
 
 def test_tcp_recovers_from_losses_alike_with_and_without_an_ample_bandwidth():
@@ -111,24 +109,3 @@ def test_a_full_buffer_delays_a_large_reply_at_least_as_much_as_a_small_one(rate
     assert small_s > 0.015  # the buffer holds 20 ms, and the copy fills three quarters of it
     # The backlog of small messages varies within the last quarter.
     assert min(map(added_s, ("15kB", "20kB", "100kB", "300kB"))) > small_s - 0.0025
-
-
-def notes(baseline, variant):
-    variants = {"variants": {"before": baseline, "after": baseline | variant}}
-    both = sim.run(sim.load_text(FETCH + yaml.safe_dump(variants, sort_keys=False), "fetch"), workers=1)
-    tables = verdict_breakdowns(both, both.compare())["after"]
-    assert tables
-    return " ".join(table.caption for table in tables)
-
-
-SELDOM = {"traffic.users.arrivals": "constant(2/s)", "run.duration": "60s"}
-
-
-def test_a_note_says_that_a_verdict_rests_on_slow_start_in_one_variant():
-    assert "slow start on idle paths, not bandwidth. Only the variant “after” simulates it" in notes(SELDOM, AMPLE)
-    assert "Only the variant “before” simulates it" in notes(SELDOM | AMPLE, {f"{LINK}.bandwidth": None})
-
-
-def test_there_is_no_such_note_if_both_have_a_bandwidth_or_if_it_is_the_limit():
-    assert "slow start" not in notes(SELDOM | AMPLE, {"services.api.response": "4MB"})
-    assert "slow start" not in notes({}, {f"{LINK}.bandwidth": "200Mbps"})

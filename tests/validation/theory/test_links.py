@@ -167,9 +167,9 @@ def test_retransmission_timeouts_double() -> None:
     assert variance == pytest.approx(2 * wanted_variance, rel=0.1)
 
 
-def test_a_message_of_many_segments_waits_for_the_last_one() -> None:
-    """The maximum over its n segments: P(K <= k) = (1 - loss^(k+1))^n."""
-    n, loss = 20, 0.02
+def test_a_window_of_segments_waits_for_the_last_one() -> None:
+    """The maximum over the n segments of the first window: P(K <= k) = (1 - loss^(k+1))^n."""
+    n, loss = 10, 0.02
     run = link(
         f"latency: 5ms, loss: {loss:%}", "ideal", "poisson(1000/s)", "1B", f"{n * 1460}B",
         duration=60.0, drain=NEVER,

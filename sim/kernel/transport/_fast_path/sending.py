@@ -18,10 +18,9 @@ from sim.kernel.transport.congestion import update_rtt
 
 @kernel(b1, STATE, i8, inline=True)
 def has_own_limit(S, row):
-    """Return whether an interface, the call's bandwidth or a given receive window can limit an attempt's messages."""
+    """Return whether an interface or the call's bandwidth can limit an attempt's messages."""
     task = S.task[row]
-    transport = S.channel[S.call[task.call].channel].transport
-    if S.transport[transport].has_window or annex(S).edge_messages[task.edge].max_rate > 0.0:
+    if annex(S).edge_messages[task.edge].max_rate > 0.0:
         return True
     if routes.has_interface(S, S.instance[task.instance].node, task.instance):
         return True
@@ -40,7 +39,8 @@ def make_plan(S, p):
         if routes.survey_route(S, p, True) == routes.UNHEALTHY:
             return False
         plan.window = annex(S).connection[packet.connection].flow[timing.direction_of(S, p)].window
-    if S.links_unit and (health == routes.LIMITED or has_own_limit(S, packet.task)):
+    has_window = annex(S).edge_messages[S.task[packet.task].edge].has_window != 0
+    if S.links_unit and (health == routes.LIMITED or has_window or has_own_limit(S, packet.task)):
         return packets._hand_to_links(S, _link_tables.RESERVE, p) != 0
     plan.buffer_s = plan.byte_s = plan.forwarding_byte_s = 0.0
     return timing.time_message(S, p)

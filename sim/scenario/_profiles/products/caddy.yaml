@@ -6,6 +6,7 @@ sources:
   - modules/caddyhttp/app.go
 service:
   forwards_sizes: true
+  streams_uploads: true  # no buffer_requests
   when_caller_leaves: stop  # the upstream request has the context of the client's request
   keep_alive: 5min  # defaultIdleTimeout
 client:

@@ -10,6 +10,7 @@ sources:
   - source/common/router/router.cc, `Filter::onDestroy`
 service:
   forwards_sizes: true
+  streams_uploads: true  # no buffer filter
   when_caller_leaves: stop  # it resets the upstream requests
   keep_alive: 1h  # idle_timeout
 client:

@@ -9,6 +9,7 @@ sources:
   - src/backend.c, `back_handle_st_cer`
 service:
   forwards_sizes: true
+  streams_uploads: true  # no option http-buffer-request
   when_caller_leaves: continue  # no option abortonclose
 client:
   balance: haproxy_roundrobin

@@ -62,9 +62,9 @@ def fetch_partition(S, K, u, c):
         cursor.position, cursor.read = S.message[m].next, K.record[m].offset + 1
     partition = K.partition[cursor.partition]
     here, there = replica_node(S, K, partition.serving), S.instance[member.instance].node
-    if member.count > before and has_limited_path(S, here, there, NONE, member.instance):
+    size_bytes = (member.count - before) * K.topic[partition.topic].bytes
+    if member.count > before and has_limited_path(S, here, there, NONE, member.instance, size_bytes):
         member.cargos += 1
-        size_bytes = (member.count - before) * K.topic[partition.topic].bytes
         _send_records(S, K, here, there, NONE, member.consumer, size_bytes, 0.0, tables.SUPPLIED, u, member.deaths)
 
 

@@ -117,14 +117,14 @@ def carries_value(store, m):
 
 @kernel(b1, STATE, STORE, i8, f8)
 def send_as_parcel(S, store, m, latency_s):
-    """Send a message through the bandwidths of its path. Return False if there are none."""
+    """Send a message through the bandwidths and the window of its path. Return False if they cannot limit it."""
     message, servers = tables.messages(store)[m], tables.servers(store)
     request = tables.requests(store)[message.request]
     coordinator, replica = servers[request.coordinator], servers[message.server]
     sender, receiver = (replica.node, coordinator.node) if message.is_response else (coordinator.node, replica.node)
-    if not _parcels.has_limited_path(S, sender, receiver, NONE, NONE):
-        return False
     size_bytes = max(store.message_bytes, request.value_bytes if carries_value(store, m) else 0.0)
+    if not _parcels.has_limited_path(S, sender, receiver, NONE, NONE, size_bytes):
+        return False
     latency_s += _routes.transmission_time(S, sender, receiver, size_bytes)
     latency_s -= _routes.transmission_time(S, sender, receiver, store.message_bytes)
     p = _parcels.new_parcel(S, sender, receiver, size_bytes, request.owner)

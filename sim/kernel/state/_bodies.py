@@ -1,0 +1,46 @@
+"""Look up the bodies of the messages that proxies stream (`sim.kernel._links.proxies`)."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.jit import f8, i8, kernel
+from sim.kernel.state._payloads import attempt_before_proxy
+from sim.kernel.state.codes import NONE, REQUEST
+from sim.kernel.state.tables import STATE
+
+
+@kernel(i8, STATE, i8, inline=True)
+def body_under_way(S, row):
+    """Return the packet of an attempt's body that has not arrived yet, or -1."""
+    body = S.body[row]
+    return body.packet - 1 if body.generation == S.task[row].generation else NONE
+
+
+@kernel(f8, STATE, i8, i8)
+def body_bytes(S, row, kind):
+    """Return the bytes of an attempt's request or response that travel, or have travelled, as a body."""
+    body = S.body[row]
+    return body.bytes if body.generation == S.task[row].generation and body.kind == kind else 0.0
+
+
+@kernel(i8, STATE, i8)
+def upload_before_proxy(S, row):
+    """Return an attempt that proxies forward as this one, and whose upload is still under way, or -1."""
+    earlier = attempt_before_proxy(S, row)
+    while earlier != NONE and (body_under_way(S, earlier) == NONE or body_bytes(S, earlier, REQUEST) == 0.0):
+        earlier = attempt_before_proxy(S, earlier)
+    return earlier
+
+
+@kernel(f8, STATE, i8)
+def upload_end_s(S, row):
+    """Return when the streamed uploads that an attempt forwards have arrived: now if one has not, -inf without any."""
+    if upload_before_proxy(S, row) != NONE:
+        return S.now
+    earlier, end_s = attempt_before_proxy(S, row), -np.inf
+    while earlier != NONE:
+        if S.body[earlier].bytes > 0.0 and S.body[earlier].generation == S.task[earlier].generation:
+            end_s = max(end_s, S.body[earlier].uploaded)
+        earlier = attempt_before_proxy(S, earlier)
+    return end_s
