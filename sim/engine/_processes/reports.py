@@ -104,7 +104,7 @@ class Reports:
             self._cluster.record(COMPONENT, RECORDED, name, json.dumps(RECORDED_VALUES.write(summary)))
         for service in self._model.services:
             self._check_fan_out(service)
-        if bandwidths_bps(self._model):
+        if self._model.network.has_latency or bandwidths_bps(self._model):
             self._check_sizes()
         if self.forwarded:
             self._check_caches()

@@ -426,6 +426,8 @@ def _network_sentences(model: Model, handlers: Mapping[EndpointName, HandlerDema
         yield "Messages that links lose, and the time until they are sent again, are not counted."
     if bandwidths_bps(model):
         yield from _bandwidth_sentences(model)
+    elif model.network.has_latency:
+        yield from _slow_start_sentences(model)
     policies = [source.policy for source in model.sources]
     policies += [edge.policy for handler in handlers.values() for edge in handler.edges]
     tcps = [policy.transport for policy in policies if isinstance(policy.transport, Tcp)]
@@ -433,11 +435,15 @@ def _network_sentences(model: Model, handlers: Mapping[EndpointName, HandlerDema
         yield "TCP connection setup and windows are not counted: latencies are lower bounds."
 
 
-def _bandwidth_sentences(model: Model) -> Iterator[str]:
-    yield "Bandwidth use counts only messages: no headers, acknowledgements or connection setup."
+def _slow_start_sentences(model: Model) -> Iterator[str]:
     sizes = (max(one.request_bytes, one.response_bytes) for service in model.services for one in service.endpoints)
     if max(sizes, default=0.0) > Tcp().initial_window * Tcp().segment_bytes:
         yield "Transfer times are those of paths in steady use; after a pause, slow start adds round trips."
+
+
+def _bandwidth_sentences(model: Model) -> Iterator[str]:
+    yield "Bandwidth use counts only messages: no headers, acknowledgements or connection setup."
+    yield from _slow_start_sentences(model)
     if any(service.log or service.has_primary or service.replicas for service in model.services):
         yield "The replication of databases and caches also uses bandwidth, which is not counted."
     if model.network.routed:

@@ -44,7 +44,7 @@ traffic: {users: {to: web, arrivals: poisson(200/s)}}
 
 
 def test_a_note_is_a_sentence() -> None:
-    sizes = "no link has a bandwidth or loses packets, and no transport is tcp or udp"
+    sizes = "no link has a latency, a bandwidth or a loss"
     assert [str(note) for note in load_text(SHOP + "stores: {hot: redis}\n", "f.yaml").notes] == [
         "No effect: c in zones of app, since app has only 2 nodes.",
         "No effect: start of web, since nothing stops or crashes.",

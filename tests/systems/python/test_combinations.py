@@ -255,6 +255,15 @@ def test_a_size_follows_the_content_unless_it_is_stated(to, changes, elapsed_s):
     assert ("stated size" in notes(node_class(script), LINK | changes)) == (elapsed_s < 0.2)
 
 
+def test_a_stated_size_that_is_too_small_is_named_without_a_bandwidth():
+    async def script(self):
+        await self.call("kv-2", "echo", [bytes(1000)] * 100)
+
+    assert "stated size" in notes(
+        node_class(script), {"network.same_zone": "{latency: 5ms}", "services.kv.request": "10kB"}
+    )
+
+
 def test_followers_burden_a_leader_or_a_warning_says_that_they_are_free():
     class Leader(sim.Process):
         async def ping(self):

@@ -67,7 +67,7 @@ traffic:
   clerks:
     to: {gateway.checkout: 90%, orders.place: 10%}
     arrivals: {closed: {users: 20, think: exponential(1s)}}   # wait for the answer, then think
-    timeout: 1s                            # without one, a user of a dead node waits forever
+    timeout: 1s                            # without one, a user of a dead node waits for minutes
 
 failures:
   app-2 dies: {at: 30s, crash: app-2, for: 10s}
