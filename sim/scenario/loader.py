@@ -29,6 +29,7 @@ from sim.scenario._resolution.corners import (
     resolve_with_unknown_values,
     unknowns_with_errors,
 )
+from sim.scenario._resolution.default_duration import longer_default_duration_s, set_default_duration
 from sim.scenario._resolution.estimates import route_factor_unknowns
 from sim.scenario._resolution.play import PlayControl, read_play, validate_knobs
 from sim.scenario._resolution.validation import (
@@ -381,6 +382,7 @@ def _build_scenario(
     are_all = only is None or set(patches) <= set(only)
     patches = {variant: patch for variant, patch in patches.items() if are_all or variant in (only or ())}
     base = without_keys(document.tree, *FILE_ONLY)
+    duration_s = longer_default_duration_s(base, all_patches)
     judged: dict[str, ValidationResult] = {}
     known: dict[str, ClaimContext] = {}
     documents: dict[str, YamlMapping] = {}
@@ -395,6 +397,8 @@ def _build_scenario(
         for key, value, mark in changes:
             patch_problems.add(apply_override(tree, key, value, mark))
         keep_regions(regional, tree)
+        if duration_s is not None:
+            set_default_duration(tree, duration_s)
         dropped[variant] = patch_problems.dropped
         with record_named_files(named_files):
             judgement = validate_variant(tree, variant, folder, (read or {}).get(variant, like))

@@ -8,6 +8,9 @@
 - `plan`: Resolve the `run` section: duration, warm-up and time windows, with their defaults and checks.
 - `default_drain`: Lengthen the default `run.drain` for slow work, so that the end of a run does not turn it into
   failures.
+- `default_duration`: Lengthen the default `run.duration`, so that the faults, rollouts and changes of load in a file
+  take place.
+- `default_nodes`: Give a group of nodes that omits `count` or `cores` as many as the rest of the scenario needs.
 - `default_scheduler`: Give each version of a service that names no scheduler the default for the steps that it can run.
 - `used_endpoints`: Find the endpoints that can run, so that the others do not influence any default.
 - `registries`: Resolve service discovery and built-in stores: `registry`, `stores`, `invariants` and `health`.

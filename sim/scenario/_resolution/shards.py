@@ -19,6 +19,7 @@ from sim.model.steps._effects.coordination import TwoPhaseCommit
 from sim.model.steps._effects.reach import Handlers, handlers_of, reachable_steps, steps_with_keys, transaction_store
 from sim.model.steps.step import walk_steps
 from sim.scenario._infrastructure.regions import with_edge_instances
+from sim.scenario._resolution.default_nodes import with_default_nodes
 from sim.scenario._resolution.parts import with_parts
 from sim.scenario._resolution.regional_scalers import with_regional_scalers
 from sim.scenario._resolution.regional_stores import with_regional_copies
@@ -39,7 +40,8 @@ class ShardPlan:
     """
 
     def __init__(self, form: ScenarioForm, findings: Findings) -> None:
-        form, self.copies = with_regional_copies(with_regional_scalers(with_edge_instances(form), findings), findings)
+        form = with_edge_instances(with_default_nodes(form))
+        form, self.copies = with_regional_copies(with_regional_scalers(form, findings), findings)
         self._written, self._findings = form, findings
         declared = {name: getattr(store, "sharding", None) for name, store in form.stores.items()}
         declared |= {name: service.shards for name, service in form.services.items()}

@@ -155,6 +155,7 @@ class RunForm(Form):
         "simulated time, including the warm-up; requests that arrive later, during the drain, are not measured",
         "1min",
         "1min",
+        left_out="`1min`, longer if a fault, rollout or change of load starts later",
     )
     warmup: WarmUp | None = declare_optional(
         "time at the start that is not measured; shorter than `duration`; or `auto`",

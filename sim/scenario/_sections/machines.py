@@ -48,12 +48,16 @@ class PoolForm(Form):
     shape = "a mapping such as {count: 6, zones: [a, b], cores: 4}"
     later = frozenset({"title"})
 
-    count: Annotated[int, *count_field(1, MAX_NODES)] = declare_optional("the number of nodes", 6, 1)
+    count: Annotated[int, *count_field(1, MAX_NODES)] = declare_optional(
+        "the number of nodes", 6, 1, left_out="one for each zone, rack or vertex; 1 with `autoscale`"
+    )
     zones: Names = declare_optional("the zones of the nodes, assigned round robin", "[a, b]", DEFAULT_ZONE)
     first_zone: Identifier | None = declare_optional(
         "the zone that gets the extra instances of a service that cannot be spread evenly", "a"
     )
-    cores: Cores = declare_optional("the cores of each node; may be a fraction", 4, 1.0)
+    cores: Cores = declare_optional(
+        "the cores of each node; may be a fraction", 4, 1.0, left_out="the largest `cores` of its services, at least 1"
+    )
     speed: PositiveNumber = declare_optional("relative CPU speed; divides the time that work takes", 1, 1.0)
     racks: Annotated[int, *count_field(1, MAX_NODES)] | None = declare_optional("the number of racks in each zone", 2)
     at: Vertices | None = declare_optional(
