@@ -18,6 +18,7 @@ from tests.systems.failures.outage_files import DAY_S, HOUR_S, SCENARIO, load, s
 ONE_AND_THREE = ((0.0, HOUR_S), (2 * HOUR_S, 5 * HOUR_S))
 """An outage of one hour, and after another hour one of three."""
 HOURS = "start_h,end_h\n"
+SPLIT = "Start date,Start time,End date,End time\n"
 EVENTS = "time_h,event\n"
 DATES = "start,end\n2025-03-01T00:00Z,2025-03-01T01:00Z\n"
 
@@ -45,6 +46,17 @@ def notes_of(scenario: sim.Scenario) -> str:
         ("start,end\n45717,45717.04166667\n45717.08333333,45717.20833333", "unit: d"),
         ("start,end\n202503010000,202503010100\n202503010200,202503010500", ""),
         ("start,end\n0:00,1:00\n2:00,5:00", ""),
+        ("Date,Start time,End time\n2025-03-01,21:00,22:00\n2025-03-01,23:00,02:00", ""),
+        ("Date,Start,End\n13.03.2025,23:00,00:00\n14.03.2025,01:00,04:00", ""),
+        ("Date,From,To\n3/13/2025,11:00 AM,12:00 PM\n3/13/2025,1:00 PM,4:00 PM", ""),
+        ("Date,Time,Duration\n2025-03-01,23:00,1:00:00\n2025-03-02,01:00,3:00:00", ""),
+        ("Date,Start,Down time\n2025-03-01,23:00,1:00:00\n2025-03-02,01:00,3:00:00", ""),
+        (SPLIT + "2025-03-01,21:00,2025-03-01,22:00\n2025-03-01,23:00,2025-03-02,02:00", ""),
+        (SPLIT + "2025-03-01,21:00,2025-03-01,22:00\n2025-03-01,23:00,2025-03-02,02:00", "start: Start date"),
+        (
+            "Date,Time,Event\n2025-03-01,23:00,down\n2025-03-02,00:00,up\n2025-03-02,01:00,down\n2025-03-02,04:00,up",
+            "",
+        ),
         ("start,duration\n1740787200,3600000\n1740794400,10800000", "unit: ms"),
         ("start,duration\n1740787200000,3600000000\n1740794400000,10800000000", "unit: us"),
         ("start,duration\n2025-03-01T00:00Z,0 days 01:00:00\n2025-03-01T02:00Z,0 days 03:00:00", ""),

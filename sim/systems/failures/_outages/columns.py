@@ -24,7 +24,7 @@ _WORDS = {
 """For each key, the words that suggest its column."""
 _QUALIFIERS = {"event": "type kind name", "target": "id name"}
 """The only other words that the name of such a column may have: `node_id` names a target, but `node_count` does not."""
-_EDIT_WORDS = frozenset(("updated", "modified", "edited", "exported"))
+EDIT_WORDS = frozenset(("updated", "modified", "edited", "exported"))
 """Words for dates that belong to the row, and not to the outage."""
 _SPAN_WORDS = frozenset(("span", "timespan", "elapsed", "lasted", "outage", "down", "resolve", "recover", "ttr"))
 """Words that suggest a column of durations only if its cells have units. A time to acknowledge has such cells too."""
@@ -158,12 +158,12 @@ def _fallbacks(table: OutageTable, key: str, taken: str) -> list[list[str]]:
     created = [column for column in table.columns if "created" in name_words(column)]  # often after `started_at`
     unix_times = [name for name in _named(table, "time") if table.content(name) is Content.UNIX_TIMES]
     dates = [name for name in table.columns if table.content(name) is Content.DATES]
-    others = [name for name in (*dates, *unix_times) if _EDIT_WORDS.isdisjoint(name_words(name))]
-    return [created, [name for name in others if not _suggests(name, "end")]]
+    others = [name for name in (*dates, *unix_times) if EDIT_WORDS.isdisjoint(name_words(name))]
+    return [created, [name for name in others if not suggests(name, "end")]]
 
 
 def _named(table: OutageTable, key: str, taken: str = "") -> list[str]:
-    return [column for column in table.columns if column != taken and _suggests(column, key)]
+    return [column for column in table.columns if column != taken and suggests(column, key)]
 
 
 def _best_fit(table: OutageTable, key: str, columns: list[str]) -> _Fit:
@@ -182,7 +182,8 @@ def _fit(table: OutageTable, key: str, column: str) -> _Fit:
     return (_DURATION_FITS if key == "duration" else _TIME_FITS)[content]
 
 
-def _suggests(column: str, key: str) -> bool:
+def suggests(column: str, key: str) -> bool:
+    """Return whether a column's name is typical of a key, such as `start`."""
     words, typical = set(name_words(column)), set(_WORDS[key].split())
     if key in _QUALIFIERS and not words <= typical | set(_QUALIFIERS[key].split()):
         return False

@@ -12,7 +12,7 @@ from sim.core._long_durations import format_rounded_duration
 from sim.core._spans import merged_spans
 from sim.core.errors import DsimError
 from sim.core.traffic._tables.rows import count_text
-from sim.core.traffic._time_columns import WEEK_S
+from sim.core.traffic._time_columns import DAY_S, WEEK_S
 from sim.model.forms import MistakeError, inside
 from sim.systems.failures._outages.columns import (
     EventColumns,
@@ -25,6 +25,7 @@ from sim.systems.failures._outages.events import RowOutage, pair_events, read_ev
 from sim.systems.failures._outages.form import OutagesForm
 from sim.systems.failures._outages.open_incidents import check_open_incidents
 from sim.systems.failures._outages.record import EVERY_TARGET, OutageRecord, Spans
+from sim.systems.failures._outages.split_dates import join_split_dates
 from sim.systems.failures._outages.table import OutageTable
 from sim.systems.failures._outages.times import Times, check_unit_is_used, read_durations_s, read_instant_s, read_times
 
@@ -37,10 +38,11 @@ DECIMALS = 6
 def read_record(path: Path, form: OutagesForm) -> OutageRecord:
     """Read a file of outages. Raises: DsimError for the file, and MistakesError for a key that does not fit it."""
     table = OutageTable(path)
+    undated_ends = join_split_dates(table)
     columns, is_selected = time_columns(table, form), table.select(form.where or {})
     targets = _read_targets(table, form, is_selected)
     if isinstance(columns, SpanColumns):
-        times, outages = _read_spans(table, form, columns, is_selected)
+        times, outages = _read_spans(table, form, columns, is_selected, has_undated_ends=columns.end in undated_ends)
         check_open_incidents(table, columns.end, outages, targets)
     else:
         times, outages = _read_events(table, form, columns, is_selected, targets)
@@ -74,7 +76,7 @@ def _read_targets(table: OutageTable, form: OutagesForm, is_selected: np.ndarray
 
 
 def _read_spans(
-    table: OutageTable, form: OutagesForm, columns: SpanColumns, is_selected: np.ndarray
+    table: OutageTable, form: OutagesForm, columns: SpanColumns, is_selected: np.ndarray, *, has_undated_ends: bool
 ) -> tuple[Times, list[RowOutage]]:
     """Return the times of all rows and the selected outages, from a file with one row for each outage."""
     if columns.has_durations:
@@ -83,6 +85,8 @@ def _read_spans(
         times = times._replace(values_s=np.concatenate([times.values_s, times.values_s + durations_s]))
     else:
         times = read_times(table, columns.numeric, is_selected, form.unit, has_durations=has_duration_column(table))
+    if has_undated_ends:  # an outage from 23:30 to 00:15 ends on the next day
+        times.values_s[1, times.values_s[1] < times.values_s[0]] += DAY_S
     starts_s, ends_s = np.where(np.isnan(times.values_s), np.inf, times.values_s)
     if (is_reversed := is_selected & (ends_s < starts_s)).any():
         row = int(is_reversed.argmax())

@@ -37,6 +37,7 @@ class OutageTable:
         self.separator: str = getattr(self._frame.attrs.get("layout"), "separator", "")
         self.warnings: list[FileWarning] = []
         self._contents: dict[str, Content] = {}
+        self._joined: dict[str, list[str]] = {}
 
     def __len__(self) -> int:
         return len(self._frame)
@@ -57,7 +58,14 @@ class OutageTable:
 
     def time_texts(self, column: str) -> list[str]:
         """Return the cells of a column of times or durations. One that stands for no time is an empty string."""
-        return ["" if _NO_TIME.fullmatch(text) else text for text in self.texts(column)]
+        return self._joined.get(column) or ["" if _NO_TIME.fullmatch(text) else text for text in self.texts(column)]
+
+    def join_columns(self, date_column: str, time_column: str, texts: list[str]) -> None:
+        """Let a column of times of day have their dates too. The column of dates is then chosen only by its name."""
+        self._joined[time_column] = texts
+        self._joined.setdefault(date_column, texts)
+        self._contents.pop(time_column, None)
+        self.columns = [column for column in self.columns if column != date_column]
 
     def content(self, column: str) -> Content:
         """Return what most cells of a column are."""
