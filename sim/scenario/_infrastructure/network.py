@@ -279,7 +279,8 @@ class ZoneSites(Sites):
         regions = self.form.network.regions
         declared = {zone for pool in self.form.nodes.values() for zone in pool.zones}
         for region, zones in regions.items() if self.can_judge and not self.places_by_region else ():
-            for i, zone in enumerate(zones):
+            has_only_users = region in self.clients_in_regions and declared.union(self.all_sites).isdisjoint(zones)
+            for i, zone in enumerate(() if has_only_users else zones):
                 if zone not in declared.union(self.all_sites):
                     self.findings.add(
                         self.form, ("network", "regions", region, i), unknown("zone", zone, self.all_sites)

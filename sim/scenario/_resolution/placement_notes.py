@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -21,7 +21,7 @@ class _AssumedPlace(NamedTuple):
 
     part: str
     region: str
-    """The region in which dsim has placed it, or "" if it is in no zone."""
+    """The region in which dsim has placed it, with its zone if it has only one; or "" if it is in no zone."""
     near: str
     key: str
     """The key that would place it."""
@@ -71,14 +71,19 @@ def _assumed_places(form: ScenarioForm, model: Model) -> Iterator[_AssumedPlace]
     failing = {fault.target for fault in model.faults if fault.takes_down and fault.target_kind in ("zone", "region")}
     unplaced = set() if DEFAULT_ZONE in failing else unplaced_nodes(form, model.nodes)
     for part, hosts in _hosts_by_part(form, model).items():
-        if assumed := [node.region for node in hosts if node._has_assumed_region and node.region]:
-            yield _AssumedPlace(part, assumed[0], "", "nodes")
+        if assumed := [node for node in hosts if node._has_assumed_region and node.region]:
+            yield _AssumedPlace(part, _region_label(assumed), "", "nodes")
         elif outside := [node for node in hosts if node.name in unplaced]:
-            yield _AssumedPlace(
-                part if len(outside) == len(hosts) else f"some of {part}", "", outside[0]._near, "nodes"
-            )
+            near = outside[0]._near or ("every region" if len(form.network.regions) > 1 else "")
+            yield _AssumedPlace(part if len(outside) == len(hosts) else f"some of {part}", "", near, "nodes")
     if unplaced and failing:
         yield from _unplaced_auxiliaries(form, model)
+
+
+def _region_label(nodes: Sequence[Node]) -> str:
+    """Return the region of some nodes, with their zone if they share one, since its outage would stop them all."""
+    is_in_one_zone = len({node.zone for node in nodes}) == 1 and not nodes[0]._is_managed
+    return f"{nodes[0].region} (zone {nodes[0].zone})" if is_in_one_zone else str(nodes[0].region)
 
 
 def _hosts_by_part(form: ScenarioForm, model: Model) -> dict[str, list[Node]]:

@@ -71,12 +71,19 @@ def test_a_store_is_as_near_as_the_zone_of_its_callers(kind: str) -> None:
     assert note(with_store(ZONES, kind)) == "db (near a) is in no zone, so no outage reaches it"
 
 
+def placement_in_us(scenario: sim.Scenario) -> str:
+    """Return the expected note, which names the zone if the outage of one would stop the whole store."""
+    nodes = [node for node in scenario.resolve("baseline").nodes if node.name.startswith(("db-", "data-"))]
+    has_one_zone = {node.zone for node in nodes} == {"us-a"} and not nodes[0]._is_managed
+    return "dsim placed db in region us" + " (zone us-a)" * has_one_zone
+
+
 @pytest.mark.parametrize("kind", USES)
 def test_a_store_that_two_regions_call_is_in_the_first(kind: str) -> None:
     scenario = with_store(REGIONS, kind)
     model = scenario.resolve("baseline")
     assert {node.region for node in model.nodes if node.name.startswith("db-")} == {"us"}
-    assert note(scenario) == "dsim placed db in region us"
+    assert note(scenario) == placement_in_us(scenario)
     if hasattr(STORES[kind], "region"):
         assert mean_s(scenario) == mean_s(with_store(REGIONS, kind, "region: us"))
         assert not note(with_store(REGIONS, kind, "region: us"))
@@ -96,7 +103,7 @@ def test_a_store_that_two_regions_call_is_in_the_first(kind: str) -> None:
 def test_one_store_cannot_be_near_two_regions(kind: str, settings: str) -> None:
     scenario = with_store(REGIONS, kind, settings, "nodes.data={cores: 4}")
     assert mean_s(scenario) > 0.03  # 80 ms for half of 150 requests has a standard error of 3.3 ms
-    assert note(scenario) == "dsim placed db in region us"
+    assert note(scenario) == placement_in_us(scenario)
 
 
 def test_a_region_that_does_not_call_the_store_changes_nothing() -> None:
@@ -184,3 +191,13 @@ def test_all_variants_share_one_note() -> None:
     variants = "variants: {plain: {}, listed: {registry: etcd}}"
     expected = "first (near a), second (near a) and etcd (near a, in variant listed) are in no zone"
     assert note(load(ZONES + variants, *CHAIN)).startswith(expected)
+
+
+def test_the_note_says_that_a_service_is_near_every_region() -> None:
+    scenario = load(REGIONS, "services.search={io: 1ms}", *calling("{call: search}"))
+    assert note(scenario).startswith("search (near every region) is in no zone")
+
+
+def test_a_region_may_have_only_users() -> None:
+    scenario = load(REGIONS, "services.api.instances=1", "services.api.zone=eu-a", "traffic.users.from={region: us}")
+    assert mean_s(scenario) == pytest.approx(2 * 0.040 + 0.001)
