@@ -217,6 +217,7 @@ MODEL_FIELDS |= {
     # Faults
     Fault: stored_names("name cause target_kind target when condition takes_down"),
     Once: stored_names("at_s for_s"),
+    Renewal: stored_names("mtbf"),
     AtLeader: stored_names("component part"),
     Drain: stored_names("hosts"),
     Errors: stored_names("hosts"),
