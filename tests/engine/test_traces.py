@@ -17,6 +17,7 @@ from sim.kernel.state.traces import DRAIN_THRESHOLD
 from sim.scenario import load_text
 from tests.kernel.fingerprint import columns_of, everything
 
+FIRST_RESEND_S = 0.2
 ONE_PLACE = """
 scenario: one_place
 run: {{duration: 10s, warmup: 0s, drain: 0s}}
@@ -73,6 +74,9 @@ def test_every_end_at_an_instance_is_in_a_span(eventful: tuple[Run, Traced]) -> 
         for outcome, count in scope.total.outcomes.items()
     }
     assert {outcome for (_, outcome), count in ends.items() if count} > {"refused", "lost", "killed", "cancelled"}
+    # A request that a dead host has lost, and that arrives there after all, has a second end.
+    resent = trace.spans[trace.spans["arrived_s"] - trace.spans["sent_s"] >= FIRST_RESEND_S]
+    found.update((instance, "lost") for instance in resent["instance"])
     assert ends == {key: found[key] for key in ends}
 
 
@@ -134,7 +138,7 @@ def test_waiting_is_the_time_in_the_queue(model: str) -> None:
 
 
 def test_what_a_fault_does_to_an_attempt() -> None:
-    """Its message waits for a paused process; never comes to a dead host; a crash ends its work, or its wait."""
+    """Its message waits for a paused process; is resent to a dead host; a crash ends its work, or its wait."""
     _, trace = traced("""
         scenario: faults
         run: {duration: 4s, warmup: 0s, drain: 1s}
@@ -153,9 +157,9 @@ def test_what_a_fault_does_to_an_attempt() -> None:
         [1.5, 1.5, none, 2.2, 0.7, "timeout", "killed"],
         [2.0, 2.0, none, 2.2, 0.2, "timeout", "killed"],
         [2.5, none, none, none, 0.0, "timeout", "lost"],
-        [3.0, none, none, none, 0.0, "timeout", "lost"],
-        [3.5, 3.5, 3.5, 4.3, 0.0, "ok", "ok"],
-        [4.0, 4.0, 4.3, none, 0.3, "timeout", ""],
+        [3.0, 3.2, 3.2, 4.0, 0.0, "timeout", "ok"],
+        [3.5, 3.5, 4.0, 4.8, 0.5, "timeout", "ok"],
+        [4.0, 4.0, 4.8, none, 0.8, "timeout", ""],
         [4.5, 4.5, none, none, 0.4, "", ""],
     ]
 

@@ -39,9 +39,9 @@ def test_an_instance_boots_and_then_warms_up() -> None:
 
 
 def test_a_host_that_is_back_refuses_while_its_processes_boot() -> None:
-    """Silence in [10, 15): the request of 14 times out at 23. Then the host lives and the process does not."""
+    """Silence in [10, 15): the request of 14 is sent again at 15.4, when the host lives and the process does not."""
     model = starting(BOOT, [14.0, 16.0, 17.0], crash("n", 10.0, 5.0))
-    assert ends(model) == [("timeout", 23.0), ("refused", 16.0), ("ok", 18.0)]
+    assert ends(model) == [("refused", pytest.approx(15.4)), ("refused", 16.0), ("ok", 18.0)]
 
 
 def test_warm_up_without_a_boot_begins_at_once() -> None:
@@ -65,9 +65,9 @@ def test_a_crash_while_it_boots_or_warms_up_begins_the_start_anew() -> None:
 
 
 def test_it_boots_when_the_last_crash_has_ended() -> None:
-    """The process is back at 12, its host at 15; then it boots once, until 17."""
+    """The process is back at 12, its host at 15; then it boots once, until 17. The first request is resent at 15."""
     model = starting(BOOT, [12.0, 16.0, 17.0], crash("x-0", 10.0, 2.0), crash("n", 11.0, 4.0))
-    assert ends(model) == [("timeout", 21.0), ("refused", 16.0), ("ok", 18.0)]
+    assert ends(model) == [("refused", pytest.approx(15.0)), ("refused", 16.0), ("ok", 18.0)]
 
 
 def test_a_warm_up_and_a_slow_node_multiply() -> None:

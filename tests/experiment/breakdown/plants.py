@@ -46,6 +46,11 @@ class Planted:
     def size(self) -> str:
         return f"{self.size_ms}ms"
 
+    def place_in_one_zone(self) -> None:
+        """Name the zone of each service, since one without a zone would follow the target to another."""
+        for service in self.before["services"].values():
+            service["zone"] = "near"
+
     def change(self, key: str, value: object) -> None:
         self.changes[f"services.{self.target}.{key}"] = value
 
@@ -106,12 +111,14 @@ def shared_disk(system: Planted) -> None:
 @plant(_waits.NETWORK)
 def distant_zone(system: Planted) -> None:
     system.before["network"]["across_zones"] = {"latency": system.size}
+    system.place_in_one_zone()
     system.change("zone", "far")
 
 
 def _download(system: Planted, size: str, transport: object = "ideal", **link: str) -> None:
     """Let the target answer from another zone, to which nothing else is sent."""
     system.before["network"]["across_zones"] = {"latency": "5ms", **link}
+    system.place_in_one_zone()
     system.service.update(zone="far", response=size)
     system.policy["transport"] = transport
 
@@ -169,6 +176,7 @@ def slower_accept(system: Planted) -> None:
 @plant(_waits.NO_RESPONSE)
 def lost_messages(system: Planted) -> None:
     system.before["network"]["across_zones"] = {"latency": "0.5ms"}
+    system.place_in_one_zone()
     system.service["zone"] = "far"
     system.policy.update(transport="udp", timeout="300ms", retry={"attempts": 5, "backoff": {"initial": "1ms"}})
     system.changes["network.across_zones.loss"] = "5%"

@@ -111,7 +111,7 @@ def test_parallel_calls_count_only_while_they_are_the_slowest() -> None:
 def test_lost_messages_cost_their_timeouts() -> None:
     """An attempt gets a response with the probability p = 0.9², so (1 − p) / p attempts time out."""
     call = {"call": "db", "transport": "udp", "timeout": "50ms", "retry": {"attempts": 20}}
-    services = {"api": {"steps": [call]}, "db": {"zone": "far", "io": "1ms"}}
+    services = {"api": {"zone": "near", "steps": [call]}, "db": {"zone": "far", "io": "1ms"}}
     network = {"across_zones": {"latency": "1ms", "loss": "10%"}}
     results = simulate({"services": services, "network": network})
     found = results.select().breakdown(replay=False).table(by="activity").set_index("activity")

@@ -205,10 +205,8 @@ def test_burn_rates_of_a_run(outage: Results) -> None:
 
 
 def test_requests_that_never_end_are_reported() -> None:
-    """A dead host is silent, and these users wait for ever."""
-    text = OUTAGE.replace("crash: [stock-1, stock-2], for: 10s", "crash: app-1, for: 10s").replace(
-        "timeout: 500ms, ", ""
-    )
+    """A host that stays dead is silent, and these users have no timeout."""
+    text = OUTAGE.replace("crash: [stock-1, stock-2], for: 10s", "crash: app-1").replace("timeout: 500ms, ", "")
     found = availability_reports(run_scenario(load_text(text, "silent.yaml"), replications=2))
     users = next(report for report in found if report.name == "users")
     assert any("requests never finished" in note for note in users.notes)

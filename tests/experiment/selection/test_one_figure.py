@@ -172,7 +172,9 @@ def test_a_window_that_is_mostly_outside_a_fault_gives_no_value() -> None:
 def test_more_episodes_than_there_is_room_for_are_not_diluted(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(periods, "CAPACITY", {**periods.CAPACITY, "period_start": 100})
     monkeypatch.setenv("DSIM_STORE", "off")
-    results = sim.run(sim.load_text(LONG_WINDOWS, "case.yaml", ["failures.down.mtbf=exponential(10h)"]), workers=1)
+    # A dead process refuses every request, whereas a dead host would get the last ones again.
+    changes = ["failures.down.mtbf=exponential(10h)", "failures.down.crash=api"]
+    results = sim.run(sim.load_text(LONG_WINDOWS, "case.yaml", changes), workers=1)
     assert all(len(one.faults) > 50 and len(one._flow_periods.edges_s) <= 100 for one in results.runs)
     assert value(results, "errors", fault="down") == 1.0
     assert "mostly within the fault" in results.select(fault="down").notes[0]

@@ -243,7 +243,7 @@ BUGS = {
         ListsThenWatches,
         KeyValue(script="2s c1@app-1 write(7, 1); 3s c1@app-1 write(7, 2); 3.1s c1@app-2 read(7)"),
         {"etcd": "etcd"},
-        {"at": "2.5s", "latency": "1s", "to": {"node": "app-host-2"}, "for": "2s"},
+        {"at": "2.5s", "latency": "1s", "from": {"service": "etcd"}, "to": {"node": "app-host-2"}, "for": "2s"},
     ),
     "early ack": queued({"rabbitmq": {"queues": {"jobs": {}}}}, Worker(acknowledges_first=True), CRASH),
     "early commit": queued(KAFKA, Worker, CRASH, commit="before", session_timeout="6s"),

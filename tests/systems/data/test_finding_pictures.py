@@ -136,7 +136,7 @@ def test_a_command_that_a_call_policy_repeats_is_marked():
         async def pay(self, payment):
             await self.redis("ids").incrby("balance", 5)
 
-    slow_replies = {"at": "0.9s", "latency": "1s", "to": {"node": "app-host-1"}, "for": "0.15s"}
+    slow_replies = {"at": "0.9s", "latency": "1s", "from": {"service": "ids"}, "to": {"service": "app"}, "for": "0.15s"}
     app = {"process": Payer, "calls": {"ids": {"timeout": "100ms", "retry": {"attempts": 2}}}}
     system = scenario(Payer, Payments(script="1s c1 pay(7)"), {"ids": "redis"}, slow_replies, app=app)
     labels = [one.get_text() for one in sim.run(sim.load(system), workers=1).events().plot().axes[0].texts]

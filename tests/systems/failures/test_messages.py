@@ -115,7 +115,7 @@ def test_a_link_with_less_bandwidth_takes_longer_to_send() -> None:
     assert slowed["in_b"][4] == pytest.approx(5.3 + 0.08 + 0.008)
 
 
-def test_messages_within_a_node_and_from_unplaced_sources_are_unaffected() -> None:
+def test_messages_within_a_node_are_unaffected_and_those_of_all_users_are_lost() -> None:
     base = """
 scenario: near
 run: {duration: 5500ms, warmup: 0s, record: all}
@@ -130,7 +130,7 @@ traffic:
 failures:
 """
     ends = told("{at: 2500ms, loss: 100%, for: 2s}", base=base)
-    assert ends["door"] == [1.202, 2.202, 3.202, 4.202, 5.202]
+    assert ends["door"] == [1.202, 2.202, -3.9, -4.9, 5.202]
     assert ends["far"] == [1.222, 2.222, -3.9, -4.9, 5.222]
 
 

@@ -37,15 +37,13 @@ def ok(*ends_s: float) -> list[tuple[str, float]]:
 
 
 def test_a_host_outage_gives_no_response() -> None:
-    """Zone b is dark in [3.5, 8.1): requests of 4, 6 and 8 find nobody; that of 10 is answered."""
+    """Zone b is dark in [3.5, 8.1): requests of 4 and 6 find nobody; that of 8 is resent at 8.2."""
     assert told("{at: 3500ms, outage: {zone: b}, for: 4600ms}") == [
         *ok(1.2, 2.2, 3.2),
         ("timeout", 4.9),
         *ok(5.2),
         ("timeout", 6.9),
-        *ok(7.2),
-        ("timeout", 8.9),
-        *ok(9.2, 10.2, 11.2, 12.2),
+        *ok(7.2, 8.4, 9.2, 10.2, 11.2, 12.2),
     ]
 
 
@@ -121,6 +119,10 @@ def test_crashes_of_a_process_on_a_host_that_loses_power_nest() -> None:
 
 
 def test_a_common_cause_fails_both_targets_at_once() -> None:
-    """With β = 1 the two hosts are down at the same times: mtbf 4 s, mttr 1.5 s: in [4, 5.5) and [9.5, 11)."""
+    """With β = 1 the two hosts are down at the same times: mtbf 4 s, mttr 1.5 s: in [4, 5.5) and [9.5, 11).
+
+    The request of 5 is resent at 5.2 and 5.6.
+    """
     entry = "{crash: [app-1, app-2], mtbf: constant(4s), mttr: 1500ms, common_cause: 100%}"
-    assert [end_s for outcome, end_s in told(entry) if outcome != "ok"] == [4.9, 5.9, 10.9]
+    assert [end_s for outcome, end_s in told(entry) if outcome != "ok"] == [4.9, 10.9]
+    assert ("ok", 5.8) in told(entry)

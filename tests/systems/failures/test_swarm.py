@@ -10,9 +10,10 @@ import pandas as pd
 import pytest
 
 from sim.engine import Simulation
+from sim.engine.observed.traces import Tracing
 from sim.model import Fault, Model, Once
 from sim.scenario import load_text
-from sim.systems.failures import Partition
+from sim.systems.failures import Partition, Pause
 from sim.systems.failures.chaos import random_fault_kinds
 from tests.validation.swarm.conservation import accounts_of, unbalanced
 
@@ -69,11 +70,16 @@ def struck(model: Model) -> Iterator[tuple[Fault, float, float]]:
         yield fault, fault.when.at_s, fault.when.at_s + fault.when.for_s
 
 
-def dead_that_answer(model: Model, ok: pd.DataFrame) -> Iterator[str]:
-    """A request that stands at the door is at its instance from its beginning to its end: it is not ok if that died
-    meanwhile, nor if it was dead all the time. (What comes to a dead host is sent again by some transports.)"""
+def dead_that_answer(model: Model, spans: pd.DataFrame) -> Iterator[str]:
+    """An instance does not answer an attempt if it was dead at any time from accepting the attempt to its end."""
     host_of = {i.name: i.node for service in model.services for i in service.instances}
-    door = ok[ok["source"] == "door"]
+    answered = spans[(spans["at_server"] == "ok") & spans["instance"].isin(host_of)]
+    assert len(answered) > 200 and answered["arrived_s"].notna().all()
+    accepted_s = answered["arrived_s"].copy()
+    for fault, at_s, until_s in sorted(struck(model), key=lambda episode: episode[1]):
+        if isinstance(fault, Pause) and fault.target_kind == "node":  # which accepts nothing until it goes on
+            is_held = (answered["instance"].map(host_of) == fault.target) & accepted_s.between(at_s, until_s)
+            accepted_s[is_held] = until_s
     for fault, at_s, until_s in struck(model):
         if fault.kills:
             gone = {
@@ -81,11 +87,9 @@ def dead_that_answer(model: Model, ok: pd.DataFrame) -> Iterator[str]:
                 for name, host in host_of.items()
                 if ("instance", name) in fault.takes_down or ("node", host) in fault.takes_down
             }
-            hit = door["instance"].isin(gone)
-            end_s = door["intended_s"] + door["latency_s"]
-            killed = (door["intended_s"] < at_s) & (end_s > at_s)
-            unborn = (door["intended_s"] >= at_s) & (end_s <= until_s)
-            yield from (f"{fault.name}: request {index} is ok" for index in door["index"][hit & (killed | unborn)])
+            overlaps = (accepted_s < until_s) & (answered["ended_s"] > at_s)
+            hit = answered[answered["instance"].isin(gone) & overlaps]
+            yield from (f"{fault.name}: the attempt of {sent_s} s is ok" for sent_s in hit["sent_s"])
 
 
 def heard_through_a_cut(model: Model, ok: pd.DataFrame) -> Iterator[str]:
@@ -109,11 +113,12 @@ def heard_through_a_cut(model: Model, ok: pd.DataFrame) -> Iterator[str]:
 def check(seed: int, folder: Path) -> None:
     """Calls and tasks are not held against each other: networks lose messages, and refuse before a task is there."""
     model = model_of(seed)
-    simulation = Simulation(model, requests_path=folder / "rows.parquet")
-    accounts = accounts_of(simulation, simulation.run())
+    simulation = Simulation(model, requests_path=folder / "rows.parquet", tracing=Tracing())
+    run = simulation.run()
+    accounts = accounts_of(simulation, run)
     ok = accounts.rows[accounts.rows["outcome"] == "ok"]
     balance = [sentence for sentence in unbalanced(accounts) if not sentence.startswith("edges_and_endpoints")]
-    wrong = [*balance, *dead_that_answer(model, ok), *heard_through_a_cut(model, ok)]
+    wrong = [*balance, *dead_that_answer(model, run.traced.spans), *heard_through_a_cut(model, ok)]
     assert len(simulation.fault_episodes) > 15
     assert len(ok) > 200
     assert not wrong, f"seed {seed}: {wrong[:5]}"
