@@ -19,7 +19,7 @@ from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel._links import messages
 from sim.kernel.rpc.latency import attempt_latency
 from sim.kernel.state import _link_tables, _path_codes, _payloads, codes
-from sim.kernel.state._bodies import body_bytes, body_under_way, upload_before_proxy
+from sim.kernel.state._bodies import body_bytes, body_row, body_under_way, claim_body_row, upload_before_proxy
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.tables import STATE, annex
@@ -47,7 +47,7 @@ def send_as_body(S, p, delay_s):
     packet.bytes -= S.transport[packet.transport].segment
     packets.count_segments(S, p, packet.transport)
     packet.is_body, packet.tries = 1, -1  # its first try uses the timer of retransmissions
-    body = S.body[packet.task]
+    body = annex(S).body[claim_body_row(S, packet.task)]
     if body.packet:  # that of an earlier attempt in this row, which has ended
         packets.wake_waiter(S, packet.task)
     if body.generation != packet.task_generation or body.bytes == 0.0:
@@ -95,7 +95,7 @@ def stream_download(S, row):
 def wait_for_body(S, row, owner, event, delay_s):
     """Repeat an event of the attempt `row` some seconds after the body of `owner` has arrived. Return whether it
     waits: a body has only one waiter, so the copy of a hedged request does not."""
-    body = S.body[owner]
+    body = annex(S).body[body_row(S, owner)]
     if body.waiter != NONE and body.waiter != row and S.task[body.waiter].generation == body.waiter_generation:
         if S.task[body.waiter].call != NONE:
             return False

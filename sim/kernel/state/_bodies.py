@@ -7,20 +7,45 @@ import numpy as np
 from sim.core.compiled.jit import f8, i8, kernel
 from sim.kernel.state._payloads import attempt_before_proxy
 from sim.kernel.state.codes import NONE, REQUEST
-from sim.kernel.state.tables import STATE
+from sim.kernel.state.tables import CAPACITY, STATE, annex
+
+USABLE_ROWS = CAPACITY["body"] - 1
+
+
+@kernel(i8, STATE, i8, inline=True)
+def body_row(S, row):
+    """Return the row of the latest body of a task's row, or the empty row 0."""
+    index = annex(S).task_body[row]
+    return index if annex(S).body[index].task == row + 1 else 0
+
+
+@kernel(i8, STATE, i8)
+def claim_body_row(S, row):
+    """Return the row for an attempt's body, reusing those of attempts that have ended. Without room, stop the run."""
+    if body_row(S, row) != 0:
+        return body_row(S, row)
+    for _ in range(USABLE_ROWS):
+        S.network.last_body = S.network.last_body % USABLE_ROWS + 1
+        body = annex(S).body[S.network.last_body]
+        if body.task == 0 or (body.packet == 0 and body.generation != S.task[body.task - 1].generation):
+            body.task, body.bytes = row + 1, 0.0
+            annex(S).task_body[row] = S.network.last_body
+            return S.network.last_body
+    S.network.is_full, S.unchecked = 1, 0
+    return 0
 
 
 @kernel(i8, STATE, i8, inline=True)
 def body_under_way(S, row):
     """Return the packet of an attempt's body that has not arrived yet, or -1."""
-    body = S.body[row]
+    body = annex(S).body[body_row(S, row)]
     return body.packet - 1 if body.generation == S.task[row].generation else NONE
 
 
 @kernel(f8, STATE, i8, i8)
 def body_bytes(S, row, kind):
     """Return the bytes of an attempt's request or response that travel, or have travelled, as a body."""
-    body = S.body[row]
+    body = annex(S).body[body_row(S, row)]
     return body.bytes if body.generation == S.task[row].generation and body.kind == kind else 0.0
 
 
@@ -40,7 +65,8 @@ def upload_end_s(S, row):
         return S.now
     earlier, end_s = attempt_before_proxy(S, row), -np.inf
     while earlier != NONE:
-        if S.body[earlier].bytes > 0.0 and S.body[earlier].generation == S.task[earlier].generation:
-            end_s = max(end_s, S.body[earlier].uploaded)
+        body = annex(S).body[body_row(S, earlier)]
+        if body.bytes > 0.0 and body.generation == S.task[earlier].generation:
+            end_s = max(end_s, body.uploaded)
         earlier = attempt_before_proxy(S, earlier)
     return end_s

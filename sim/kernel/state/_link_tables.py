@@ -31,6 +31,7 @@ NETWORK = row(
     ("first_dirty", "i8"),  # 1 + the first resource whose load has changed; 0: none
     ("last_dirty", "i8"),
     ("usages", "i8"),  # used rows, after the first
+    ("last_body", "i8"),  # the row that was claimed last
     ("timers", "i8"),  # used entries of `timer_s`
     ("timer_s", "f8", (TIMER_STACK,)),  # the times of the pending timer events, the earliest last
 )
@@ -179,6 +180,7 @@ EDGE_MESSAGES = row(
 )
 
 BODY = row(
+    ("task", "i4"),  # 1 + the row of the attempt; 0: none yet
     ("generation", "i4"),  # of the attempt; the row is stale if that differs
     ("packet", "i4"),  # 1 + its row; 0: it has arrived, or was given up
     ("kind", "i4"),  # codes.REQUEST or codes.RESPONSE
@@ -190,7 +192,7 @@ BODY = row(
     ("bytes", "f8"),
     ("uploaded", "f8"),  # s, when the body of the attempt's request has arrived; -inf
 )
-"""The part of a message that a proxy streams (`sim.kernel._links.proxies`), by the row of its attempt."""
+"""The part of a message that a proxy streams (`sim.kernel._links.proxies`)."""
 
 DISK_JOB = row(
     ("blocks", "i8"),  # that follow the current one

@@ -284,7 +284,6 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "own_write": (WRITE, 1 << 17),  # the last write of each request
     "own_bucket": ("i4", 1 << 17),
     "read_counts": ("i8", 1 << 20),  # by store, client group and `version_tables.READS` …
-    "body": (_link_tables.BODY, TASKS),
 }
 """Row type and capacity of each table."""
 ANNEXED: dict[str, tuple[Any, Any]] = {
@@ -363,6 +362,8 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "path_window": (_link_tables.PATH_WINDOW, 1 << 18),
     "edge_messages": (_link_tables.EDGE_MESSAGES, TABLES["edge"][1]),
     "progress": (_PROGRESS, TASKS),
+    "body": (_link_tables.BODY, 1 << 17),  # row 0 stays empty
+    "task_body": ("i4", TASKS),  # the row of its body, unless another task has claimed that since
     "resend": (_RESEND, TASKS),
     "disk_job": (_link_tables.DISK_JOB, TASKS),
 }

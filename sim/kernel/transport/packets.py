@@ -21,6 +21,7 @@ from sim.kernel.rpc.latency import network_site, sample_zone_latency
 from sim.kernel.rpc.resends import doubled_timeout
 from sim.kernel.rpc.responses import drop_response
 from sim.kernel.state import _link_tables, _path_codes, codes
+from sim.kernel.state._bodies import body_row
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import distribution_data
@@ -85,7 +86,7 @@ def attach_to_connection(S, p, c):
 @kernel(void, STATE, i8)
 def wake_waiter(S, owner):
     """Let the attempt that waits for the body of the attempt `owner` go on, unless it has been lost since."""
-    body = S.body[owner]
+    body = annex(S).body[body_row(S, owner)]
     if body.waiter != NONE and S.task[body.waiter].state == body.waiter_state:
         schedule(S, S.now + body.delay, DATA, body.event, body.waiter, body.waiter_generation)
     body.waiter = NONE
@@ -94,10 +95,11 @@ def wake_waiter(S, owner):
 @kernel(void, STATE, i8)
 def free_packet(S, p):
     packet = S.packet[p]
-    if packet.is_body and S.body[packet.task].packet == p + 1:
-        S.body[packet.task].packet = 0
+    if packet.is_body and annex(S).body[body_row(S, packet.task)].packet == p + 1:
+        body = annex(S).body[body_row(S, packet.task)]
+        body.packet = 0
         if packet.kind == codes.REQUEST:
-            S.body[packet.task].uploaded = S.now
+            body.uploaded = S.now
         wake_waiter(S, packet.task)
     packet.generation += 1
     free_row(S.packets, S.packet, p)
