@@ -286,6 +286,8 @@ class _TracedAttempts:
         self.ended_s, self.at_server = self._last_record(traces.ENDED)
         self.back_s, self.outcome = self._first_record(traces.BACK)
         stalled_s, _ = self._first_record(traces.STALLED)
+        # A paused host may have died with an earlier try of a request that was sent again.
+        stalled_s[self._first_record(traces.ENDED)[1] == LOST] = np.nan
         self.begun_s, self.waited_s = self._waiting_times(np.where(np.isnan(self.ended_s), end_s, self.ended_s))
         self.waited_s += np.nan_to_num(self.arrived_s - stalled_s)
         self.arrived_s = np.fmin(stalled_s, self.arrived_s)

@@ -74,10 +74,15 @@ def added_resources(before: Model, after: Model) -> dict[str, float]:
 def _resources(model: Model) -> dict[str, float]:
     """Count the instances, except the agents that a registry has on every node, and the cores of their nodes.
 
-    The groups under `nodes` count whole, since an idle node is paid for too.
+    The groups under `nodes` count whole, since an idle node is paid for too. The users' DNS is outside the system.
     """
+    public = set(model._public_entries)
+    outside = {member for one in model.directories if public.intersection(one.services) for member in one.members}
     hosts = Counter(
-        one.node for service in model.services for one in service.instances if one.name != f"{service.name}-{one.node}"
+        one.node
+        for service in model.services
+        for one in service.instances
+        if one.name != f"{service.name}-{one.node}" and one.name not in outside
     )
     groups = model.billing.nodes
     others = (node for node in model.nodes if node.name in hosts and not any(one.has_node(node.name) for one in groups))
