@@ -4,7 +4,7 @@ scenario: stuck-breaker
 title: A circuit breaker never closes, because its trial calls never come back
 question: >-
   A breaker has opened. Two minutes later it lets five trial calls pass, just when the host hangs. The calls have no
-  timeout. The host comes back. Does the breaker close?
+  timeout. The host is reset, and comes back. Does the breaker close?
 predict: From minute 4 on the server is healthy. When do the users notice?
 look_at: >-
   Never. The five trials keep their slots, and the breaker rejects all other calls while it waits for them. A timeout on
@@ -18,7 +18,8 @@ services:
 traffic: {users: {to: shop, arrivals: poisson(10/s)}}
 failures:
   process dies: {at: 1min, crash: {instance: price-1}, for: 50s}
-  host is silent: {at: 3min, crash: price-host-1, for: 1min}
+  host hangs: {at: 3min, slow: price, factor: 0.0001, for: 50s}
+  host is reset: {at: 230s, crash: price-host-1, for: 10s}
 variants:
   no_timeout: {}
   timeout: {services: {shop: {calls: {price: {timeout: 2s}}}}}
