@@ -135,7 +135,7 @@ def test_same_bits_whole_or_in_a_thousand_slices(name: str) -> None:
 
         simulation.env.on_look = another
 
-    sliced = run_of(name, max(events_of(name) // 2000, 1), count)
+    sliced = run_of(name, max(events_of(name) // 2500, 1), count)
     assert slices >= min(1000, 0.9 * events_of(name))
     assert not differences(whole(name), sliced)
 

@@ -88,7 +88,7 @@ def test_a_server_reports_the_median_latency_of_requests_at_the_same_concurrency
 @pytest.mark.parametrize(
     "fault, answers, reports",
     [
-        ("crash: far-1", 0, 0),
+        ("crash: far-1", 2, 0),  # the requests are sent again, until the host is back
         ("crash: api-1", 0, 0),
         ("loss: 100%, from: {zone: a}, to: {zone: b}", 2, 0),  # the requests are sent again, the probes are not
         ("pause: api-1", 2, 2),

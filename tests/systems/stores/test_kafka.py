@@ -310,7 +310,8 @@ def test_a_follower_catches_up_by_a_mebibyte_a_round_trip() -> None:
     told["arrivals"] = "{every: {period: 1h, at: 1s, requests: 10, within: 1s}}"
     fault = "x: {at: 10ms, restart: log-2, graceful: true, for: 4990ms}"
     run = story(**told, faults=fault)
-    assert times(run, "in_sync") == [close(5.0 + 0.1 + 10 * 0.2)]
+    slow_start_s = 6 * 0.2  # the first message needs seven windows, from 14,600 B on
+    assert times(run, "in_sync") == [pytest.approx(5.0 + 0.1 + 10 * 0.2 + slow_start_s, abs=0.02)]
 
 
 # Consumers ------------------------------------------------------------------------------------------------------------

@@ -167,7 +167,10 @@ def test_a_link_of_earlier_releases_shows_their_numbers(browser: Browser, addres
         wait_for_runs(tab, 2)
         state, figure, series = tab.evaluate("[page.state, page.last.answer.text, page.last.course]")
     assert (state, figure) == (released["state"], released["figure"])
-    assert {name: series[name] for name in released["series"]} == released["series"]
+    # From the crash on, the results are corrected: these releases did not send a request to a dead host again.
+    crash_s = released["state"]["acts"][0]["at_s"]
+    assert all(series[name][:crash_s] == values[:crash_s] for name, values in released["series"].items())
+    assert series["offered"] == released["series"]["offered"]
 
 
 @pytest.mark.slow

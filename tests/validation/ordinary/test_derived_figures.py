@@ -132,7 +132,10 @@ def test_users_whom_an_outage_has_synchronized_recover_but_those_who_hang_do_not
         <= 2.0
     )
     dead_host = "nodes.host={count: 1}", "services.location.nodes=host", "traffic.drivers.timeout=null"
-    assert recovery_s(run(UNRELATED_FAULT.replace("other-1", "host-1"), *dead_host)) == math.inf
+    assert recovery_s(run(UNRELATED_FAULT.replace("other-1", "host-1"), *dead_host)) < 10.0
+    # Without resends, users without a timeout wait for ever.
+    without_resends = *dead_host, "network.transport=udp"
+    assert recovery_s(run(UNRELATED_FAULT.replace("other-1", "host-1"), *without_resends)) == math.inf
 
 
 def retried_calls(arrivals, attempts, for_s):

@@ -96,6 +96,6 @@ def assert_conserved(report: Report) -> None:
     for name, instance in report.instances.items():
         assert instance.tasks_started == instance.tasks.total() + instance.tasks_open, name
     arrived = sum(i.lost + i.refused + i.tasks_started for i in report.instances.values())
-    sent = sum(edge.messages for edge in report.edges.values())
+    sent = sum(edge.messages for edge in report.edges.values()) + report.seen["request sent again"]
     assert arrived + report.seen["requests in flight at the end"] == sent
     assert len({(row.source, row.index) for row in report.rows}) == len(report.rows)

@@ -15,6 +15,9 @@ from tests.validation.reference.draws import BACKOFF_WORD, BALANCE, NETWORK_OUT,
 if TYPE_CHECKING:
     from tests.validation.reference.model import Instance, Simulation, Task
 
+FIRST_RESEND_S, LONGEST_RESEND_S, MOST_RESENDS = 0.2, 120.0, 15
+"""Linux's `TCP_RTO_MIN`, `TCP_RTO_MAX` and `tcp_retries2`."""
+
 
 class Client:
     """Who calls: a source, or one life of an instance. Owns the state of its balancers."""
@@ -179,15 +182,36 @@ class Attempt:
         self.waited_for = True
         self.task: Task | None = None
         """The task that it became at the instance."""
-        clock, seen = call.simulation.clock, call.simulation.report.seen
+        self.resends = 0
         balancer.outstanding[target.name] += 1
         call.edge.messages += 1
-        seen["requests in flight at the end"] += 1
         latency = call.simulation.latency_towards(call.client, target)
         self.latency_s = sample(latency, derive(fresh, NETWORK_OUT)) if latency else 0.0
-        clock.after(self.latency_s, lambda: target.receive(self))
+        self.send()
         if call.policy.timeout_s is not None:
-            clock.after(call.policy.timeout_s, lambda: self.conclude("timeout"), TIMEOUT)
+            call.simulation.clock.after(call.policy.timeout_s, lambda: self.conclude("timeout"), TIMEOUT)
+
+    def send(self) -> None:
+        simulation = self.call.simulation
+        simulation.report.seen["requests in flight at the end"] += 1
+        self.sent_s = simulation.clock.now
+        simulation.clock.after(self.latency_s, lambda: self.target.receive(self))
+
+    def plan_resend(self) -> None:
+        """A dead host has lost the request, so no acknowledgement comes."""
+        clock = self.call.simulation.clock
+        due_s = self.sent_s + min(FIRST_RESEND_S * 2**self.resends, LONGEST_RESEND_S)
+        clock.after(max(due_s - clock.now, 0.0), self.resend)
+
+    def resend(self) -> None:
+        if self.waited_for and self.target.cannot_receive():
+            self.call.simulation.clock.hold(self.target.cannot_receive, self.resend)
+        elif self.waited_for and self.resends == MOST_RESENDS:
+            self.conclude("reset")
+        elif self.waited_for:
+            self.resends += 1
+            self.call.simulation.report.seen["request sent again"] += 1
+            self.send()
 
     def conclude(self, outcome: str) -> None:
         """A response arrives, or the timeout strikes. Nobody waits for a late response: it is dropped. A paused caller

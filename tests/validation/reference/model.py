@@ -301,6 +301,7 @@ class Instance:
         seen["request arrives after its caller has left"] += not attempt.waited_for
         if self.node.faults:
             self.counts.lost += 1
+            attempt.plan_resend()
         elif self.faults:
             self.counts.refused += 1
             self.answer(attempt, "refused")

@@ -284,20 +284,20 @@ def test_a_dead_process_resets_and_refuses() -> None:
 
 
 def test_a_dead_host_is_silent() -> None:
-    """Both callers learn of it from their timeouts of 2 s."""
-    assert ends(crashed(crash("n", 0.5, 0.5))) == [("timeout", 2), ("timeout", 2.5), ("ok", 2.2)]
+    """The first request was accepted, so only its timeout ends it. The second is sent again at 0.7 and 1.1."""
+    assert ends(crashed(crash("n", 0.5, 0.5))) == [("timeout", 2), ("ok", 2.3), ("ok", 2.2)]
 
 
 def test_overlapping_faults_nest() -> None:
-    """Process down [1, 3), host down [2, 4): refused at 1.5, silence at 2.5 and 3.5; up again at 4, since faults come
-    before arrivals of the same time."""
+    """Process down [1, 3), host down [2, 4): refused at 1.5, silence at 2.5 and 3.5, until resends at 5.5 and 4.1; up
+    again at 4, since faults come before arrivals of the same time."""
     model = story(
         service("x"),
         source("u", "x.e", [0.5, 1.5, 2.5, 3.5, 4.0]),
         crash("x-0", 1, 2),
         crash("n", 2, 2),
     )
-    assert ends(model) == [("ok", 0.5), ("refused", 1.5), ("unfinished", None), ("unfinished", None), ("ok", 4)]
+    assert ends(model) == [("ok", 0.5), ("refused", 1.5), ("ok", 5.5), ("ok", 4.1), ("ok", 4)]
 
 
 def test_a_crashed_caller_leaves_its_callees_running() -> None:

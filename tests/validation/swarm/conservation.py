@@ -184,7 +184,8 @@ def edges_and_endpoints(a: Accounts) -> Iterator[str]:
             handled, waiting = scope.total.outcomes["ok"], relays[name]
             if handled + waiting < sent[name]:
                 yield f"relay {name}: {sent[name]} rows committed, {handled} handled, {waiting} waiting"
-        elif lost < 0 or (lost and not a.tables.is_wired):
+        # A request that a dead host has lost can arrive a second time.
+        elif lost < -scope.total.outcomes["lost"] or (lost > 0 and not a.tables.is_wired):
             yield f"endpoint {name}: {sent[name]} sent, {scope.total.offered} arrived, {flying[name]} on the wire"
         answers = {"ok": "ok", "error": "error", "shed": "shed"}
         if not a.tables.is_wired:  # there, hosts refuse and reset without the process

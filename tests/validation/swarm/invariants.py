@@ -32,6 +32,7 @@ from sim.kernel.state.codes import (
     REPLY,
     REPLYING,
     RETRY,
+    SILENT,
     STEP,
     THINK,
     TIMED,
@@ -153,6 +154,11 @@ def heaps(t: Snapshot) -> Iterator[str]:
         yield "two events have one sequence number"
 
 
+def _has_met_dead_host(t: Snapshot, row: int) -> bool:
+    resend = annex(t.state)["resend"][row]
+    return resend["tries"] > 0 and resend["generation"] == t.task.generation[row]
+
+
 def events_of_rows(t: Snapshot) -> Iterator[str]:
     """Each row has exactly the event that its state waits for; so have calls between two attempts, and timers."""
     pending: Counter[tuple[int, int]] = Counter()
@@ -173,6 +179,8 @@ def events_of_rows(t: Snapshot) -> Iterator[str]:
             due = int(EVENT_OF_STATE.get(t.task.state[row]) == kind)
             if kind != STEP and due:
                 due -= on_the_wire[row]
+            if kind == DELIVER and t.task.state[row] == SILENT and _has_met_dead_host(t, row):
+                due = min(pending[kind, row], 1)  # its timer, unless a later try has arrived and was killed
             if kind == STEP and t.task.state[row] == IN_IO:
                 due -= t.on_errand[row] + t.unconfirmed[row]
             if pending[kind, row] != due:
