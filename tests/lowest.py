@@ -14,7 +14,7 @@ ROOT = Path(__file__).resolve().parents[1]
 USES = {
     "--help": "compare",
     "explain quickstart": "microservices",
-    "compare quickstart --out results": "p99 rises from 546 ms to 1.07 s",
+    "compare quickstart --out results": "p99 rises from 545 ms to 1.07 s",
     "run write_behind --no-reruns --workers 1": "write_behind",
     "report results": "quickstart.html",
 }
