@@ -15,8 +15,8 @@ from tests.validation.reference.draws import BACKOFF_WORD, BALANCE, NETWORK_OUT,
 if TYPE_CHECKING:
     from tests.validation.reference.model import Instance, Simulation, Task
 
-FIRST_RESEND_S, LONGEST_RESEND_S, MOST_RESENDS = 0.2, 120.0, 15
-"""Linux's `TCP_RTO_MIN`, `TCP_RTO_MAX` and `tcp_retries2`."""
+MOST_RESENDS = 15
+"""Linux's `tcp_retries2`."""
 
 
 class Client:
@@ -199,8 +199,8 @@ class Attempt:
 
     def plan_resend(self) -> None:
         """A dead host has lost the request, so no acknowledgement comes."""
-        clock = self.call.simulation.clock
-        due_s = self.sent_s + min(FIRST_RESEND_S * 2**self.resends, LONGEST_RESEND_S)
+        clock, transport = self.call.simulation.clock, self.call.policy.transport
+        due_s = self.sent_s + min(transport.resend_s * 2**self.resends, transport.resend_max_s)
         clock.after(max(due_s - clock.now, 0.0), self.resend)
 
     def resend(self) -> None:

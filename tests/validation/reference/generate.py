@@ -42,6 +42,7 @@ from sim.model import (
     Target,
     Threads,
 )
+from sim.model.clients import Ideal
 from sim.model.steps.call import Call
 from sim.model.steps.choose import Choose
 from sim.model.steps.cpu import Cpu
@@ -348,9 +349,10 @@ class Generator:
         timeout_s = (
             self.on_grid(self.rng.uniform(0.02, 0.1 if self.grid else 0.5)) if self.chance("timeouts", 0.7) else None
         )
-        return CallPolicy(
-            self.policies[caller, callee], timeout_s, self.retry() if self.chance("retries", 0.5) else None
-        )
+        retry = self.retry() if self.chance("retries", 0.5) else None
+        # 0.2 s is not on the binary grid, so rounding would decide between times that should be equal.
+        transport = Ideal(resend_s=0.25) if self.grid else Ideal()
+        return CallPolicy(self.policies[caller, callee], timeout_s, retry, transport=transport)
 
     def balance(self, callee: int) -> BalancerChoice:
         policy = self.rng.choice(POLICIES)
