@@ -262,8 +262,8 @@ def proxy_adds_little_to_a_download(tree: Tree, rng: Generator) -> Violations:
     proxied = deepcopy(direct)
     place = {key: value for key, value in direct["services"]["files"].items() if key == "zone"}
     profile = pick(rng, "nginx", "haproxy", "envoy")
-    proxied["services"]["gateway"] = {"profile": profile, "steps": [{"call": "files", "timeout": "1min"}], **place}
-    proxied["traffic"]["downloads"]["to"] = "gateway"
+    proxied["services"]["relay"] = {"profile": profile, "steps": [{"call": "files", "timeout": "1min"}], **place}
+    proxied["traffic"]["downloads"]["to"] = "relay"
     for link in _written_links(direct) + _written_links(proxied):
         link |= {"loss": "0%"} if "loss" in link else {}  # a lossy second leg is a real cost of the proxy
     old, new = outcomes(direct)["downloads"], outcomes(proxied)["downloads"]
