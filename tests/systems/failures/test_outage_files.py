@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from pathlib import Path
 
 import pandas as pd
@@ -21,10 +22,16 @@ HOURS = "start_h,end_h\n"
 SPLIT = "Start date,Start time,End date,End time\n"
 EVENTS = "time_h,event\n"
 DATES = "start,end\n2025-03-01T00:00Z,2025-03-01T01:00Z\n"
+NIGHTS = "start,end\n2025-03-01T02:00Z,2025-03-01T03:00Z\n2025-03-11T02:00Z,2025-03-11T03:00Z"
 
 
 def spans_h(scenario: sim.Scenario) -> list[list[tuple[float, float]]]:
     return [[(start / HOUR_S, end / HOUR_S) for start, end in when.spans_s] for when in schedules_of(scenario)]
+
+
+def since_first(spans: Sequence[tuple[float, float]]) -> tuple[tuple[float, float], ...]:
+    """Return outages from the start of the first, which leaves out the time that a record has before it."""
+    return tuple((start - spans[0][0], end - spans[0][0]) for start, end in spans)
 
 
 def notes_of(scenario: sim.Scenario) -> str:
@@ -80,7 +87,7 @@ def notes_of(scenario: sim.Scenario) -> str:
 )
 def test_layouts_and_times(tmp_path: Path, content: str, keys: str) -> None:
     scenario = load(tmp_path, content, keys)
-    assert {(when.spans_s, when.length_s) for when in schedules_of(scenario)} == {(ONE_AND_THREE, 5 * HOUR_S)}
+    assert {since_first(when.spans_s) for when in schedules_of(scenario)} == {ONE_AND_THREE}
     assert not notes_of(scenario)
 
 
@@ -92,7 +99,7 @@ def test_formats(tmp_path: Path, name: str) -> None:
     (tmp_path / "lines.jsonl").write_text("\n".join(map(json.dumps, rows)), "utf-8")
     pd.DataFrame(rows).apply(pd.to_datetime).to_parquet(tmp_path / "table.parquet")
     scenario = sim.load_text(f"{SCENARIO}  x: {{crash: app-1, outages: {name}}}", "s", folder=tmp_path)
-    assert schedules_of(scenario)[0].spans_s == ONE_AND_THREE
+    assert since_first(schedules_of(scenario)[0].spans_s) == ONE_AND_THREE
 
 
 @pytest.mark.parametrize("where", ["{type.level: hardware}", "{type: {level: [Hardware]}}"])
@@ -104,19 +111,26 @@ def test_a_filter_on_nested_fields_keeps_the_record_and_the_targets(tmp_path: Pa
     ]
     schedules = schedules_of(load(tmp_path, json.dumps(rows), f"unit: d, where: {where}", "o.json"))
     assert [when.spans_s for when in schedules] == [(), ((2 * DAY_S, 3 * DAY_S),), ()]
-    assert schedules[0].length_s == 10 * DAY_S
+    assert schedules[0].length_s == 18 * DAY_S  # the 9 d between the first and the last row, twice
 
 
 @pytest.mark.parametrize(
     "content, keys, expected, length_h",
     [
-        (HOURS + "2,3\n7,9", "", [(2, 3), (7, 9)], 9),
+        (HOURS + "2,3\n7,9", "", [(2, 3), (7, 9)], 14),
+        (HOURS + "0,1\n9,10", "", [(0, 1), (9, 10)], 20),
+        (DATES + "2025-03-01T09:00Z,2025-03-01T10:00Z", "", [(5, 6), (14, 15)], 20),
+        (DATES + "2025-03-01T09:00Z,2025-03-01T10:00Z", "from: 2025-02-28", [(24, 25), (33, 34)], 39),
+        (NIGHTS, "", [(122, 123), (362, 363)], 480),
+        (NIGHTS, "length: 30d", [(242, 243), (482, 483)], 720),
+        (DATES, "length: 5h", [(2, 3)], 5),
+        ("time,event\n2025-03-01T00:00Z,up\n2025-03-01T02:00Z,down\n2025-03-01T04:00Z,up", "", [(2, 4)], 8),
         (HOURS + "2,3\n4,6\n7,9", "from: 5h, length: 3h", [(0, 1), (2, 3)], 3),
         (DATES, "from: 2025-02-28, length: 2d", [(24, 25)], 48),
-        ("start_h,end_h,major\n1,2,1.0\n3,8,0\n4,,0", "where: {major: 1}", [(1, 2)], 8),
+        ("start_h,end_h,major\n1,2,1.0\n3,8,0\n4,,0", "where: {major: 1}", [(1, 2)], 10.5),
     ],
 )
-def test_the_period_of_the_record(tmp_path: Path, content: str, keys: str, expected: object, length_h: int) -> None:
+def test_the_period_of_the_record(tmp_path: Path, content: str, keys: str, expected: object, length_h: float) -> None:
     scenario = load(tmp_path, content, keys)
     assert (spans_h(scenario)[0], schedules_of(scenario)[0].length_s) == (expected, length_h * HOUR_S)
 
@@ -138,7 +152,7 @@ def test_targets(tmp_path: Path, rows: str, keys: str, expected: object) -> None
 
 
 def test_the_independent_schedule_counts_targets_without_outages(tmp_path: Path) -> None:
-    schedules = schedules_of(load(tmp_path, "host,start_h,end_h\na,0,1\nb,7,10"))
+    schedules = schedules_of(load(tmp_path, "host,start_h,end_h\na,0,1\nb,7,10", "length: 10h"))
     assert {when.independent for when in schedules} == {Renewal(Exponential(13 * HOUR_S), Exponential(2 * HOUR_S))}
 
 
@@ -160,10 +174,15 @@ def test_the_independent_schedule_counts_targets_without_outages(tmp_path: Path)
         (HOURS + "3,", "length: 4h", [(3, 4)], "has 1 outage without an end; see line 2"),
         ("start_h,duration\n1,1h\n3,", "length: 4h", [(1, 2), (3, 4)], "has 1 outage without an end; see line 3"),
         ("start_h,end_h,status\n1,,open\n2,3,resolved", "", [(1, 3)], "has 1 outage without an end; see line 2"),
-        (DATES + "2025-03-01T02:00Z,", "", [(0, 1)], "has 1 outage without an end; see line 3"),
-        (DATES + "2025-03-01T02:00Z,0001-01-01T00:00:00Z", "length: 3h", [(0, 1), (2, 3)], "without an end"),
+        (DATES + "2025-03-01T02:00Z,", "", [(1, 2)], "has 1 outage without an end; see line 3"),
+        (
+            DATES + "2025-03-01T02:00Z,0001-01-01T00:00:00Z",
+            "from: 2025-03-01, length: 3h",
+            [(0, 1), (2, 3)],
+            "without an end",
+        ),
         (HOURS + "1,2", "unit: d", [(1, 2)], "unit has no effect"),
-        ("start,end\n1.8s,3.6s", "", [(0.0005, 0.001)], "repeat every 3.6s"),
+        ("start,end\n1.8s,3.6s", "", [(0.0005, 0.001)], "repeat every 4.5s"),
     ],
 )
 def test_what_is_assumed_has_a_warning(tmp_path: Path, content: str, keys: str, expected: object, warning: str) -> None:
@@ -212,7 +231,7 @@ def test_what_is_assumed_has_a_warning(tmp_path: Path, content: str, keys: str, 
         (DATES, "from: 3d", "must be a date"),
         (DATES, "", "fill the whole record of 1h"),
         (HOURS + "1,2", "length: 27d, resample: true", "covers 27d; must cover at least 4 weeks"),
-        ("start,end\n10us,20us", "", "makes about 500,000 episodes"),
+        ("start,end\n10us,20us", "", "makes about 400,000 episodes"),
     ],
 )
 def test_invalid_files(tmp_path: Path, content: str, keys: str, message: str) -> None:
@@ -274,7 +293,7 @@ def test_what_pandas_writes_with_an_open_incident(tmp_path: Path, name: str) -> 
     frame.to_json(tmp_path / "o.json", orient="records", date_format="iso")
     frame.to_json(tmp_path / "o.jsonl", orient="records", date_format="iso", lines=True)
     frame.to_parquet(tmp_path / "o.parquet")
-    text = f"{SCENARIO}  x: {{crash: app-1, outages: {{file: {name}, length: 5h}}}}"
+    text = f"{SCENARIO}  x: {{crash: app-1, outages: {{file: {name}, from: 2025-02-28T23:00Z, length: 5h}}}}"
     assert schedules_of(sim.load_text(text, "s", folder=tmp_path))[0].spans_s == ONE_AND_THREE
 
 
@@ -284,5 +303,5 @@ def test_a_status_page_with_an_open_incident(tmp_path: Path) -> None:
         {"status": "resolved", "created_at": "2025-03-01T00:00:00.5-06:00", "resolved_at": "2025-03-01T07:00:00.5Z"},
     ]
     scenario = load(tmp_path, json.dumps({"page": {"name": "Shop"}, "incidents": incidents}), name="o.json")
-    assert spans_h(scenario)[0] == [(0, 1)]
+    assert spans_h(scenario)[0] == [(2.5, 3.5)]
     assert "has 1 outage without an end" in notes_of(scenario)

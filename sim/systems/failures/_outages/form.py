@@ -104,10 +104,12 @@ class OutagesForm(Form):
     from_: Instant | None = declare_optional(
         "the time in the file at which the record starts",
         "2025-01-01",
-        left_out="the first date, or 0 for elapsed times",
+        left_out="half a mean gap before the first date, or 0 for elapsed times",
         alias="from",
     )
-    length: Duration | None = declare_optional("the length of the record", "365d", left_out="up to the last time")
+    length: Duration | None = declare_optional(
+        "the length of the record", "365d", left_out="up to half a mean gap after the last time"
+    )
     resample: Flag = declare_optional("draw random weeks of the record instead of replaying it", "true", False)
 
     @property

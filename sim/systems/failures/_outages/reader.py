@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections import defaultdict
 from collections.abc import Sequence
 from pathlib import Path
@@ -50,7 +51,7 @@ def read_record(path: Path, form: OutagesForm) -> OutageRecord:
         text = f"has {count_text(len(unended), 'outage')} without an end"
         table.warn(text, "Such an outage lasts until the end of the record", unended)
     check_unit_is_used(table, columns.numeric, form.unit)
-    from_s, length_s = _observed_period(form, times)
+    from_s, length_s = _observed_period(form, times, outages)
     spans_s = _spans_by_target(table, outages, targets, from_s, length_s)
     if form.resample and length_s < MIN_RESAMPLED_WEEKS * WEEK_S:
         with inside("resample"):
@@ -103,13 +104,36 @@ def _read_events(
     return times, pair_events(table, columns.event, events, targets)
 
 
-def _observed_period(form: OutagesForm, times: Times) -> tuple[float, float]:
-    """Return the start of the record on the axis of the file, and its length. Rows outside the filter count too."""
-    from_s = float(np.nanmin(times.values_s)) if times.are_dates else 0.0
+def _observed_period(form: OutagesForm, times: Times, outages: Sequence[RowOutage]) -> tuple[float, float]:
+    """Return the start of the record on the axis of the file, and its length.
+
+    The outages are a sample of a longer time, so an edge that neither a key nor the file states lies half a mean gap
+    from them. Rows outside the filter count too, so that all entries with this file have the same time.
+    A record of a week or more begins at midnight and has whole days, so that its outages keep their time of day.
+    """
+    instants_s = np.unique(times.values_s[np.isfinite(times.values_s)])
+    first_s, last_s, gaps = float(instants_s[0]), float(instants_s[-1]), (len(instants_s) - 1) // 2
+    gap_s, has_whole_days = (
+        (last_s - first_s) / gaps if gaps else 0.0,
+        max(last_s - first_s, form.length or 0) >= WEEK_S,
+    )
     if form.from_ is not None:
         with inside("from"):
             from_s = read_instant_s(form.from_, times, form.unit)
-    return from_s, float(np.round(form.length or np.nanmax(times.values_s) - from_s, DECIMALS))
+    elif not times.are_dates:
+        from_s = 0.0
+    elif any(np.isinf(outage.start_s) for outage in outages):
+        from_s = first_s
+    else:
+        from_s = first_s - round(max(form.length - (last_s - first_s), 0.0) if form.length else gap_s) / 2.0
+        midnight_s = DAY_S * min(round(from_s / DAY_S), math.ceil(first_s / DAY_S) - 1)
+        from_s = midnight_s if has_whole_days and last_s <= midnight_s + (form.length or math.inf) else from_s
+    if form.length or any(np.isinf(outage.end_s) for outage in outages):
+        return from_s, float(np.round(form.length or last_s - from_s, DECIMALS))
+    lead_s = first_s - from_s
+    length_s = last_s - from_s + max(gap_s - max(lead_s, 0.0), (gap_s or lead_s) / 2.0, 0.0)
+    days = max(round(length_s / DAY_S), math.floor((last_s - from_s) / DAY_S) + 1)
+    return from_s, days * DAY_S if has_whole_days else float(np.round(length_s, DECIMALS))
 
 
 def _spans_by_target(
