@@ -4,28 +4,33 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from dataclasses import replace
 
 from sim.answer._budget.rows import ALL_TRAFFIC
-from sim.answer._budget.wording import IN_RUNS, period_text, total_downtime_text
+from sim.answer._budget.wording import IN_RUNS, downtime_text, period_text, total_downtime_text
 from sim.answer._tables.figures import estimate_text, percentile_text
 from sim.answer.traffic import PERCENTILES, has_infinite_percentile
 from sim.core.numbers import format_estimate, format_quantity
 from sim.core.words import listed, truncate_names
+from sim.engine.measures import CLAIMED
 from sim.experiment import Results
-from sim.experiment._long_run.budget import DISCONNECTED, LongRun
+from sim.experiment._long_run.budget import DISCONNECTED, SHARES, LongRun
+from sim.experiment._long_run.estimates import LongRuns
+from sim.experiment._long_run.questions import is_about_long_run
 from sim.experiment._selection.budgets import has_long_run
 from sim.experiment._verdicts.concerns import NOTABLE_SHARE, objectives
-from sim.experiment._verdicts.judging import is_about_long_run, judge_claim
+from sim.experiment._verdicts.judging import judge_claim
 from sim.experiment._verdicts.scorecard.harm import harm_clauses
 
 MOST_CLAUSES = 3
 
 
 def missed_objectives(results: Results, variant: str, *, of_runs_only: bool = False) -> list[str]:
-    """Return the objectives of the file that fail. `of_runs_only` leaves out those that the long run decides."""
+    """Return the objectives of the file that fail. `of_runs_only` is without the long run and its shares."""
     claims = objectives(results, variant)
     if of_runs_only and has_long_run(results, variant):
-        claims = [claim for claim in claims if not is_about_long_run(claim)]
+        claims = [claim for claim in claims if not is_about_long_run(claim) or CLAIMED[claim.metric].name not in SHARES]
+        results = replace(results, _long_runs=LongRuns())
     return list(dict.fromkeys(one.text for one in claims if judge_claim(results, one, variant).status == "fails"))
 
 
@@ -46,6 +51,8 @@ def outcome_clauses(results: Results, variant: str) -> dict[str, str]:
     if (long_run := results._long_run(variant)) and (clause := _long_run_clause(long_run, sources)):
         clauses.pop(DISCONNECTED, None)
         clauses["availability"] = clause
+    elif long_run and "availability" in clauses and (downtime := _downtime_clause(long_run)):
+        clauses["availability"] = f"{downtime}; {clauses['availability']}"
     return clauses
 
 
@@ -56,6 +63,21 @@ def _long_run_clause(long_run: LongRun, sources: Sequence[str]) -> str:
     harmed = sorted(shares, key=lambda name: -shares[name])
     texts = [format_quantity(shares[name], "share", 2) + (f" for {name}" if sources[1:] else "") for name in harmed]
     return f"the long-run unavailability is {listed(truncate_names(texts, MOST_CLAUSES))}" if texts else ""
+
+
+def _downtime_clause(long_run: LongRun) -> str:
+    """Return the availability and the downtime of all traffic; "" without any, since there is then only a bound."""
+    budget = long_run.budget_of(ALL_TRAFFIC)
+    if not (budget and budget.causes):
+        return ""
+    share = format_estimate(budget.availability, "share", spread=False)
+    downtime = f"{total_downtime_text(budget)} of downtime per {period_text(budget.downtime_period_s)}"
+    if budget.without_service:
+        unserved_s = budget.as_downtime_s(budget.without_service).value
+        downtime += f" by requests, and {downtime_text(unserved_s, budget.downtime_period_s)} without service"
+    classes = [one for one in long_run.budgets if one.kind == "source" and one.name and not one.region]
+    share += " over all traffic" if len(classes) > 1 else ""
+    return f"availability {share} in the long run, {downtime}; largest cause: {next(iter(budget.causes))}"
 
 
 def outcome_sentence(results: Results, variant: str) -> str:
@@ -71,11 +93,8 @@ def figures_sentence(results: Results, variant: str) -> str:
     estimates = results._measured(variant)
     if not estimates["offered_per_s"].value > 0.0:
         return "no request was measured"
-    budget = long_run.budget_of(ALL_TRAFFIC) if (long_run := results._long_run(variant)) else None
-    if budget and budget.causes:  # without any downtime, the long run gives only a bound
-        share = format_estimate(budget.availability, "share", spread=False)
-        downtime = f"{total_downtime_text(budget)} of downtime per {period_text(budget.downtime_period_s)}"
-        return f"availability {share} in the long run, {downtime}; largest cause: {next(iter(budget.causes))}"
+    if (long_run := results._long_run(variant)) and (downtime := _downtime_clause(long_run)):
+        return downtime
     suffix = "_ok" if has_infinite_percentile([estimates]) else ""
     latencies = {name + suffix: estimates[f"latency_{name}{suffix}_s"] for name in PERCENTILES}
     figures = [f"availability {estimate_text(estimates['availability'], 'share')}"]

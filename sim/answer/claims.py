@@ -12,7 +12,7 @@ from sim.core.units import format_duration, format_share
 from sim.engine.measures import CLAIMED
 from sim.engine.measures.measure import MOST_DIGITS
 from sim.experiment import Results
-from sim.experiment._verdicts.judging import ClaimJudgement, Status, judge_all_claims
+from sim.experiment._verdicts.judging import UNSEEN_FAULTS, ClaimJudgement, Status, judge_all_claims
 from sim.experiment.checking import CheckResult
 from sim.model.claims import Claim, Op
 
@@ -61,11 +61,7 @@ def claim_text(judged: ClaimJudgement, *, several: bool) -> str:
 
 
 def claim_sentence(judged: ClaimJudgement) -> str:
-    """Return the measured value together with the limit that the claim sets, and the caveat if there is one."""
-    return ", ".join(filter(None, (_verdict_text(judged), judged.caveat)))
-
-
-def _verdict_text(judged: ClaimJudgement) -> str:
+    """Return the measured value together with the limit that the claim sets."""
     claim = judged.claim
     if claim.text.isidentifier():  # a workload's guarantee
         verb = "is undecided" if judged.status == "undecided" else judged.status
@@ -80,12 +76,17 @@ def _verdict_text(judged: ClaimJudgement) -> str:
     why = f" ({judged.reason})" if judged.reason else ""
     if judged.status != "undecided":
         return f"{subject} {_measured_text(judged)}, {due}{why}"
+    if judged.reason == UNSEEN_FAULTS:
+        return f"{subject} {_measured_text(judged)} in the runs, {due}: undecided{why}"
     runs = f"undecided after {judged.runs} run{'s' if judged.runs != 1 else ''}"
     runs = "undecided" if judged.is_long_run else runs
     if claim.of is None and judged.value.has_interval:
         low, high = (_format_value(claim, end) for end in (judged.value.low, judged.value.high))
         is_explained = judged.is_long_run or judged.reason == FEW_OUTAGES
-        return f"{subject} between {low} and {high}, {due}: {runs}{why if is_explained else ''}"
+        ends = (
+            f"at least {low}" if math.isinf(judged.value.high) and judged.is_long_run else f"between {low} and {high}"
+        )
+        return f"{subject} {ends}, {due}: {runs}{why if is_explained else ''}"
     return f"{subject} {_measured_text(judged)}, {due}: {runs}{why}"
 
 

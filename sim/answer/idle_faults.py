@@ -13,7 +13,7 @@ from sim.experiment._selection.machines import Machines
 def ineffective_fault_sentences(outline: Outline, runs: Sequence[Run], *, has_long_run: bool = False) -> Iterator[str]:
     """Yield `“payment is slow” had no effect: …` for each entry of `failures` that had no effect in any run.
 
-    With `has_long_run`, a random fault that the runs did not meet is left out, since the error budget covers it.
+    With `has_long_run`, a fault that the runs did not meet is left out, since the error budget covers it.
     """
     by_cause: dict[str, list[FaultOutline]] = {}
     for fault in outline.faults:
@@ -23,7 +23,7 @@ def ineffective_fault_sentences(outline: Outline, runs: Sequence[Run], *, has_lo
         if any(line.subject in names for run in runs for line in run.logged("not_struck")):
             continue  # it targeted the leader, and there was none
         if not any(name in names for run in runs for name, *_ in run.faults):
-            if not (has_long_run and all(fault.at_random for fault in faults)):
+            if not has_long_run:
                 yield f"“{cause}” never occurred in the simulated time"
         elif why := _why_faults_had_no_effect(outline, runs, faults):
             yield f"“{cause}” had no effect: {why}"

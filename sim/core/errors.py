@@ -33,6 +33,10 @@ class DsimError(ValueError):
         return short_traceback(self)
 
 
+class UndecidedError(DsimError):
+    """A search that has neither found nor ruled out an answer. The exit status is 4."""
+
+
 class ScenarioErrors(DsimError):
     """All validation errors of a scenario, one message each."""
 

@@ -12,7 +12,7 @@ import numpy as np
 
 from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
-from sim.model import Fault, Model, Once
+from sim.model import Fault, Model, Once, Recurring
 
 _IS_ALLOWED = ContextVar("fault_free_runs", default=True)
 
@@ -33,7 +33,7 @@ def without_disturbances(model: Model) -> Model:
     plan = model.run
 
     def is_normal(fault: Fault) -> bool:
-        if not isinstance(when := fault.when, Once) or when.at_s > plan.warmup_s:
+        if not isinstance(when := fault.when, Once) or isinstance(when, Recurring) or when.at_s > plan.warmup_s:
             return False
         return when.for_s is None or not plan.warmup_s < when.at_s + when.for_s < plan.duration_s
 

@@ -184,7 +184,7 @@ class LiveRun:
         Without `for_` it lasts until the end. Raises: DsimError.
         """
         self._check_running("inject")
-        if timing := sorted(keys.keys() & {"at", "mtbf", "mttr", "outages"}):
+        if timing := sorted(keys.keys() & {"at", "repeat", "mtbf", "mttr", "outages"}):
             raise DsimError(f"inject: got {timing[0]}, but the fault starts now; advance to its time first")
         entry = {key.removesuffix("_"): value for key, value in keys.items()} | (scenario_value(fault) if fault else {})
         if for_ is not None:

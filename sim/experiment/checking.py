@@ -8,22 +8,23 @@ their replications (docs/reference/statistics.md).
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 
 from sim.experiment import _budget
+from sim.experiment._long_run.questions import is_about_long_run
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._running.execution import without_recording
 from sim.experiment._running.jobs import Workers
 from sim.experiment._verdicts.comparison import compare
 from sim.experiment._verdicts.judging import (
+    UNSEEN_FAULTS,
     ClaimJudgement,
     Status,
     claim_variant_pairs,
-    is_about_long_run,
     judge_claim,
-    with_fault_caveat,
+    unless_faults_are_unseen,
 )
 from sim.experiment.display import _PrintsAnswer
 from sim.experiment.results import Results
@@ -64,16 +65,17 @@ def check_scenario(
     lines = claim_variant_pairs(scenario.expectations, scenario.variants)
     judged: dict[tuple[Claim, str], ClaimJudgement] = {}
     started_s = time.perf_counter()
-    long_runs_s: list[float] = []
+    long_runs_s, without_faults = list[float](), set[str]()
     for replications, confidence in budget.interim_analyses(lambda: sum(long_runs_s)):
-        left = [line for line in lines if line not in judged or _may_be_decided(judged[line])]
+        left = [line for line in lines if line not in judged or _may_be_decided(judged[line], without_faults)]
         if not left:
             break
         needed = {name for claim, variant in left for name in (variant, claim.of)}
         results = run(without_recording(scenario), [name for name in scenario.variants if name in needed], replications)
+        without_faults = {name for name in results.variants if not _met_random_faults(results, name)}
         long_runs_s.append(_estimate_long_runs(results, left, long_run_context))
         judged |= {
-            line: with_fault_caveat(results, judge_claim(results, *line, confidence=confidence)) for line in left
+            line: unless_faults_are_unseen(results, judge_claim(results, *line, confidence=confidence)) for line in left
         }
     return CheckResult(scenario, [judged[line] for line in lines], time.perf_counter() - started_s)
 
@@ -89,9 +91,15 @@ def _estimate_long_runs(results: Results, lines: Sequence[tuple[Claim, str]], co
     return time.perf_counter() - started_s
 
 
-def _may_be_decided(judged: ClaimJudgement) -> bool:
-    """Return whether more replications may decide an open claim."""
-    return judged.status == "undecided" and not judged.is_long_run
+def _met_random_faults(results: Results, variant: str) -> bool:
+    random = {fault.name for fault in results.models[variant].faults if fault.at_random}
+    return any(name in random for run in results.of(variant) for name, _, _ in run.faults)
+
+
+def _may_be_decided(judged: ClaimJudgement, without_faults: Collection[str]) -> bool:
+    """Return whether more replications may decide an open claim. They would not meet faults that none has met yet."""
+    needs_faults = judged.reason == UNSEEN_FAULTS and judged.variant in without_faults
+    return judged.status == "undecided" and not (judged.is_long_run or needs_faults)
 
 
 def replications_to_decide(

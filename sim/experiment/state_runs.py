@@ -94,7 +94,7 @@ def _strata_by_state(study: Study) -> dict[tuple[int, ...], list[int]]:
     """Return the positions of a study's strata by their running instances, those that cover the most time first."""
     counter, found = InstanceCounter(study.model), dict[tuple[int, ...], list[int]]()
     for number, stratum in enumerate(study.strata.all):
-        if not stratum.is_pool and stratum.kind != "rollouts":
+        if not stratum.is_pool:
             faults = study.timeline.faults_at(stratum.members.start_s[0]) if stratum.members else ()
             found.setdefault(tuple(counter.during(faults).values()), []).append(number)
     return found

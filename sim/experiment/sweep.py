@@ -17,12 +17,13 @@ from typing import TYPE_CHECKING, Any, Literal, Unpack
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.statistics import Estimate
-from sim.engine.measures import Measure, measures_of
+from sim.engine.measures import CLAIMED, Measure, measures_of
 from sim.engine.measures._names import ByMeasure
 from sim.engine.measures.availability import Availability
 from sim.engine.observed.backlog_growth import growing_backlogs
 from sim.engine.observed.collapse import find_collapses
 from sim.engine.observed.outline import SourceOutline
+from sim.experiment._long_run.budget import LONG_RUN
 from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._running.execution import (
     Experiment,
@@ -38,7 +39,12 @@ from sim.experiment._selection.sweeps import SweepSelection
 from sim.experiment._storage.folder import atomic_output_folder
 from sim.experiment._storage.tables import estimate_columns, make_data_frame
 from sim.experiment._sweep_folder import SweepManifest, point_folder, read_sweep_manifest, write_sweep_manifest
-from sim.experiment._sweep_long_runs import LONG_RUN_AVAILABILITY, judges_availability, with_long_run_column
+from sim.experiment._sweep_long_runs import (
+    asks_about_long_run,
+    long_run_measure,
+    long_run_metrics,
+    with_long_run_columns,
+)
 from sim.experiment._sweep_plan import Over, SweepPlan, read_plan
 from sim.experiment._sweep_runs import SweepRuns
 from sim.experiment._swept_values import shown_values, with_numeric_keys
@@ -129,26 +135,32 @@ class Sweep(NotebookDisplay):
         return replace(self, ranges=tuple(ranges), points=tuple(points), _runs=None)
 
     @property
-    def _has_long_runs(self) -> bool:
-        return any(LONG_RUN_AVAILABILITY.name in row for point in self.points for row in point.estimates.values())
+    def _long_run_metrics(self) -> list[str]:
+        """The measures that have a column with their long-run values."""
+        names = (name for point in self.points for row in point.estimates.values() for name in row)
+        return [name.removeprefix(LONG_RUN) for name in dict.fromkeys(names) if name.startswith(LONG_RUN)]
 
     def _with_long_runs(self, workers: Workers = None, progress: Callable[[Progress], None] | None = None) -> Sweep:
-        """Return the sweep with the long-run availability of all points, if any has that estimate or can get it."""
+        """Return the sweep with the long-run values of all points, if any has that estimate or can get it."""
         kept = self._runs
         needed = [point for point in self.points if kept and kept.needs_long_run((point.variant, point.values))]
         if not needed:
             return self
-        points, done = [], 0
+        estimated, done = [], 0
 
         def report(text: str) -> None:
             if progress:
                 progress(Progress(done, len(needed), done, len(needed), 0, f"point {done + 1:,}: {text}"))
 
         for point in self.points:
+            long_run = None
             if results := self._results_of(point):
                 results._estimate_long_runs(report, workers)
-                done += results._long_run(point.variant) is not None
-            points.append(_with_long_run(point, results) if results else point)
+                if long_run := results._long_run(point.variant):
+                    point, done = replace(point, _readings=_readings(results)), done + 1
+            estimated.append((point, long_run))
+        metrics = long_run_metrics([long_run for _, long_run in estimated])
+        points = (replace(one, estimates=with_long_run_columns(one.estimates, own, metrics)) for one, own in estimated)
         return replace(self, points=tuple(points), _lacks_long_runs=False)
 
     def select(self, **keywords: Unpack[Keywords]) -> SweepSelection:
@@ -163,15 +175,16 @@ class Sweep(NotebookDisplay):
         Args:
             metric: any name that `select` accepts, such as `p99` or `detect_s`. A subject may precede it, as in
                 `worker.mail.p99` or `api.utilization`. If the runs see too few faults, `availability` is that of the
-                long run, which is estimated now unless the sweep has it.
+                long run, which is estimated now unless the sweep has it. So is a measure that a claim names.
             kind: `lines` with 95 % intervals, or a `heatmap`, which is the default for a grid of two keys.
         """
-        if metric in (Availability.name, LONG_RUN_AVAILABILITY.name):
-            sweep = self if self._has_long_runs else self._with_long_runs()
-            if sweep._has_long_runs:
-                return sweep._draw(LONG_RUN_AVAILABILITY, kind, ax)
-            if self._lacks_long_runs and metric == LONG_RUN_AVAILABILITY.name:
-                raise DsimError(f"metric: this sweep was saved without {metric}; run it with judge_by: availability")
+        name = metric.removeprefix(LONG_RUN)
+        name = CLAIMED[name].name if name in CLAIMED else name
+        sweep = self._with_long_runs() if name == Availability.name and not self._long_run_metrics else self
+        if name in sweep._long_run_metrics:
+            return sweep._draw(long_run_measure(name), kind, ax)
+        if self._lacks_long_runs and metric == LONG_RUN + Availability.name:
+            raise DsimError(f"metric: this sweep was saved without {metric}; run it with judge_by: availability")
         return self.select().plot(metric, kind=kind, ax=ax)
 
     def _draw(self, measure: Measure, kind: str | None, ax: Any) -> Any:
@@ -220,7 +233,8 @@ class Sweep(NotebookDisplay):
         A point that could not be run has one row without numbers; `note` says why. A swept key's column has the
         values as written, as text. Sort by the further column of their amounts, whose name ends in their unit:
         `services.db.cpu_s`, `run.load_share`, or without a unit `services.db.instances_value`. If the sweep judges
-        availability and its runs see too few faults, `long_run_availability` has the estimate over months.
+        availability and its runs see too few faults, `long_run_availability` has the estimate over months. A
+        measure that a claim names gets such a column too.
         """
         return with_numeric_keys(self._text_frame(), (span.key for span in self.ranges))
 
@@ -286,7 +300,7 @@ def run_sweep(
     stored = run_experiments(list(groups.values()), finish, runners, progress)
     runs = sum(model.run.replications for models in groups.values() for model in models)
     sweep = builder.sweep(scenario.title or scenario.name, ranges, names, runs, stored)
-    if any(judges_availability(model, scenario.expectations) for (model,) in groups.values()):
+    if any(asks_about_long_run(model) for (model,) in groups.values()):
         return sweep._with_long_runs(runners, progress)
     return replace(sweep, _lacks_long_runs=builder.needs_long_runs)
 
@@ -369,13 +383,6 @@ class _SweepBuilder:
 
 def _readings(results: Results) -> VariantReadings:
     return replace(read_variant(results, results.variants[0]), design={})  # the model is too large to keep
-
-
-def _with_long_run(point: SweepPoint, results: Results) -> SweepPoint:
-    """Return a point with the column of the long-run availability, and with the readings that use it."""
-    long_run = results._long_run(point.variant)
-    readings = _readings(results) if long_run else point._readings
-    return replace(point, estimates=with_long_run_column(point.estimates, long_run), _readings=readings)
 
 
 def _harm(results: Results, variant: str) -> tuple[str, ...]:

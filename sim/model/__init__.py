@@ -44,7 +44,7 @@ from sim.model.calls import (
     Retry,
 )
 from sim.model.clients import HealthCheck, Ideal, ServerConnectionLimits, Tcp, Transport, Udp
-from sim.model.faults import ChaosDraw, Fault, Once, Recorded, Renewal, TargetKind, Undo, When, all_of
+from sim.model.faults import ChaosDraw, Fault, Once, Recorded, Recurring, Renewal, TargetKind, Undo, When, all_of
 from sim.model.links import Link, Network
 from sim.model.machines import Clock, Concurrency, Disk, EventLoop, Goroutines, Memory, Start, Threads, WarmUp
 from sim.model.nodes import Instance, Node, distinct_zones
@@ -86,6 +86,7 @@ __all__ = [
     "PluginChoice",
     "Probe",
     "Recorded",
+    "Recurring",
     "Renewal",
     "ReplicatedLog",
     "Retry",

@@ -23,6 +23,13 @@ class Once:
 
 
 @dataclass(frozen=True, slots=True)
+class Recurring(Once):
+    """A schedule for planned work: its first occurrence, and another one every `repeat_s`."""
+
+    repeat_s: float = field(kw_only=True)
+
+
+@dataclass(frozen=True, slots=True)
 class Renewal:
     """A random fault schedule: from time 0, healthy periods drawn from `mtbf` alternate with outages drawn from `mttr`.
 
@@ -138,6 +145,9 @@ class Fault(ABC):
 
     touches_network: ClassVar[bool] = False
     """Whether the fault needs simulated packets and links, and not only a network that adds latency."""
+
+    _ends_by_itself: ClassVar[bool] = False
+    """Whether it is an operation, such as a node drain, whose length only a simulation can tell."""
 
     @property
     @abstractmethod

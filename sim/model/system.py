@@ -15,6 +15,7 @@ from sim.model.billing import Billing
 from sim.model.calls import (
     CallPolicy,
 )
+from sim.model.claims import Claim
 from sim.model.faults import ChaosDraw, Fault
 from sim.model.links import Network
 from sim.model.nodes import Node
@@ -154,6 +155,8 @@ class Model:
     """Whether availability is estimated over months of faults; with `auto`, only if the runs see too few of them."""
     _preferred_leaders: tuple[str, ...] = field(default=(), kw_only=True)
     """Instances in the order in which they win the elections at time 0. If it is empty, the winners are drawn."""
+    _claims: tuple[Claim, ...] = field(default=(), kw_only=True, compare=False, metadata={"is_exported": False})
+    """The claims that the long run must answer. They do not affect any run."""
 
     @property
     def _consumers(self) -> list[str]:

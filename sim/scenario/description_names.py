@@ -13,7 +13,7 @@ from sim.model.billing import BILLED_NODES, BILLING, BilledNodes, Billing
 from sim.model.cache_protection import CacheProtection
 from sim.model.calls import BalancerChoice, CallPolicy, Mirror, PluginChoice, Retry
 from sim.model.clients import ServerConnectionLimits, Tcp
-from sim.model.faults import ChaosDraw, Fault, Once, Recorded, Renewal
+from sim.model.faults import ChaosDraw, Fault, Once, Recorded, Recurring, Renewal
 from sim.model.forms._sharding import Sharding
 from sim.model.links import Link, Network
 from sim.model.machines import Disk, EventLoop, Goroutines, Scheduler, Threads
@@ -109,6 +109,7 @@ MODEL_KINDS |= {
     # Schedules of faults
     Once: "once",
     Recorded: "recorded",
+    Recurring: "recurring",
     Renewal: "renewal",
     # Faults
     AtLeader: "at_leader",
@@ -217,6 +218,7 @@ MODEL_FIELDS |= {
     # Faults
     Fault: stored_names("name cause target_kind target when condition takes_down"),
     Once: stored_names("at_s for_s"),
+    Recurring: stored_names("repeat_s"),
     Renewal: stored_names("mtbf"),
     AtLeader: stored_names("component part"),
     Drain: stored_names("hosts"),

@@ -40,7 +40,7 @@ from sim.scenario._resolution.validation import (
     validate_variant,
 )
 from sim.scenario._sections.document import EVIDENCE, FILE_ONLY, TEXTS, RecordedForm, ScenarioForm
-from sim.scenario._sections.expectations import ClaimContext, read_expectations, with_claim_time_ranges
+from sim.scenario._sections.expectations import ClaimContext, read_expectations, with_claims
 from sim.scenario._sections.origins import Origins, read_origins
 from sim.scenario._variants.dropped_keys import DroppedKeys, dropped_key_notes
 from sim.scenario._variants.includes import Document, read_document
@@ -196,7 +196,14 @@ class Scenario(HidesInternals):
         assert self.file is not None
         read = {} if self.named_files or is_recording_spellings() else self.forms  # a file may have changed since
         with restrict_files(self.file._readable) if self.file.is_foreign else nullcontext():
-            return _build_scenario(self.file, (*self.overrides, *override_texts(overrides)), variants, read=read)
+            changed = _build_scenario(self.file, (*self.overrides, *override_texts(overrides)), variants, read=read)
+        if variants is None:
+            return changed
+        # Some variants alone have no `expect`, since it may name others. Their long runs still answer their claims.
+        models = {
+            name: replace(one, _claims=self.models.get(name, one)._claims) for name, one in changed.models.items()
+        }
+        return replace(changed, models=models)
 
     def resolve(self, variant: str, overrides: Overrides = ()) -> Model:
         """Return the resolved model of a variant, with optional overrides that need to be valid only for it.
@@ -262,7 +269,7 @@ class Scenario(HidesInternals):
         assert self.file is not None
         judgement = self._validate_tree(self.documents[variant].tree, values, variant)
         if judgement.form and judgement.model and not judgement.findings:
-            return AssignedVariant(judgement.form, with_claim_time_ranges(judgement.model, self.expectations))
+            return AssignedVariant(judgement.form, with_claims(judgement.model, self.expectations))
         culprits = unknowns_with_errors(judgement.findings, values)
         in_file = self._validate_tree(without_keys(self.file.document.tree, *FILE_ONLY), values, variant).findings
         if not culprits or set(in_file) & set(judgement.findings):
@@ -427,9 +434,7 @@ def _build_scenario(
     if found:
         raise ScenarioErrors(as_messages(found))
     forms = {variant: judgement.form for variant, judgement in judged.items() if judgement.form}
-    models = {
-        v: with_claim_time_ranges(judgement.model, expectations) for v, judgement in judged.items() if judgement.model
-    }
+    models = {v: with_claims(judgement.model, expectations) for v, judgement in judged.items() if judgement.model}
     first = next(iter(forms.values()))
     texts = {key: getattr(first, key) for key in TEXTS if getattr(first, key)}
     has_several_titles = any(form.title != first.title for form in forms.values())

@@ -124,7 +124,7 @@ def _plain_parameterized(value: Parameterized) -> dict[str, Any]:
 
 @cache
 def _field_names(cls: Any) -> tuple[str, ...]:
-    return tuple(field.name for field in fields(cls))
+    return tuple(field.name for field in fields(cls) if field.metadata.get("is_exported", True))
 
 
 @cache

@@ -19,6 +19,7 @@ from sim.experiment._running.execution import Experiment, Progress, run_experime
 from sim.experiment._running.jobs import Workers
 from sim.experiment.results import Results, build_results
 from sim.model import Model
+from sim.model.claims import Claim
 from sim.scenario import Scenario
 from sim.search._rare_faults.results import runs_only
 from sim.search.trials import with_plan
@@ -132,8 +133,10 @@ class RunBudget:
         key = with_plan(model, replications=1)
         return next((long_run for known, long_run in self._long_runs if known == key), None)
 
-    def long_run(self, model: Model, warmup_s: float | None = None, reserve: int = 0) -> LongRun:
-        """Return a model's availability over months, which is estimated and counted once.
+    def long_run(
+        self, model: Model, claims: Sequence[Claim], warmup_s: float | None = None, reserve: int = 0
+    ) -> LongRun:
+        """Return a model's long run with the answers to these claims. It is estimated and counted once.
 
         `warmup_s` is the length that the model's runs detected for an automatic warm-up.
         Raises: BudgetSpentError if fewer than `reserve` runs would be left, or when the wall time ends.
@@ -151,7 +154,9 @@ class RunBudget:
             self.progress(f"{self.activity}: {text}")
 
         started_s = time.perf_counter()
-        found = long_run_of_model(with_plan(model, warmup_s=warmup_s), self.workers, watch)
+        found = long_run_of_model(
+            replace(with_plan(model, warmup_s=warmup_s), _claims=tuple(claims)), self.workers, watch
+        )
         self._long_runs.append((with_plan(model, replications=1), found))
         self.spent += LONG_RUN_COST
         self._simulating_s += time.perf_counter() - started_s

@@ -18,8 +18,9 @@ from sim.core.words import listed
 from sim.engine.observed._effects import violations_text
 from sim.engine.observed.collapse import find_final_failure
 from sim.engine.observed.run import Run
+from sim.experiment._long_run.questions import is_about_long_run
 from sim.experiment._running.work import run_work
-from sim.experiment._verdicts.judging import ClaimJudgement, is_about_long_run, judge_claim
+from sim.experiment._verdicts.judging import UNSEEN_FAULTS, ClaimJudgement, judge_claim, unless_faults_are_unseen
 from sim.experiment._verdicts.scorecard.harm import harm_clauses
 from sim.experiment.results import Results
 from sim.model import Model
@@ -194,8 +195,8 @@ class JudgedTrial:
 class ClaimTrials:
     """Runs variations of a scenario within a budget, and judges them by the same claims.
 
-    If the runs see too few faults, a variation that they do not refute gets one long run, which judges its claims about
-    availability. That estimate also serves its confirmation.
+    If the runs see too few faults, a variation that they do not refute gets one long run, which judges the claims that
+    have a long-run value. That estimate also serves its confirmation.
     """
 
     scenario: Scenario
@@ -211,7 +212,7 @@ class ClaimTrials:
         trial = self._judge(model, with_plan(model, seed=fresh_seed(model.run.seed, attempt), replications=runs), risk)
         summary = summarize_confirmation_runs(trial.results, model.variant, risk)
         long_run = tuple(one for one in trial.judged if one.is_long_run)
-        doubted = (one for one in trial.judged if (one.status, one.reason) == ("undecided", FEW_OUTAGES))
+        doubted = (one for one in trial.judged if _is_unproven(one))
         summary = replace(summary, long_run=long_run, unproven=tuple(one.claim.text for one in doubted))
         return replace(trial, confirmation=summary)
 
@@ -228,11 +229,12 @@ class ClaimTrials:
             if self._is_refuted(trial, model, risk):
                 judged = tuple(unproven(one) if one.claim in beyond_runs else one for one in trial.judged)
                 return replace(trial, judged=judged, unestimated=tuple(beyond_runs))
-        results = with_long_run(results, self.budget.long_run(model, outline.run.warmup_s))
+        results = with_long_run(results, self.budget.long_run(model, self.claims, outline.run.warmup_s))
         return replace(trial, results=results, judged=self._judgements(results, risk))
 
     def _judgements(self, results: Results, risk: float) -> tuple[ClaimJudgement, ...]:
-        return tuple(judge_claim(results, claim, results.variants[0], confidence=1.0 - risk) for claim in self.claims)
+        judged = (judge_claim(results, claim, results.variants[0], confidence=1.0 - risk) for claim in self.claims)
+        return tuple(unless_faults_are_unseen(results, one) for one in judged)
 
     def _is_refuted(self, trial: JudgedTrial, model: Model, risk: float) -> bool:
         """Return whether the runs show that a trial fails, whatever its long run would give."""
@@ -244,9 +246,13 @@ class ClaimTrials:
         return any(one.status == "fails" for one in judged if is_about_long_run(one.claim))
 
 
+def _is_unproven(judged: ClaimJudgement) -> bool:
+    return judged.status == "undecided" and judged.reason in (FEW_OUTAGES, UNSEEN_FAULTS)
+
+
 def confirms_claims(results: Results, judged: Sequence[ClaimJudgement]) -> bool:
     """Return whether fresh runs confirm their claims. An undecided claim must hold in every single run."""
-    undecided = [one for one in judged if one.status == "undecided"]
+    undecided = [one for one in judged if one.status == "undecided" and one.reason != UNSEEN_FAULTS]
     singles = (replace(results, runs=[run]) for run in results.runs)
     return all(map(claim_holds, judged)) and all(
         claim_holds(judge_claim(single, one.claim, one.variant)) for single in singles for one in undecided

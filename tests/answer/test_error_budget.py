@@ -13,12 +13,10 @@ import pytest
 import sim
 from sim.answer._outcome import has_harm_in_runs, outcome_sentence
 from sim.answer._remarks import remarks_on
-from sim.answer.claims import claim_lines
 from sim.core.statistics import Estimate
 from sim.experiment._long_run import estimates, summary
 from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._selection.budgets import objective_status
-from sim.experiment._verdicts.judging import judge_all_claims
 from sim.scenario import load_text
 from sim.ui.cli import app
 from sim.ui.report import comparison_document, document
@@ -207,32 +205,6 @@ def test_shorter_periods_are_counted_in_the_runs() -> None:
     sentence = remarks_on(results, "baseline").worst_period
     assert sentence.startswith("Holds on average") and "3 of 36 periods of 1 d miss it" in sentence
     assert results.select().table("missed_periods").value.item() == pytest.approx(3 / 36)
-
-
-def test_a_claim_that_holds_says_that_its_runs_met_no_fault(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(estimates, "long_run_of_model", lambda *given: pytest.fail("it was estimated"))
-    claims = "expect: [p99 < 1s, p99 < 1ms, cost < 1000, {that: p99 < 1s, after: 30s}]"
-    text = f"{SINGLE}prices: {{core: 30/month}}\n{claims}"
-    checked = sim.check(load_text(text, "single.yaml"), workers=1)
-    assert [one.status for one in checked.judged] == ["holds", "fails", "holds", "holds"]
-    for lines in (claim_lines(run(text)), str(checked).splitlines()):
-        assert lines[0].endswith(" < 1 s, in runs that met no fault")
-        assert not any("in runs that" in line for line in lines[1:])
-
-
-@pytest.mark.parametrize(
-    "change, caveat",
-    [
-        ("failures=null", ""),
-        ("failures.dies={crash: api-1, mtbf: 20s, mttr: 1s}", "in runs that met few faults"),
-        ("failures.dies={crash: api-1, mtbf: exponential(200ms), mttr: 1ms}", ""),
-        ("failures.once={at: 10s, crash: api-1, for: 1s}", "in runs that met none of the rare faults"),
-        ("failures.often={pause: api-1, mtbf: 200ms, mttr: 1ms}", "in runs that met few of the rare faults"),
-    ],
-)
-def test_the_caveat_of_a_claim_follows_the_faults_in_the_runs(change: str, caveat: str) -> None:
-    (judged,) = judge_all_claims(run(f"{SINGLE}expect: [offered > 1/s]", change))
-    assert (judged.status, judged.caveat) == ("holds", caveat)
 
 
 @pytest.mark.parametrize("changes, has_note", [((), False), (("run.long_run=none",), True), (("failures=null",), True)])

@@ -84,7 +84,7 @@ def test_each_stored_name_of_a_model_has_its_attribute() -> None:
 
 def test_each_field_of_a_record_is_stored() -> None:
     """Some classes have further fields, which the folder has elsewhere or which only replays use."""
-    others = {"SweepManifest": {"points"}, "ErrorBudget": {"causes"}, "Timeline": {"run", "request"}}
+    others = {"SweepManifest": {"points"}, "ErrorBudget": {"causes", "episodes"}, "Timeline": {"run", "request"}}
     for record in stored_records():
         stored, declared = set(record.attributes.values()), field_names(record.cls)
         assert stored <= declared, record.cls
@@ -102,7 +102,8 @@ def test_each_fault_of_dsim_has_a_stored_kind() -> None:
         return f"{cls.__module__}.{cls.__name__}"
 
     concrete = {name_of(cls) for cls in subclasses(Fault) if not isabstract(cls) and not cls.__subclasses__()}
-    assert {name for name in concrete if name.startswith("sim.")} <= set(map(name_of, MODEL_KINDS))
+    of_scenarios = (name for name in concrete if not name.startswith("sim.experiment."))  # excerpts are never stored
+    assert {name for name in of_scenarios if name.startswith("sim.")} <= set(map(name_of, MODEL_KINDS))
 
 
 def test_a_record_keeps_its_name_for_a_renamed_field_and_ignores_a_deleted_one() -> None:

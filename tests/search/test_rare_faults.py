@@ -77,8 +77,8 @@ def long_runs(monkeypatch: pytest.MonkeyPatch) -> list[Model]:
 
     def counted(model: Model, workers: Any, progress: Callable[[str], None]) -> LongRun:
         models.append(model)
-        if known := [long_run for other, long_run in _known if other == model]:
-            progress("availability over months")
+        if known := [long_run for other, long_run in _known if (other, other._claims) == (model, model._claims)]:
+            progress("long run of baseline")
             return known[0]
         _known.append((model, estimate(model, 1, progress)))
         return _known[-1][1]
@@ -209,16 +209,16 @@ def test_no_load_makes_a_single_server_available_enough() -> None:
 def test_a_long_run_is_counted_once_and_only_if_it_fits() -> None:
     one, three = (how_many(changes).resolve("baseline") for changes in (SINGLE, {}))
     budget = RunBudget(2 * LONG_RUN_COST - 1, workers=1)
-    assert budget.long_run(one) is budget.long_run(one) and budget.spent == LONG_RUN_COST
+    assert budget.long_run(one, ()) is budget.long_run(one, ()) and budget.spent == LONG_RUN_COST
     with pytest.raises(BudgetSpentError):
-        budget.long_run(three)
+        budget.long_run(three, ())
 
 
 def test_the_end_of_the_wall_time_stops_a_long_run() -> None:
     budget = RunBudget(workers=1, seconds=1e-9)
     budget.start_pacing()
     with pytest.raises(BudgetSpentError):
-        budget.long_run(how_many().resolve("baseline"))
+        budget.long_run(how_many().resolve("baseline"), ())
 
 
 def test_the_wall_time_stops_the_first_long_run_of_a_capacity_search(
@@ -226,7 +226,7 @@ def test_the_wall_time_stops_the_first_long_run_of_a_capacity_search(
 ) -> None:
     def slow(model: Model, workers: Any, progress: Callable[[str], None]) -> None:
         for _ in range(200):
-            progress("availability over months")
+            progress("long run of baseline")
             time.sleep(0.05)
         pytest.fail("the long run was not stopped")
 
@@ -235,12 +235,12 @@ def test_the_wall_time_stops_the_first_long_run_of_a_capacity_search(
     arguments = ["capacity", str(tmp_path / "how-many.yaml"), FOUR_NINES, "--budget", "1s", "--workers", "1"]
     result = CliRunner().invoke(app, arguments)
     assert re.search(r"the time ran out after \d+ runs, before any load was decided; raise --budget", result.output)
-    assert result.exit_code == 2 and "the search did not finish" in result.output
+    assert result.exit_code == 4 and "nothing was decided" in result.output
 
 
 def test_an_interrupt_during_a_long_run_ends_the_search_without_a_winner(long_runs: list[Model]) -> None:
     def interrupt(text: str) -> None:
-        if len(long_runs) > 1 and "over months" in text:
+        if len(long_runs) > 1 and "long run of" in text:
             raise KeyboardInterrupt
 
     advice = sim.advise(how_many(), FOUR_NINES, INSTANCES, workers=1, progress=interrupt)
@@ -250,12 +250,11 @@ def test_an_interrupt_during_a_long_run_ends_the_search_without_a_winner(long_ru
 # Work that needs no long run
 
 
-def test_questions_about_latency_get_no_long_run(long_runs: list[Model], tmp_path: Path) -> None:
-    scenario = how_many({"run.duration": "20s"}, "p99 < 100ms")
-    sim.check(scenario, workers=1)
-    sim.advise(scenario, "p99 < 100ms", INSTANCES, replications=2, workers=1)
-    sim.least(scenario, "p99 < 100ms", INSTANCES, budget=10, workers=1)
-    sim.capacity(scenario, "p99 < 100ms", budget=10, workers=1)
+def test_claims_without_a_long_run_value_get_no_long_run(long_runs: list[Model], tmp_path: Path) -> None:
+    scenario = how_many({"run.duration": "20s"}, "amplification < 2")
+    sim.check(scenario, budget=10, workers=1)
+    sim.advise(scenario, "amplification < 2", INSTANCES, replications=2, workers=1)
+    sim.least(scenario, "amplification < 2", INSTANCES, budget=10, workers=1)
     sweep = sim.sweep(scenario, [INSTANCES], replications=2, workers=1)
     sweep.save(tmp_path / "sweep")
     assert not long_runs
@@ -361,6 +360,6 @@ def test_check_adds_no_runs_for_an_undecided_long_run_claim() -> None:
 
 
 def test_check_estimates_only_the_variants_that_a_claim_is_about(long_runs: list[Model]) -> None:
-    text = ONE_OR_TWO.replace(f"[{FOUR_NINES}]", f"[p99 < 1s, {{variant: one, that: {FOUR_NINES}}}]")
+    text = ONE_OR_TWO.replace(f"[{FOUR_NINES}]", f"[amplification < 2, {{variant: one, that: {FOUR_NINES}}}]")
     sim.check(sim.load_text(text, "one-or-two.yaml"), workers=1)
     assert [model.variant for model in long_runs] == ["one"]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from sim.answer._budget.causes import differing_causes
 from sim.answer._budget.rows import BudgetRows
-from sim.experiment._long_run.budget import ErrorBudget, LongRun
+from sim.experiment._long_run.budget import Cause, EpisodeCost, ErrorBudget, LongRun
 from sim.experiment._selection.budgets import objective_status
 
 
@@ -29,11 +29,15 @@ def _budget_data(budget: ErrorBudget) -> dict[str, object]:
         "missed_periods": budget.missed_periods,
         "downtime_period_s": budget.downtime_period_s,
         "downtime_s": budget.downtime_s,
-        "causes": [
-            {"cause": str(cause), "faults": cause.names, "share": share, "downtime_s": budget.as_downtime_s(share)}
-            for cause, share in budget.causes.items()
-        ],
+        "without_service_s": budget.without_service and budget.as_downtime_s(budget.without_service),
+        "causes": [_cause_data(budget, cause) for cause in budget.causes],
     }
+
+
+def _cause_data(budget: ErrorBudget, cause: Cause) -> dict[str, object]:
+    share, cost = budget.causes[cause], budget.episode_cost(cause)
+    data = {"cause": str(cause), "faults": cause.names, "share": share, "downtime_s": budget.as_downtime_s(share)}
+    return data | (cost._asdict() if cost else dict.fromkeys(EpisodeCost._fields))
 
 
 def differing_causes_data(found: BudgetRows, baseline: str) -> list[dict[str, object]]:

@@ -7,14 +7,13 @@ from typing import Literal, NamedTuple
 
 from sim.core.names import _FlowName, _RegionalUsers
 from sim.engine.observed._subjects import Flow, TrafficClass
-from sim.experiment._long_run.budget import SHARES, ErrorBudget, LongRun, Subject
+from sim.experiment._long_run.budget import LONG_RUN, SHARES, ErrorBudget, LongRun, Subject
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._selection.budgets import budget_from_runs
 from sim.experiment._selection.flows import Users, flows_of
 from sim.experiment._selection.readers import FlowReader
 from sim.experiment._verdicts.comparison import Comparison
 from sim.experiment._verdicts.scorecard.cells import Cell
-from sim.experiment._verdicts.scorecard.rows import LONG_RUN
 
 ALL_TRAFFIC = Subject("source")
 MORE_DOWNTIME = 1.5

@@ -2,25 +2,35 @@
 
 from __future__ import annotations
 
-import math
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from sim.answer._budget.causes import MOST_CAUSES, OTHER_CAUSES, differing_causes, downtimes_s, main_causes
 from sim.answer._budget.rows import BudgetRow, BudgetRows
-from sim.answer._budget.wording import downtime_text, objective_text, period_text, total_downtime_text
+from sim.answer._budget.wording import (
+    bad_items_text,
+    downtime_text,
+    episodes_text,
+    missed_text,
+    objective_text,
+    period_text,
+    total_downtime_text,
+)
 from sim.answer._overview.blocks import Block, Paragraph, labelled, without_repeated_labels
 from sim.answer._overview.flow_rows import is_side_by_side
 from sim.answer._overview.flow_table import ABSENT
 from sim.answer._overview.headline import with_owners
 from sim.core.grid import TextTable
-from sim.core.numbers import MISSING, format_configured_duration, format_estimate, format_quantity
+from sim.core.numbers import MISSING, format_estimate
 from sim.core.words import listed, quoted, truncate_names
 from sim.experiment._selection.budgets import objective_status
 
 TITLE = "Error budget"
 AVAILABILITY, OBJECTIVE = "long-run availability", "objective"
-ALL_CAUSES = "in total"
+ALL_CAUSES, WITHOUT_SERVICE = "in total", "time without service"
+EPISODES = "  = episodes × each"
 NEGLIGIBLE = 0.01
 """A smaller share of the downtime is lost in the rounding of the total, and gets no line."""
 TOO_FEW, TRIVIAL_BOUND = "too few simulated", 0.9
@@ -64,25 +74,48 @@ class _Headers:
             own = f"{objective_text(budget.objective)} " if self.objective == OBJECTIVE else ""
             texts[self.objective] = f"{own}{status}{on_average}"
             period = f" of {period_text(budget.period_s)}" if len(self._periods) > 1 else ""
-            texts[self.missed] = MISSING if math.isnan(missed) else format_quantity(missed, "share", 2) + period
+            texts[self.missed] = missed_text(budget.missed_periods) + period
         if budget.availability.value == 1.0 and budget.availability.low < TRIVIAL_BOUND:
             return texts | {AVAILABILITY: TOO_FEW, self.downtime: MISSING}
         per = "" if self._has_one_downtime_period else f" per {period_text(budget.downtime_period_s)}"
         return texts | {self.downtime: total_downtime_text(budget) + per}
 
 
-def _cause_texts(row: BudgetRow, variants: Sequence[str]) -> dict[str, dict[str, str]]:
+class _CauseLine(NamedTuple):
+    downtime: str
+    episodes: str = ""
+    items: str = ""
+
+    def in_two_lines(self, cause: str) -> list[tuple[str, str]]:
+        """Return the cells of the last two columns: the downtime with its cause, and below them its episodes."""
+        episodes = [("", ", ".join(filter(None, [f"= {self.episodes}", self.items])))] if self.episodes else []
+        return [(self.downtime, cause), *episodes]
+
+
+def _cause_lines(row: BudgetRow, variants: Sequence[str]) -> dict[str, dict[str, _CauseLine]]:
     """Return the downtime of a subject in some variants, by cause and variant."""
     budgets = {variant: row.budgets[variant] for variant in variants if variant in row.budgets and row.has_causes}
     named = main_causes(budgets.values(), MOST_CAUSES + len(budgets) - 1)
-    texts: dict[str, dict[str, str]] = {name: {} for name in (*map(str, named), OTHER_CAUSES)}
+    lines: dict[str, dict[str, _CauseLine]] = {name: {} for name in (*map(str, named), OTHER_CAUSES)}
     visible = set()
     for variant, budget in budgets.items():
+        costs = {str(cause): cost for cause in named if (cost := budget.episode_cost(cause))}
         for name, downtime_s in downtimes_s(budget, named).items():
-            texts[name][variant] = downtime_text(downtime_s, budget.downtime_period_s)
+            episodes = (episodes_text(costs[name]), bad_items_text(costs[name])) if name in costs else ()
+            lines[name][variant] = _CauseLine(downtime_text(downtime_s, budget.downtime_period_s), *episodes)
             if downtime_s >= NEGLIGIBLE * budget.downtime_s.value:
                 visible.add(name)
-    return {name: dict.fromkeys(budgets, "0") | own for name, own in texts.items() if name in visible}
+    return {name: dict.fromkeys(budgets, _CauseLine("0")) | own for name, own in lines.items() if name in visible}
+
+
+def _without_service(row: BudgetRow) -> dict[str, str]:
+    """Return the time for which the closed-loop users of a class get no service, by variant."""
+    shares = ((variant, one, one.without_service) for variant, one in row.budgets.items() if row.role == "class")
+    return {
+        variant: downtime_text(budget.as_downtime_s(share).value, budget.downtime_period_s)
+        for variant, budget, share in shares
+        if share and share.value
+    }
 
 
 def _state_text(row: BudgetRow, variant: str) -> str:
@@ -98,12 +131,15 @@ def _side_by_side(rows: Sequence[BudgetRow], variants: Sequence[str], headers: _
         figures = {variant: headers.figures(row, variant) for variant in row.budgets}
         names = next(iter(figures.values()))
         measures: dict[str, Mapping[str, str]] = {name: {v: own[name] for v, own in figures.items()} for name in names}
-        causes = _cause_texts(row, variants)
-        if len(causes) == 1:
-            measures[f"{headers.downtime}: {min(causes)}"] = measures.pop(headers.downtime)
-        else:
-            measures |= {f"· {name}": texts for name, texts in causes.items()}
-        for name, texts in (entry for entry in measures.items() if any(entry[1].values())):
+        causes, listed_measures = _cause_lines(row, variants), list(measures.items())
+        for cause, own in causes.items():
+            if len(causes) == 1:
+                listed_measures[-1] = f"{headers.downtime}: {cause}", measures[headers.downtime]
+            else:
+                listed_measures.append((f"· {cause}", {variant: one.downtime for variant, one in own.items()}))
+            listed_measures.append((EPISODES, {variant: one.episodes for variant, one in own.items()}))
+        listed_measures.append((WITHOUT_SERVICE, _without_service(row)))
+        for name, texts in (entry for entry in listed_measures if any(entry[1].values())):
             cells = (
                 (texts.get(one, ABSENT), _state_text(row, one) if name == AVAILABILITY else "") for one in variants
             )
@@ -118,11 +154,12 @@ def _line_by_line(rows: Sequence[BudgetRow], variants: Sequence[str], headers: _
         for variant in row.budgets:
             labels = [row.label, variant] if variants[1:] else [row.label]
             availability, *figures = headers.figures(row, variant).values()
-            causes = _cause_texts(row, [variant])
-            total = ALL_CAUSES if len(causes) > 1 else "".join(causes)
+            causes = {name: own[variant] for name, own in _cause_lines(row, [variant]).items()}
+            details = [line for name, one in causes.items() for line in one.in_two_lines(name)]
+            total = ALL_CAUSES if len(causes) > 1 else details.pop(0)[1] if causes else ""
+            details += [(text, WITHOUT_SERVICE) for own, text in _without_service(row).items() if own == variant]
             lines.append([*labels, availability, _state_text(row, variant), *figures, total])
-            if len(causes) > 1:
-                lines += [[*labels, "", "", "", "", texts[variant], name] for name, texts in causes.items()]
+            lines += [[*labels, "", "", "", "", *detail] for detail in details]
     names = 2 if variants[1:] else 1
     two_lines = (headers.missed.replace(" missed", "\nmissed"), headers.downtime.replace(" per ", "\nper "))
     titles = [
@@ -170,18 +207,34 @@ def _reasons(found: BudgetRows) -> list[str]:
     return with_owners(dict.fromkeys(reasons), found.variants)
 
 
+def _independent_targets(found: BudgetRows) -> list[str]:
+    """Return `2 of “db dies”` for each named cause with several targets. A store's name stands for all its servers."""
+    budgets = [budget for row in found.rows if row.has_causes for budget in row.budgets.values()]
+    named = {name for cause in main_causes(budgets) for name in cause.names}
+    counts: dict[str, set[int]] = {}
+    for variant, long_run in found.long_runs.items():
+        faults = (one for one in found.results.models[variant].faults if one.at_random and not long_run.independent)
+        for cause, count in Counter(
+            one.cause for one in faults if one.cause in named and one.target[0] != "several"
+        ).items():
+            counts.setdefault(cause, set()).add(count)
+    return [
+        f"{listed(map(str, sorted(own)), 'or')} of {quoted(cause)}" for cause, own in counts.items() if max(own) > 1
+    ]
+
+
 def method_remark(found: BudgetRows) -> str:
     """Return how the figures were obtained, and what they assume."""
     long_runs = found.long_runs.values()
     drawn = period_text(min(one.timeline_s for one in long_runs))
-    hold_s = min(one.hold_s for one in long_runs)
-    hold = format_configured_duration(60.0 * round(hold_s / 60.0) if hold_s >= 120.0 else round(hold_s))
-    clauses = [f"from {drawn} of faults, with outages simulated for their first {hold}"]
-    outlines = [found.results.models[variant] for variant in found.long_runs]
-    if scheduled := [one for one in outlines if not all(fault.at_random for fault in one.faults)]:
-        periods_s = (source.slo_period_s or 0.0 for source in scheduled[0].sources)
-        cycle_s = max(scheduled[0].run.duration_s - scheduled[0].run.warmup_s, *periods_s)
-        clauses.append(f"scheduled faults count once in {period_text(cycle_s)}")
+    clauses = [f"from {drawn} of faults"]
+    if hold_s := min((one.hold_s for one in long_runs if one.hold_s), default=0.0):
+        hold = period_text(60.0 * round(hold_s / 60.0) if hold_s >= 120.0 else round(hold_s))
+        clauses[0] += f", with outages simulated for at least {hold}"
+    if shared := _independent_targets(found):
+        clauses.append(f"targets that fail on their own: {listed(shared)}")
+    if cycles_s := [one.cycle_s for one in long_runs if one.cycle_s]:
+        clauses.append(f"scheduled work without repeat counts once in {period_text(cycles_s[0])}")
     if others := [variant for variant in found.variants if variant not in found.long_runs]:
         clauses.append(f"{listed(others)}: from the simulated runs")
     return "; ".join(clauses)

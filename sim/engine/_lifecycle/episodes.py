@@ -10,7 +10,7 @@ import numpy as np
 from sim.core.compiled.draws import stream_key
 from sim.core.distributions import draw_many
 from sim.engine._lifecycle.recorded_episodes import recorded_episodes, recorded_episodes_until
-from sim.model import Fault, Once, Recorded, Renewal
+from sim.model import Fault, Once, Recorded, Recurring, Renewal
 
 DRAWN_AT_ONCE = 64
 BLOCKS = 8
@@ -18,11 +18,12 @@ BLOCKS = 8
 
 
 def fault_episodes(fault: Fault, seed: int, replication: int) -> Iterator[tuple[float, float]]:
-    """Yield the (start, end) of each occurrence of a fault in seconds, endlessly for a random fault. An end of inf
-    means that the fault is permanent."""
+    """Yield the (start, end) of each occurrence of a fault in seconds, endlessly if it is random or recurs. An end of
+    inf means that the fault is permanent."""
     when = fault.when
     if isinstance(when, Once):
-        yield when.at_s, float("inf") if when.for_s is None else when.at_s + when.for_s
+        starts_s = (when.at_s + n * when.repeat_s for n in count()) if isinstance(when, Recurring) else [when.at_s]
+        yield from ((start_s, float("inf") if when.for_s is None else start_s + when.for_s) for start_s in starts_s)
         return
     if isinstance(when, Recorded):
         yield from recorded_episodes(when, seed, replication)

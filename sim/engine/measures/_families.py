@@ -35,15 +35,15 @@ class ShareWithin(Measure):
     unit, better, table = "share", "more", "selections"
 
     def __init__(self, name: str, limit_s: float) -> None:
-        self.name, self.label, self._limit_s = name, f"success within {format_quantity(limit_s, 'time')}", limit_s
+        self.name, self.label, self.limit_s = name, f"success within {format_quantity(limit_s, 'time')}", limit_s
         self.claim = name
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
         scope = seen.scope(run)
-        return count_below(scope.latency.histogram, self._limit_s) / (scope.intended_request_count or math.nan)
+        return count_below(scope.latency.histogram, self.limit_s) / (scope.intended_request_count or math.nan)
 
     def samples(self, seen: MeasureInput) -> Shares:
-        in_time = [round(count_below(histogram, self._limit_s)) for histogram in seen.histograms]
+        in_time = [round(count_below(histogram, self.limit_s)) for histogram in seen.histograms]
         return Shares(in_time, [scope.intended_request_count for scope in seen.scopes], weight=seen._highest_weight)
 
 

@@ -13,9 +13,14 @@ from sim.engine.observed.run import Run
 OUT_OF_MEMORY = " out of memory"
 """The suffix of the name under which a run records an instance's out-of-memory kill among its faults."""
 
+ROUNDING_S = 1e-6
+
 
 class Disturbance(NamedTuple):
-    """An entry of `failures` or `rollouts` from its first start to its last end, a spike, or one random episode."""
+    """An entry of `failures` or `rollouts` from its first start to its last end, a spike, or one random episode.
+
+    An entry that recurs is one disturbance each time.
+    """
 
     from_s: float
     to_s: float
@@ -81,15 +86,18 @@ def merge_overlapping(disturbances: Iterable[Disturbance]) -> list[Incident]:
 
 def _disturbances(run: Run, outline: Outline) -> Iterator[Disturbance]:
     faults = {fault.name: fault for fault in outline.faults}
-    written: dict[str, tuple[float, float]] = {}
+    written: dict[str, list[Disturbance]] = {}
     for episode, from_s, to_s in run.faults:
         fault = faults.get(episode)
         if fault and fault.at_random:
             yield Disturbance(from_s, to_s, fault.cause, is_random=True)
         elif not episode.endswith(OUT_OF_MEMORY):
             name = fault.cause if fault else fault_of_episode(episode)
-            first_s, last_s = written.get(name, (from_s, to_s))
-            written[name] = min(first_s, from_s), max(last_s, to_s)
-    yield from (Disturbance(*span_s, name) for name, span_s in written.items())
+            rounds, repeat_s = written.setdefault(name, []), fault._repeat_s if fault else math.inf
+            if rounds and from_s - rounds[-1].from_s < repeat_s - ROUNDING_S:
+                earlier = rounds.pop()
+                from_s, to_s = min(earlier.from_s, from_s), max(earlier.to_s, to_s)
+            rounds.append(Disturbance(from_s, to_s, name))
+    yield from (one for rounds in written.values() for one in rounds)
     for source in outline.sources:
         yield from (Disturbance(*span_s, source.name, is_spike=True) for span_s in source.spikes)

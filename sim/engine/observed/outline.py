@@ -189,6 +189,8 @@ class FaultOutline:
     at_random: bool
     kind: str = ""
     """Kind of fault, such as `crash` or `slow`."""
+    _repeat_s: float = math.inf
+    """The time from one start to the next, if it is planned work that recurs."""
 
 
 @dataclass(frozen=True)
@@ -458,7 +460,9 @@ def _fault_outline(kind: str, fields: Mapping[str, Any]) -> FaultOutline:
     takes_down = tuple((kind, name) for kind, name in fields["takes_down"])
     at_random = "renewal" in fields["when"] or "recorded" in fields["when"]
     target = fields["target_kind"], fields["target"]
-    return FaultOutline(fields["name"], fields["cause"], fields["condition"], target, takes_down, at_random, kind)
+    repeat_s = fields["when"].get("recurring", {}).get("repeat_s", math.inf)
+    names = fields["name"], fields["cause"]
+    return FaultOutline(*names, fields["condition"], target, takes_down, at_random, kind, repeat_s)
 
 
 def _random_outages(faults: Iterable[Mapping[str, Any]]) -> Iterator[RandomOutages]:

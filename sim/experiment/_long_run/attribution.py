@@ -6,6 +6,7 @@ Only the rest is due to their overlap.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator, Mapping
 
 import numpy as np
@@ -16,6 +17,7 @@ from sim.experiment._long_run.segments import AROUND
 from sim.experiment._long_run.strata import Sample
 from sim.experiment._long_run.subjects import BAD
 from sim.experiment._long_run.tallies import sample_weights
+from sim.model import Once, Recorded
 
 
 def cause_weights(totals: Totals) -> dict[Cause, np.ndarray]:
@@ -37,6 +39,24 @@ def cause_weights(totals: Totals) -> dict[Cause, np.ndarray]:
                 rest -= part
             found.setdefault(sample.cause, np.zeros(totals.harm.shape[:2]))[number] += share * rest.round(9)
     return found
+
+
+def episodes_per_s(totals: Totals) -> dict[Cause, float]:
+    """Return how often each entry of `failures` and `rollouts` begins, and each overlap that was simulated.
+
+    The targets of an entry count as one episode if they share a schedule or a record.
+    """
+    found: dict[Cause, float] = defaultdict(float)
+    for track in totals.plan.tracks:
+        if fault := track.fault:
+            cause, when = Cause((fault.cause,)), fault.when
+            is_shared = isinstance(when, Once) or (isinstance(when, Recorded) and when.hits_all_targets)
+            found[cause] = track.rate_per_s if is_shared else found[cause] + track.rate_per_s
+    for number, stratum in enumerate(totals.strata.all):
+        samples = totals.strata.all[totals.donors.get(number, number)].samples
+        if samples and samples[0].cause.is_overlap and stratum.members and not stratum.members.is_repair[0]:
+            found[samples[0].cause] += stratum.count / totals.strata.length_s
+    return dict(found)
 
 
 def _rates_alone(totals: Totals) -> dict[str, np.ndarray]:

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import cached_property
 
 import numpy as np
 
 from sim.engine.observed.backlog_growth import GROWTH, MIN_GROWTH
 from sim.engine.observed.run import Run
 from sim.experiment._long_run.excerpts import Excerpt
+from sim.experiment._long_run.latencies import NO_LATENCIES, Histograms
 from sim.experiment._long_run.plan import Plan
 from sim.experiment._long_run.subjects import COLUMNS, LATENCY
 
@@ -23,19 +25,21 @@ class PeriodCounts:
     """Shape (periods, subjects, `COLUMNS`)."""
     load: np.ndarray
     """The items that would be expected without faults; shape (periods, subjects)."""
+    latencies: Histograms
 
     @classmethod
     def of(cls, plan: Plan, excerpt: Excerpt, run: Run) -> PeriodCounts:
         """Read a run. If it has stopped at a limit, all items that would have followed count as failed."""
         table, settings = run._flow_periods, excerpt.model.run
         edges_s = table.edges_s if table else np.array([settings.warmup_s])
-        counts = plan.subjects.counts(table) if table else np.zeros((0, len(plan.subjects), len(COLUMNS)))
+        nothing = np.zeros((0, len(plan.subjects), len(COLUMNS))), NO_LATENCIES
+        counts, latencies = plan.subjects.counts(table) if table else nothing
         if run.stopped is not None:
             planned_s = np.append(np.ravel(settings.spans), settings.duration_s)
             edges_s = np.append(edges_s, np.unique(planned_s[planned_s > edges_s[-1]]))
         load = plan.excerpts.load_between(excerpt, edges_s[:-1], edges_s[1:]) @ plan.subjects.rates_per_s
         lost = load[len(counts) :, :, None] * (np.array(COLUMNS) != LATENCY)
-        return cls(run, edges_s[:-1] + np.diff(edges_s) / 2.0, np.concatenate([counts, lost]), load)
+        return cls(run, edges_s[:-1] + np.diff(edges_s) / 2.0, np.concatenate([counts, lost]), load, latencies)
 
     def within(self, starts_s: np.ndarray, ends_s: np.ndarray) -> np.ndarray:
         """Return for each period the index of the time range that it lies in, or -1. The ranges must be in order."""
@@ -55,12 +59,32 @@ class PeriodCounts:
         np.add.at(load, groups, self.load)
         return counts[:-1], load[:-1]
 
+    @cached_property
+    def held(self) -> np.ndarray:
+        """The work that the system holds in each time window."""
+        blocks = (block.columns for block in self.run.windows.blocks if "in_system" in block.columns)
+        return np.asarray(
+            sum((own["in_system"].sum(axis=1) for own in blocks), np.zeros(len(self.run.windows.start_s)))
+        )
+
+    def _window_before(self, time_s: float) -> int:
+        return max(int(self.run.windows.start_s.searchsorted(time_s)) - 2, 0)
+
     def has_growing_backlog(self, start_s: float, end_s: float) -> bool:
         """Return whether the system holds clearly more work at the end of a time range than in its middle."""
-        windows = self.run.windows
-        held = sum(block.columns["in_system"].sum(axis=1) for block in windows.blocks if "in_system" in block.columns)
-        middle, last = np.maximum(windows.start_s.searchsorted([(start_s + end_s) / 2.0, end_s]) - 2, 0)
-        return isinstance(held, np.ndarray) and len(held) > last and held[last] > GROWTH * held[middle] + MIN_GROWTH
+        middle, last = self._window_before((start_s + end_s) / 2.0), self._window_before(end_s)
+        return len(self.held) > last and self.held[last] > GROWTH * self.held[middle] + MIN_GROWTH
+
+    def drain_s(self, repair_s: float) -> float:
+        """Return how long the backlog at a repair needs to drain, at the pace at which it begins to."""
+        first, starts_s = self._window_before(repair_s) + 2, self.run.windows.start_s
+        later = self.held[first:]
+        if len(later) < 2 or later[0] <= MIN_GROWTH:
+            return 0.0
+        is_halved = later < later[0] / 2.0
+        last = int(is_halved.argmax()) if is_halved.any() else len(later) - 1
+        drained = later[0] - later[last]
+        return float((starts_s[first + last] - starts_s[first]) * later[0] / drained) if drained > 0.0 else 0.0
 
     def highest_utilization(self, start_s: float, end_s: float) -> float:
         """Return that of the busiest instance or node in any window that begins in a time range."""

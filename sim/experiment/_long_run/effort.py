@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 import numpy as np
 
 from sim.engine.observed._random_outages import UNSEEN_EVENTS
 from sim.experiment._long_run.estimator import Harm
 from sim.experiment._long_run.plan import Plan
-from sim.model import Model
+from sim.experiment._long_run.quiet_classes import quiet_class
+from sim.model import Model, Source
 
 EASY_WORK, FULL_WORK = 40e6, 1.2e9
 """Within the first, a study tries to be precise. The second is its limit; most studies end far below it."""
@@ -21,8 +24,12 @@ EASY_PRECISION, PRECISION, DECIDING_PRECISION = 0.08, 0.2, 0.04
 objective."""
 NEGLIGIBLE = 0.5e-6
 """If faults make a smaller share of the items bad, a half-width of twice as much is enough."""
+FAR_FROM_OBJECTIVE = 0.02
+"""After `EASY_WORK`, a half-width of this share of an objective's error budget is enough."""
 CALM_SHARE = 0.75
 """The most of a study's work that the time without faults may need."""
+QUIET_RATE_PER_S, QUIET_WORK = 0.01, 200e6
+"""A class with a lower rate gets this much work to decide its objective. If it needs more, it stays undecided."""
 BOUND_PATIENCE = 2.0
 """After this multiple of `EASY_WORK`, a class without any bad item keeps its bound, unless that includes an objective.
 Short runs with a rollout, or frequent faults, can make that bound fall many times more slowly than planned."""
@@ -44,16 +51,20 @@ class Effort:
         self.limit = costly_limit if self.is_costly else FULL_WORK
         # The time without faults has only a bound while no item fails in it, and that falls slowly with the work.
         bound_by_work = UNSEEN_EVENTS / _items_per_work(plan)
-        self._least_bound = bound_by_work / (CALM_SHARE * self.limit)
+        quiet = (quiet_class(plan, number) for number in range(len(plan.subjects)))
+        speed_ups = np.array([one.speed_up if one else 1.0 for one in quiet])
+        is_quiet = plan.subjects.rates_per_s.sum(axis=0) < QUIET_RATE_PER_S
+        calm_work = np.where(is_quiet, min(QUIET_WORK, self.limit), CALM_SHARE * self.limit)
+        self._least_bound = bound_by_work / calm_work
+        self._least_deciding_bound = self._least_bound / speed_ups
         self._easy_bound = np.maximum(bound_by_work / (EASY_WORK / 2.0), 2.0 * NEGLIGIBLE)
-        self._error_budgets = np.full(len(plan.subjects), np.inf)
-        for number, subject in enumerate(plan.subjects.all):
-            for source in plan.subjects.sources_of(subject) if subject.name and subject.kind == "source" else ():
-                self._error_budgets[number] = 1.0 - source.slo_availability if source.slo_availability else np.inf
+        self._negligible = FAR_FROM_OBJECTIVE * np.array(list(map(_least_objective_budget, plan.subjects.senders)))
+        self._error_budgets = np.array([error_budget(plan, number) for number in range(len(plan.subjects))])
 
     def targets(self, harm: Harm, without_faults: np.ndarray, work: float) -> np.ndarray:
-        """Return the half-width to reach for each subject after this much work. Only whole traffic classes have one.
+        """Return the half-width to reach for each subject after this much work.
 
+        Whole traffic classes have one, and a claim has one until it is decided.
         `without_faults` is the part of the bad items that no fault causes.
         """
         is_class, bad = self._plan.subjects.is_class, harm.value[:, 0]
@@ -62,13 +73,31 @@ class Effort:
             targets = np.maximum(targets, targets[is_class].max() / 4.0)
         is_reachable = (PRECISION * bad >= self._least_bound) & (bad - without_faults >= NEGLIGIBLE)
         targets = np.where(is_reachable, targets, np.maximum(targets, self._easy_bound))
+        if work > EASY_WORK:
+            targets = np.maximum(targets, self._negligible)
         if work > BOUND_PATIENCE * EASY_WORK:  # only the time that was not simulated can still exceed this target
             targets = np.where(bad > 0.0, targets, targets + harm.above[:, 0])
+        targets = np.where(is_class, targets, np.inf)
         deciding = np.maximum(np.abs(bad - self._error_budgets), DECIDING_PRECISION * bad)
-        targets = np.where(deciding >= self._least_bound, np.minimum(targets, deciding), targets)
+        targets = np.where(deciding >= self._least_deciding_bound, np.minimum(targets, deciding), targets)
         # Precision is wasted beside a large term that no simulation narrows, as long as the harm that is known shows.
         irreducible = np.minimum(np.hypot(harm.doubt_above, harm.of_record)[:, 0], 2.0 * bad)
-        return np.where(is_class, np.maximum(targets, irreducible / 4.0), np.inf)
+        return np.asarray(np.maximum(targets, irreducible / 4.0))
+
+
+def _least_objective_budget(senders: Sequence[Source]) -> float:
+    """Return the smallest error budget of some traffic classes; 0 if one has no objective."""
+    return min((1.0 - (source.slo_availability or 1.0) for source in senders), default=0.0)
+
+
+def error_budget(plan: Plan, number: int) -> float:
+    """Return the share of bad items that a claim or the objective of a class allows; inf without one."""
+    subjects = plan.subjects
+    if question := subjects.questions.get(number):
+        return question.allowed if question.has_limit else np.inf
+    is_one_class = subjects.is_class[number] and subjects.all[number].name and subjects.all[number].kind == "source"
+    objective = subjects.senders[number][0].slo_availability if is_one_class else None
+    return 1.0 - objective if objective else np.inf
 
 
 def _items_per_work(plan: Plan) -> np.ndarray:

@@ -8,14 +8,16 @@ from dataclasses import dataclass, field, replace
 from sim.core.errors import DsimError
 from sim.engine.observed.run import Run
 from sim.experiment._long_run.budget import LongRun
+from sim.experiment._long_run.questions import Question, questions_of
 from sim.experiment._running.fingerprint import code_digest, model_digest
 from sim.experiment._running.jobs import Workers
 from sim.experiment._running.user_code import code_used_by, code_version
 from sim.model import Model, Once
+from sim.systems.rollouts import Rollout
 
 MOST_REMEMBERED = 64
-_remembered: dict[str, LongRun] = {}
-"""The latest estimates by their model's digest. Checks and comparisons ask again whenever they add runs."""
+_remembered: dict[tuple[str, tuple[Question, ...]], LongRun] = {}
+"""The latest estimates by their model's digest and questions. Checks ask again whenever they add runs."""
 
 
 @dataclass
@@ -50,8 +52,9 @@ class LongRuns:
         """Return whether a variant has an estimate, or would get one. This simulates no requests."""
         if variant in self.known or (model := self.models.get(variant)) is None:
             return self.known.get(variant) is not None
-        is_random = not all(isinstance(fault.when, Once) for fault in model.faults)
-        if is_random or model.long_run == "always" or any(source.slo_period_s for source in model.sources):
+        recurs = any(type(fault.when) is not Once for fault in model.faults)
+        recurs = recurs or any(isinstance(one, Rollout) and one.repeat_s for one in model.components)
+        if recurs or model.long_run == "always" or any(source.slo_period_s for source in model.sources):
             from sim.experiment._long_run.need import needs_long_run  # most scenarios need none of these modules
 
             if needs_long_run(model, runs):
@@ -68,8 +71,7 @@ def long_run_of_model(
 
     if code_digest() is None or code_used_by([model]):
         return estimate_long_run(model, workers, progress)
-    # The claims of a scenario add spans to its runs, but leave the estimate alone.
-    key = model_digest(replace(model, run=replace(model.run, spans=(), record="none")))
+    key = model_digest(replace(model, run=replace(model.run, spans=(), record="none"))), questions_of(model)
     if key not in _remembered:
         if len(_remembered) >= MOST_REMEMBERED:
             del _remembered[next(iter(_remembered))]

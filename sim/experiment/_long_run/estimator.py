@@ -1,7 +1,7 @@
 """Add up the strata of a study, with the interval of the sum.
 
 Beside the errors of the strata, it has the spread between the batches of the timeline, all the time that was not
-simulated, and the doubts of samples that did not settle or recover.
+simulated, the timers that no excerpt outlasts, and the doubts of samples that did not settle or recover.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from functools import cached_property
 
 import numpy as np
 
+from sim.core.statistics import Estimate
 from sim.core.statistics.means import student_factor
 from sim.engine.observed._random_outages import UNSEEN_EVENTS
 from sim.experiment._long_run.budget import MONTH_S
@@ -53,6 +54,7 @@ class Totals:
         growths = np.array([stratum.growth or 1.0 for stratum in strata.all])
         grown = (growths - 1.0)[:, None, None] * np.maximum(self.excess[:, AROUND, :, HARMS], 0.0)
         self.excess[:, AROUND, :, HARMS] += grown
+        self._add_timers(is_simulated=~np.isnan(rates[:, :AROUND, :, OFFERED]))
 
         added = (self.shares[..., None] * self.excess).sum(axis=1)
         self.offered = self.calm[:, OFFERED] + added[..., OFFERED].sum(axis=0)
@@ -65,10 +67,31 @@ class Totals:
         """`Tally.spread`, `unseen_more` and `unseen_fewer`, each with the shape of `harm`."""
         self.extrapolated = (self.shares[:, AROUND] * self._per_item)[..., None] * grown
 
-        self.unsettled = own_shares[:, STEADY] * self._means(lambda sample: sample.unsettled)
+        self.drift = own_shares[:, STEADY] * self._means(lambda sample: sample.drift)
+        waiting = self._means(lambda sample: sample.waiting)[..., None]
+        harmed = (self.calm + self.excess[:, STEADY])[..., HARMS].clip(0.0, 1.0)
+        self.waiting = own_shares[:, STEADY, :, None] * (waiting - np.minimum(waiting, 1.0) * harmed)
+        """The items that would wait longer than in the excerpts, and are not yet harmed; with the shape of `harm`."""
+        can_collapse = np.array([bool(stratum.can_collapse) for stratum in strata.all])[:, None, None]
+        self.overloaded = can_collapse * self.shares[:, STEADY, :, None] * (1.0 - harmed)
+        """The items that an overload would harm if it began earlier in a long outage than the excerpts show."""
         # A system that does not recover is taken to be restarted by hand within a month.
         per_month = np.array([stratum.count for stratum in strata.all]) / strata.length_s * MONTH_S
         self.lasting = np.minimum(per_month, 1.0)[:, None] * self._means(lambda sample: sample.lasting)
+
+    def _add_timers(self, *, is_simulated: np.ndarray) -> None:
+        """Add the harm that the tests of timers have shown, and note the items that untested timers may affect."""
+        strata, harms_shape = self.strata.all, self.calm[:, HARMS].shape
+        exposures = np.array([stratum.exposure or 0.0 for stratum in strata])[:, None, None] * is_simulated
+        exposed = exposures * np.abs(self.shares[:, :AROUND])
+        is_open = np.array([stratum.timer_change is None for stratum in strata])[:, None, None]
+        harmed = (self.calm + self.excess[:, :AROUND])[..., HARMS].clip(0.0, 1.0)
+        self.untested = (exposed * is_open).sum(axis=1)
+        self._untested_harm = ((exposed * is_open)[..., None] * harmed).sum(axis=1)
+        changes = np.array([np.zeros(harms_shape) if one.timer_change is None else one.timer_change for one in strata])
+        changes = (harmed + changes[:, None]).clip(0.0, 1.0) - harmed
+        self.timer_harm = (exposed[..., None] * changes).sum(axis=1)
+        self.excess[:, :AROUND, :, HARMS] += exposures[..., None] * changes
 
     def _tallies(self, shares: np.ndarray, known: KnownTallies) -> tuple[np.ndarray, np.ndarray]:
         """Return `Tally.rates` of all strata, and their three errors."""
@@ -76,7 +99,7 @@ class Totals:
         errors = np.zeros((3, *rates[:, CHANGE, :, HARMS].shape))
         for number, stratum in enumerate(self.strata.all):
             if stratum.samples:
-                inputs = stratum.kind, len(stratum.samples), shares[number].tobytes()
+                inputs = stratum.kind, stratum.can_collapse, len(stratum.samples), shares[number].tobytes()
                 if stratum not in known or known[stratum][0] != inputs:
                     known[stratum] = inputs, tally(stratum, shares[number], self.plan)
                 rates[number], errors[:, number] = known[stratum][1].rates, known[stratum][1][1:]
@@ -134,18 +157,23 @@ class Totals:
         spread, more, fewer = self.errors * weights[..., None]
         random = np.hypot(np.sqrt((spread**2).sum(axis=0)), self.timeline_error(weights))
         missed = self.never_drawn if is_whole else 0.0
-        extrapolated = (weights[..., None] * self.extrapolated).sum(axis=0)
-        unsettled, lasting, unsimulated = (
-            (weights * own).sum(axis=0)[:, None] for own in (self.unsettled, self.lasting, self.unsimulated)
+        extrapolated, waiting, of_timers, untested_harm = (
+            (weights[..., None] * own).sum(axis=0)
+            for own in (self.extrapolated, self.waiting + self.overloaded, np.abs(self.timer_harm), self._untested_harm)
         )
+        drift, lasting, unsimulated, untested = (
+            (weights * own).sum(axis=0)[:, None] for own in (self.drift, self.lasting, self.unsimulated, self.untested)
+        )
+        more_harm = waiting + lasting + EXTRAPOLATION_ERROR * extrapolated + untested - untested_harm
         return Harm(
             value=(weights[..., None] * self.harm).sum(axis=0).clip(0.0, 1.0),
             above=np.hypot(random, np.maximum(more.max(axis=0), missed)),
             below=np.hypot(random, fewer.max(axis=0)),
             unsimulated=unsimulated,
+            unseen=np.maximum(more.max(axis=0), missed),
             of_record=self.record_error(weights),
-            doubt_above=unsettled + lasting + EXTRAPOLATION_ERROR * extrapolated,
-            doubt_below=unsettled + extrapolated,
+            doubt_above=drift + of_timers + more_harm,
+            doubt_below=drift + of_timers + extrapolated + untested_harm,
         )
 
 
@@ -158,6 +186,8 @@ class Harm:
     below: np.ndarray
     unsimulated: np.ndarray
     """Further simulations narrow this term and the two before it, but not those after it."""
+    unseen: np.ndarray
+    """The part of `above` that is not the error of observed harm."""
     of_record: np.ndarray
     doubt_above: np.ndarray
     doubt_below: np.ndarray
@@ -171,13 +201,20 @@ class Harm:
     def low(self) -> np.ndarray:
         return np.asarray(np.maximum(self.value - np.hypot(self.below, self.of_record) - self.doubt_below, 0.0))
 
+    @property
+    def unobserved(self) -> np.ndarray:
+        """The harm that the interval allows for although no excerpt has shown it."""
+        return np.asarray(self.unseen + self.unsimulated + self.doubt_above)
+
+    def estimate(self, subject: int, column: int = 0) -> Estimate:
+        value, low, high = (float(shares[subject, column]) for shares in (self.value, self.low, self.high))
+        return Estimate(value, low, high)
+
 
 def _donors(strata: Sequence[Stratum]) -> dict[int, int]:
     """Return for strata without a sample the position of a simulated one with the same active faults and length."""
     states = {
-        number: (one.kind == "long", int(one.members.state[0]))
-        for number, one in enumerate(strata)
-        if one.members and not one.is_pool
+        number: (one.kind == "long", one.state) for number, one in enumerate(strata) if one.members and not one.is_pool
     }
     donors = {state: number for number, state in reversed(states.items()) if strata[number].samples}
     return {number: donors[state] for number, state in states.items() if state in donors and not strata[number].samples}

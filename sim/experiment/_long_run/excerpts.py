@@ -9,8 +9,11 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from sim.engine.fault_free import without_disturbances
-from sim.experiment._long_run.load import Loads
-from sim.experiment._long_run.reaction import SHORTEST_PHASE_S, SLOW_REACTION_S, Reaction
+from sim.experiment._long_run.ages import Ages
+from sim.experiment._long_run.load import Loads, can_be_thinned, steady_arrivals
+from sim.experiment._long_run.moves import Moves
+from sim.experiment._long_run.planned_work import Change, is_normal_state
+from sim.experiment._long_run.reaction import RUN_UP_S, Reaction
 from sim.experiment._long_run.segments import Lengths, Segments
 from sim.experiment._long_run.timeline import Spans, Timeline, Track, most_exposed_first
 from sim.model import Fault, Model, Once
@@ -33,6 +36,8 @@ class Excerpt:
     """The time in the run at which its segment begins."""
     skipped_s: float = 0.0
     """The time that is left out of a long segment."""
+    weight: float = 1.0
+    """The `Onset.weight` of its segment."""
 
     def with_edges(self, times_s: np.ndarray) -> Excerpt:
         """Return the excerpt whose run counts the requests before and after each of these times separately."""
@@ -45,11 +50,14 @@ class Excerpt:
 class Excerpts:
     """Builds the excerpts of one model. The faults of `background` are not on the timeline, and occur in every one."""
 
-    def __init__(self, model: Model, loads: Loads, background: Sequence[Track], reaction: Reaction) -> None:
-        self.model, self.loads, self.background = model, loads, background
-        self.warmup_s, self._run_up_s = reaction.warmup_s, reaction.run_up_s
-        normal = without_disturbances(model)
-        self._healthy = replace(normal, faults=tuple(self._kept(normal.faults)), chaos=None)
+    def __init__(
+        self, model: Model, loads: Loads, background: Sequence[Track], reaction: Reaction, moves: Moves | None
+    ) -> None:
+        """With `moves`, instances begin where the earlier faults of the timeline have left them."""
+        self.model, self.loads, self.background, self.moves = model, loads, background, moves
+        self.warmup_s, self._reaction = reaction.warmup_s, reaction
+        normal = self._kept(fault for fault in model.faults if is_normal_state(fault, model))
+        self._healthy = replace(without_disturbances(model), faults=tuple(normal), chaos=None)
         self._preferred_leaders = most_exposed_first(model)
 
     def _kept(self, normal: Iterable[Fault]) -> Iterator[Fault]:
@@ -71,7 +79,7 @@ class Excerpts:
         return Excerpt(model, origin_s, origin_s)
 
     def of_segment(
-        self, timeline: Timeline, segment: Segments, load_at_s: float, lengths: Lengths, number: int
+        self, timeline: Timeline, segment: Segments, load_at_s: float, lengths: Lengths, ages: Ages, number: int
     ) -> Excerpt:
         """Return the excerpt with one segment, the faults shortly before it, and the changes that follow it.
 
@@ -84,27 +92,43 @@ class Excerpts:
             float(times_s[0]) for times_s in (segment.start_s, segment.end_s, segment.recovered_s)
         )
         skipped_s, last_s = float(segment.skipped_s(lengths)[0]), last_s + lengths.patience_s
-        spans_s = []
-        history_s = max(lengths.settle_s, lengths.job_s * segment.has_job[0])
-        for own in timeline.part(start_s - lengths.recovery_s, last_s).spans_s:
+        spans_s, near = [], timeline.part(start_s - lengths.recovery_s, last_s)
+        for track, own in zip(near.tracks, near.spans_s, strict=True):
             own = np.minimum(own, last_s) - start_s
+            if isinstance(track.fault, Change):
+                own = own[own[:, 0] < end_s - start_s][-1:]
+            history_s = max(lengths.settle_s, lengths.job_s * (track.is_whole or segment.has_job[0]))
             own[:, 0] = np.maximum(own[:, 0], np.minimum(own[:, 1], 0.0) - history_s)
             spans_s.append(own - skipped_s * (own >= end_s - start_s))
         first_s = min(-lengths.patience_s, *(own[0, 0] for own in spans_s if len(own)))
-        # Successive excerpts meet the periodic probes and the expiries of caches in different phases.
-        phases_s = lengths.settle_s / 2.0 if lengths.settle_s > SLOW_REACTION_S else SHORTEST_PHASE_S
-        phase_s = phases_s * (number * GOLDEN_RATIO % 1.0)
-        onset_s = self.warmup_s + phase_s - first_s
+        moves, moving_s = self.moves.before(timeline, start_s - lengths.recovery_s) if self.moves else ([], 0.0)
+        onset_s, weight = ages.onset(number, max(self.warmup_s, moving_s) - first_s, end_s - start_s - skipped_s)
         shifted = Timeline(timeline.tracks, [own + onset_s for own in spans_s])
         origin_s, clock_s, duration_s = start_s - onset_s, load_at_s - onset_s, onset_s + (last_s - start_s) - skipped_s
         model = self._model(shifted, origin_s, clock_s, duration_s, lengths.drain_s, number)
-        model = replace(model, _preferred_leaders=self._preferred_leaders)
-        return Excerpt(model, origin_s, clock_s, onset_s, skipped_s)
+        model = replace(model, faults=(*model.faults, *moves), _preferred_leaders=self._preferred_leaders)
+        return Excerpt(model, origin_s, clock_s, onset_s, skipped_s, weight)
 
-    def of_rollouts(self, number: int) -> Excerpt:
-        """Return the scenario's own run with its rollouts, but without its faults."""
-        run = replace(self.model.run, seed=self._seed(number), replications=1, record="none", warmup_auto=False)
-        return Excerpt(replace(self.model, run=run, faults=without_disturbances(self.model).faults), 0.0, 0.0)
+    def of_outage(self, timeline: Timeline, drain_s: float) -> Excerpt:
+        """Return the excerpt of a timeline that has one outage, and whose time 0 is the end of the warm-up."""
+        start_s, end_s = timeline.spans_s[0][0].tolist()
+        excerpt = self.window(timeline, 0.0, end_s, drain_s, 0)
+        model = replace(excerpt.model, _preferred_leaders=self._preferred_leaders)
+        return replace(excerpt, model=model, onset_s=self.warmup_s + start_s)
+
+    def with_steady_load(self, excerpt: Excerpt, at_s: float, thinned_s: tuple[float, float], share: float) -> Excerpt:
+        """Return an excerpt that keeps the load of one time without its rare jobs, but for a share of it in between."""
+        sources, (start_s, end_s) = [], thinned_s
+        for source, stated in zip(excerpt.model.sources, self.model.sources, strict=True):
+            curve = self.loads.curves.get(source.name)
+            is_varying = curve is not None and (curve.rounds_s is None or curve.has_rare_rounds)
+            if can_be_thinned(stated) and (is_varying or share < 1.0):
+                rate_per_s = curve.steady_per_s(at_s) if curve else stated.arrivals.mean_rate(self.model.run.duration_s)
+                ramps_s = self._reaction.run_up_s, RUN_UP_S * self._reaction.adapts
+                arrivals = steady_arrivals(rate_per_s, ramps_s[0], (start_s, end_s), share, ramps_s[1])
+                source = replace(source, arrivals=arrivals)
+            sources.append(source)
+        return replace(excerpt, model=replace(excerpt.model, sources=tuple(sources)))
 
     def _seed(self, number: int) -> int:
         return (self.model.run.seed + SEED_STEP * (number + 1)) % SEEDS
@@ -129,7 +153,9 @@ class Excerpts:
         sources = []
         for source in self.model.sources:
             if curve := self.loads.curves.get(source.name):
-                arrivals = curve.starting_at(origin_s if curve.has_rare_rounds else clock_s, duration_s, self._run_up_s)
+                arrivals = curve.starting_at(
+                    origin_s if curve.has_rare_rounds else clock_s, duration_s, self._reaction.run_up_s
+                )
                 source = replace(source, arrivals=arrivals)
             sources.append(source)
         run = replace(

@@ -10,7 +10,7 @@ from functools import cached_property
 import numpy as np
 
 from sim.core.compiled.draws import stream_key
-from sim.engine.fault_free import without_disturbances
+from sim.experiment._long_run.planned_work import is_normal_state
 from sim.experiment._long_run.timeline import Roles, Spans, Timeline, union_of_spans
 from sim.model import Fault, Model, Once
 from sim.systems.failures.common_cause import Together
@@ -27,7 +27,7 @@ class InstanceCounter:
 
     def __init__(self, model: Model) -> None:
         self.roles = Roles(model)
-        lasting = [fault for fault in without_disturbances(model).faults if _outlasts_warmup(fault, model)]
+        lasting = [fault for fault in model.faults if is_normal_state(fault, model) and _outlasts_warmup(fault, model)]
         self._always_down = self._down(lasting)
         self._led_services = {fault.name: list(_services_losing_leader(fault, model)) for fault in model.faults}
         self._leaders_always_down = self._leaders_down(lasting)

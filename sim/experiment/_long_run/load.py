@@ -11,12 +11,12 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from sim.core.traffic import Arrivals, Cron, Diurnal, Every, Trace
+from sim.core.traffic import Arrivals, Closed, Cron, Diurnal, Every, Trace
 from sim.core.traffic._once import OneJob
 from sim.core.traffic._tables.rate_table import RateTable
 from sim.core.traffic.cron import firing_times
 from sim.core.traffic.varying import PiecewiseLinearRate
-from sim.model import RunPlan
+from sim.model import RunPlan, Source
 
 GRID_POINTS = 288
 """A smooth curve is approximated by this many steps in each cycle."""
@@ -58,6 +58,12 @@ class LoadCurve:
         """Return the load in some time ranges, as seconds at the mean rate."""
         return np.asarray(np.maximum(ends_s - starts_s + self._lead_s(ends_s) - self._lead_s(starts_s), 0.0))
 
+    def steady_per_s(self, time_s: float) -> float:
+        """Return the rate at a time; for frequent jobs their mean rate, and for rare ones 0."""
+        if self.rounds_s is not None:
+            return 0.0 if self.has_rare_rounds else self.mean_per_s
+        return self.mean_per_s * float(self.between(np.array([time_s]), np.array([time_s + 1.0]))[0])
+
     def _lead_s(self, times_s: np.ndarray) -> np.ndarray:
         """Return how far the requests are ahead of the mean rate. Unlike their total, this keeps its precision."""
         into_cycle_s = self._within_cycle(times_s)
@@ -92,7 +98,9 @@ class LoadCurve:
         peak_per_s = rates_per_s[starts_s <= run_up_s].max()
         first_share = np.clip(arrivals.mean_rate(1.0) / (peak_per_s or 1.0), LEAST_FIRST_SHARE, 1.0)
         times_s = np.unique(np.append(starts_s, np.linspace(0.0, run_up_s, RUN_UP_STEPS + 1)))
-        limits_per_s = np.where(times_s < run_up_s, peak_per_s * first_share ** (1.0 - times_s / run_up_s), np.inf)
+        limits_per_s = np.where(
+            times_s < run_up_s, peak_per_s * first_share ** (1.0 - times_s.clip(max=run_up_s) / run_up_s), np.inf
+        )
         return RateTable(times_s, np.minimum(rates_per_s[starts_s.searchsorted(times_s, "right") - 1], limits_per_s))
 
     def _repeated(self, times_s: np.ndarray, clock_s: float, duration_s: float) -> tuple[np.ndarray, np.ndarray]:
@@ -155,6 +163,22 @@ def _rounds(arrivals: Every | Cron, rounds_s: np.ndarray, cycle_s: float) -> Loa
     return LoadCurve(arrivals, times_s, arrivals.requests_per_round * rounds_sent, rounds_s)
 
 
+def can_be_thinned(source: Source) -> bool:
+    """Return whether fewer requests of a traffic class leave the system otherwise the same."""
+    return not (source.long_lived or isinstance(source.arrivals, Closed | Trace))
+
+
+def steady_arrivals(
+    rate_per_s: float, run_up_s: float, thinned_s: tuple[float, float], share: float, return_s: float
+) -> RateTable:
+    """Return a constant rate that rises in `run_up_s`, falls to a share for some time, and returns in `return_s`."""
+    steps = np.linspace(0.0, 1.0, RUN_UP_STEPS + 1)
+    times_s = np.concatenate([steps * run_up_s, [thinned_s[0]], thinned_s[1] + steps * return_s])
+    shares = np.concatenate([LEAST_FIRST_SHARE ** (1.0 - steps), [share], share ** (1.0 - steps)])
+    is_last = np.append(np.diff(times_s) > 0.0, True)
+    return RateTable(times_s[is_last], rate_per_s * shares[is_last])
+
+
 class Loads:
     """The load curves of a model's traffic classes. Column 0 of `between` stands for all stationary classes."""
 
@@ -172,8 +196,9 @@ class Loads:
         """Whether the load depends on the time, apart from the rare jobs."""
         return any(not curve.has_rare_rounds for curve in self.curves.values())
 
-    def level(self, starts_s: np.ndarray, length_s: float) -> np.ndarray:
-        """Return a number that rises with the requests of all classes in the given time after each start."""
-        curves = (curve for curve in self.curves.values() if not curve.has_rare_rounds)
+    def level(self, starts_s: np.ndarray, length_s: np.ndarray | float) -> np.ndarray:
+        """Return the mean rate of all varying classes in the given time after each start, relative to their average."""
+        curves = [curve for curve in self.curves.values() if not curve.has_rare_rounds]
         requests = (curve.mean_per_s * curve.between(starts_s, starts_s + length_s) for curve in curves)
-        return np.asarray(sum(requests, np.zeros(len(starts_s)))).round(3)
+        average = (sum(curve.mean_per_s for curve in curves) or 1.0) * length_s
+        return np.asarray(sum(requests, np.zeros(len(starts_s))) / average).round(3)

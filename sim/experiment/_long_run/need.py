@@ -8,13 +8,16 @@ import numpy as np
 
 from sim.engine.measures.availability import pooled_availability
 from sim.engine.observed.run import Run
+from sim.experiment._long_run.planned_work import changes_of, objective_period_s
 from sim.experiment._long_run.segments import Lengths, Segmenter
-from sim.experiment._long_run.timeline import Roles, Timeline, fault_tracks, schedule_cycle_s
-from sim.model import Model, Once, Recorded
+from sim.experiment._long_run.timeline import Roles, Timeline, fault_tracks
+from sim.model import Model, Once, Recorded, Recurring
 
 ENOUGH_VISITS = 300
 """The runs see a combination of faults often enough if they are expected to meet it this many times. The mean of so
 many exponential outages has a half-width of 16 %."""
+ENOUGH_ROUNDS = 10
+"""A run with fewer rounds of recurring work gives it too much or too little weight."""
 TOLERATED = 0.1
 """Rarer combinations do not matter if their share of the time is below this part of the measured failure rate."""
 DRAWN_EPISODES = 20_000
@@ -27,8 +30,10 @@ def needs_long_run(model: Model, runs: Sequence[Run]) -> bool:
         return False
     if model.long_run == "always" or any(isinstance(fault.when, Recorded) for fault in model.faults):
         return True
-    is_disturbed = bool(model.faults) or any(component.is_disturbance for component in model.components)
-    if is_disturbed and schedule_cycle_s(model) > model.run.duration_s - model.run.warmup_s:
+    measured_s, disturbances = model.run.duration_s - model.run.warmup_s, [*model.faults, *changes_of(model)]
+    if disturbances and objective_period_s(model) > measured_s:
+        return True
+    if any(isinstance(one.when, Recurring) and ENOUGH_ROUNDS * one.when.repeat_s > measured_s for one in disturbances):
         return True
     rare_share = _rare_share(model, sum(run.measured_s for run in runs))
     if not rare_share:

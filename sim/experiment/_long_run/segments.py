@@ -14,6 +14,7 @@ from functools import cache
 import numpy as np
 
 from sim.core.compiled.draws import stream_key
+from sim.experiment._long_run.load import Loads
 from sim.experiment._long_run.timeline import Roles, Spans, Timeline, Track, union_of_spans
 
 CHANGE, STEADY, AROUND = PARTS = range(3)
@@ -36,7 +37,9 @@ class Lengths:
     recovery_s: float
     """The time after the last repair in which requests may still fail."""
     job_s: float = 0.0
-    """The longest round of a rare job. It is never shortened, since its requests are not spread over its time."""
+    """The longest round of a rare job, or the longest operation. Neither is ever shortened."""
+    wait_s: float = 0.0
+    """The longest time that a client waits, or that a deadline allows."""
 
     @property
     def hold_s(self) -> float:
@@ -46,7 +49,7 @@ class Lengths:
     @property
     def drain_s(self) -> float:
         """The time that the work of an excerpt gets to end."""
-        return 2.0 * max(self.hold_s, self.job_s)
+        return 2.0 * max(self.hold_s, self.job_s, self.wait_s)
 
     def settle_after_s(self, is_repair: np.ndarray) -> np.ndarray:
         """Return the time to settle in each segment. After a repair, the faults that remain have had theirs."""
@@ -74,6 +77,9 @@ class Segments:
     is_repair: np.ndarray
     """Whether the segment begins with the end of a fault, and has no job."""
     has_job: np.ndarray
+    """Whether a rare job or an operation is active."""
+    age_s: np.ndarray
+    """The time for which any other faults have been active without a break when it begins."""
 
     def __len__(self) -> int:
         return len(self.start_s)
@@ -98,6 +104,16 @@ class Segments:
         """Return the part of each segment that an excerpt leaves out. A segment that has any is *long*."""
         simulated_s = lengths.settle_after_s(self.is_repair) + lengths.steady_s + lengths.patience_s
         return np.where(self.has_job, 0.0, np.maximum(self.length_s - simulated_s, 0.0))
+
+    def level(self, loads: Loads, lengths: Lengths, shares: np.ndarray | float) -> tuple[np.ndarray, np.ndarray]:
+        """Return the time whose load each segment's excerpt begins with, and the `Loads.level` that decides its harm.
+
+        A long segment has several loads, of which `shares` choose one by its position in the segment.
+        """
+        skipped_s = self.skipped_s(lengths)
+        starts_s, is_long = self.start_s + skipped_s * shares, skipped_s > 0.0
+        settled_s = starts_s + lengths.settle_after_s(self.is_repair) * is_long
+        return starts_s, loads.level(settled_s, np.where(is_long, lengths.steady_s, np.maximum(self.length_s, 1.0)))
 
     def pieces(self, lengths: Lengths) -> Iterator[Piece]:
         """Yield the time ranges of the parts. Those that a segment lacks are empty."""
@@ -135,7 +151,7 @@ class Segmenter:
         """Return the segments between two times, which cut those that cross them."""
         spans_s = [_clipped(own, start_s, end_s) for own in timeline.part(start_s, end_s).spans_s]
         steps = [
-            (own, _hash(track.kind), 1, number, int(track.fault is None))
+            (own, _hash(track.kind), 1, number, int(track.is_whole))
             for number, (track, own) in enumerate(zip(timeline.tracks, spans_s, strict=True), 1)
         ]
         for numbers, hashes in self._shared.items():
@@ -154,7 +170,9 @@ class Segmenter:
         recovery_s = np.where(is_calm, np.minimum(length_s - lead_s, lengths.recovery_s), 0.0)
         leads_s, recovered_s = edges_s[:-1] - np.append(0.0, lead_s[:-1]), edges_s[1:] + np.append(recovery_s[1:], 0.0)
         times_s = leads_s, edges_s[:-1], edges_s[1:], recovered_s
-        found = Segments(*times_s, state, key, active, identity, is_repair, jobs > 0)
+        onsets_s = np.maximum.accumulate(np.where(np.append(True, (active == jobs)[:-1]), edges_s[:-1], start_s))
+        age_s = np.where(active == jobs, 0.0, edges_s[:-1] - onsets_s)
+        found = Segments(*times_s, state, key, active, identity, is_repair, jobs > 0, age_s)
         return replace(found, key=key + (found.skipped_s(lengths) > 0.0))[~is_calm]
 
 

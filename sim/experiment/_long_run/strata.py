@@ -9,9 +9,9 @@ import numpy as np
 
 from sim.experiment._long_run.budget import Cause
 from sim.experiment._long_run.excerpts import GOLDEN_RATIO
+from sim.experiment._long_run.latencies import Histograms
 from sim.experiment._long_run.plan import EPISODE_WORK, Plan
 from sim.experiment._long_run.segments import CHANGE, PARTS, Segments
-from sim.experiment._long_run.timeline import schedule_cycle_s
 
 BATCHES = 64
 """Each stretch of the timeline has this many batches, whose spread is the error of the timeline."""
@@ -20,11 +20,13 @@ MOST_MEMBERS, ENOUGH_MEMBERS = 1024, 256
 ROUTINE_WORK, ROUTINE_COUNT, FREQUENT_COUNT = 30e6, 5, 100
 """A stratum is routine, and sampled in windows, if a plain simulation of this much work meets the first number of its
 segments. One that does harm stays so only with the second number; excerpts of its own measure the harm sooner."""
+WINDOW_TIMERS = 10.0
+"""A window meets a timer at all ages if it is this many times as long. It has no earlier moves of instances."""
 FIRST_POSITION = 0.995
 """The first segment to be simulated is among the most severe, so that a harmless one says much about the others."""
 STRAINED_SAMPLES, STRAINED_RANGE = 6, 0.2
 """A strained stratum needs this many samples. After the first, they are taken from this most severe share."""
-Kind = Literal["calm", "routine", "short", "long", "rollouts"]
+Kind = Literal["calm", "routine", "short", "long"]
 
 
 class Sample(NamedTuple):
@@ -38,13 +40,21 @@ class Sample(NamedTuple):
     """Shape (parts, subjects, `subjects.COLUMNS`)."""
     load: np.ndarray
     """The items that would be expected without faults; shape (parts, subjects)."""
+    latencies: Histograms
     cause: Cause
     kinds: tuple[str, ...] = ()
     """The `Track.kind` of each fault behind `cause`."""
-    unsettled: np.ndarray | float = 0.0
-    """For each subject, the share of the steady part's items whose fate the simulation leaves open."""
+    drift: np.ndarray | float = 0.0
+    """For each subject, by how much the share of bad items still changed within the steady part."""
+    waiting: np.ndarray | float = 0.0
+    """For each subject, 1 if the items of the steady part wait for the repair, which the excerpt brings much too early.
+    Added to that is the time in which their backlog drains, per second of the outage."""
     lasting: np.ndarray | float = 0.0
     """For each subject, the share of items that went on failing, however long after the repair."""
+    phase: float = 0.0
+    """Where its outage began among the ages of the timers, from 0 to 1."""
+    age_weight: float = 1.0
+    """The `Onset.weight` of that age, which `weights` include."""
 
 
 class Choice(NamedTuple):
@@ -75,7 +85,16 @@ class Stratum:
     growth: float | None = None
     """The harm after a segment of the mean length, relative to that after a shortened one; None if it is unknown."""
     is_strained: bool = False
-    """Whether its first sample had failures on a busy system. Retries may then tip a similar outage into overload."""
+    """Whether its first sample had failures or retries on a busy system. A similar outage may then overload it."""
+    can_collapse: bool | None = None
+    """Whether its faults have left the system in lasting overload (`overload_tests`); None if that is not tested."""
+    work_per_s: float = 0.0
+    """The highest work of a simulated second in its samples. Retries can make it far higher than planned."""
+    exposure: float | None = None
+    """The share of its time that follows the expiry of a timer which its excerpts do not cover (`timer_tests`)."""
+    is_tested: bool = False
+    timer_change: np.ndarray | None = None
+    """By how much these timers change the harms, with shape (subjects, harms); None if no test has shown it."""
 
     def add(self, segments: Segments) -> None:
         self.count += len(segments)
@@ -87,18 +106,19 @@ class Stratum:
             self.members = Segments.joined([self.members, kept])
 
     @property
+    def state(self) -> int:
+        """The `Segments.state` of its first segment; 0 for the time without faults."""
+        return int(self.members.state[0]) if self.members else 0
+
+    @property
     def has_several_targets(self) -> bool:
         return self.members is not None and bool(np.ptp(self.members.identity))
 
     def choose(self, plan: Plan) -> Choice:
         """Return the next segment to simulate. Long ones are more likely, because more requests depend on them."""
-        members, lengths = self.members, plan.lengths
+        members = self.members
         assert members is not None
-        spare_s = members.skipped_s(lengths)
-        load_at_s = members.start_s + spare_s * (np.arange(1, len(members) + 1) * GOLDEN_RATIO % 1.0)
-        level = plan.loads.level(
-            load_at_s + lengths.settle_after_s(members.is_repair) * (spare_s > 0.0), lengths.steady_s
-        )
+        load_at_s, level = members.level(plan.loads, plan.lengths, np.arange(1, len(members) + 1) * GOLDEN_RATIO % 1.0)
         # The first target counts as the most severe, since it is most often a primary.
         order = np.lexsort([members.length_s, -members.identity.astype(np.int64), level, members.active])
         sizes = (members.length_s + members.length_s.mean())[order]
@@ -123,8 +143,6 @@ class Strata:
         self.batch_load_s = np.zeros((0, 1, len(PARTS), 1 + len(plan.loads.curves)))
         """The load in each batch, stratum and part, as `Loads.between` gives it."""
         self.total_load_s = np.zeros(1 + len(plan.loads.curves))
-        if any(component.is_disturbance for component in plan.model.components):
-            self.all.append(Stratum("rollouts"))
 
     def numbers_of(self, segments: Segments) -> np.ndarray:
         """Return the position of each segment's stratum in `all`, or -1 for a kind that the timeline has not had."""
@@ -149,11 +167,6 @@ class Strata:
         load_s = load_s.reshape(BATCHES, len(self.all), *load_s.shape[1:])
 
         total_s = loads.between(np.array([start_s]), np.array([end_s]))[0]
-        if self.all[1:] and self.all[1].kind == "rollouts":
-            model = self._plan.model
-            load_s[:, 1, CHANGE] = (
-                total_s / BATCHES * (model.run.duration_s - model.run.warmup_s) / schedule_cycle_s(model)
-            )
         new_strata = len(self.all) - self.batch_load_s.shape[1]
         self.batch_load_s = np.concatenate(
             [np.pad(self.batch_load_s, [(0, 0), (0, new_strata), (0, 0), (0, 0)]), load_s]
@@ -165,8 +178,9 @@ class Strata:
         """Give each new kind of segment a stratum, those that cover the most time first."""
         keys, first, which, counts = np.unique(segments.key, True, True, True)
         covered_s = np.bincount(which, segments.recovered_s - segments.lead_s, len(keys))
-        episodes_per_s = sum(track.rate_per_s for track in self._plan.tracks)
-        affordable_s = ROUTINE_WORK / (self._plan.work_per_s + EPISODE_WORK * episodes_per_s)
+        affordable_s = ROUTINE_WORK / (self._plan.work_per_s + EPISODE_WORK * self._plan.episodes_per_s)
+        if self._plan.excerpts.moves or WINDOW_TIMERS * self._plan.ages.aimed_s > self._plan.window_s():
+            affordable_s = 0.0
         is_long = segments[first].skipped_s(self._plan.lengths) > 0.0
         for index in np.argsort(-covered_s, kind="stable"):
             if (key := int(keys[index])) in self._numbers:

@@ -58,11 +58,17 @@ def tally(stratum: Stratum, shares: np.ndarray, plan: Plan) -> Tally:
         between = _spread_of_one(stratum, rates[..., HARMS], shares, plan)
     else:
         residuals = counts[..., HARMS] - rates[..., HARMS] * bases[..., None]
-        between = _spread_of_many(samples, (residuals * weights * shares[..., None]).sum(axis=1), nearest)
+        residuals = (residuals * weights * shares[..., None]).sum(axis=1)
+        between = _spread_of_many([sample.position for sample in samples], residuals, nearest)
+        if plan.ages.aimed_s:  # the samples are systematic in both orders, and each order overstates their spread
+            between = np.minimum(between, _spread_of_many([sample.phase for sample in samples], residuals, nearest))
     items = (shares * rates[..., OFFERED])[..., None]
     counting, more, fewer = _counting_errors(counts.sum(axis=0), items)
     whole = items.sum(axis=0)
     more = np.maximum(more, whole * _unseen_outages(stratum, plan))
+    if stratum.can_collapse:  # the trials are its outages, any of which may end in overload
+        spared = ((shares[..., None] * (rates[..., :BAD] - rates[..., HARMS]))[:AROUND]).sum(axis=0)
+        more = np.maximum(more, spared * min(UNSEEN_EVENTS / len(samples), 1.0))
     spread = np.minimum(np.maximum(between, counting), whole)
     return Tally(np.where(total_base[..., None] > 0.0, rates, np.nan), spread, more, fewer)
 
@@ -101,8 +107,8 @@ def _spread_of_one(stratum: Stratum, harms: np.ndarray, shares: np.ndarray, plan
     return np.asarray((shares[..., None] * harms).sum(axis=0))
 
 
-def _spread_of_many(samples: Sequence[Sample], residuals: np.ndarray, nearest: np.ndarray) -> np.ndarray:
+def _spread_of_many(positions: Sequence[float], residuals: np.ndarray, nearest: np.ndarray) -> np.ndarray:
     """Return the half-width from the differences between neighbouring samples, as for a systematic sample."""
-    order = np.argsort([sample.position for sample in samples], kind="stable")
+    order = np.argsort(positions, kind="stable")
     variance = (np.diff((residuals / nearest[:, None, None])[order], axis=0) ** 2).mean(axis=0) / 2.0
-    return np.asarray(student_factor(len(samples) - 1) * np.sqrt(variance * (nearest**2).sum()))
+    return np.asarray(student_factor(len(positions) - 1) * np.sqrt(variance * (nearest**2).sum()))

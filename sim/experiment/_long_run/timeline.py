@@ -13,8 +13,8 @@ import numpy as np
 
 from sim.core._spans import merged_spans
 from sim.engine._lifecycle.episodes import episodes_until
-from sim.engine.fault_free import without_disturbances
-from sim.model import Fault, Model, Once, Recorded, Renewal
+from sim.experiment._long_run.planned_work import is_normal_state, schedule_cycle_s, schedule_start_s
+from sim.model import Fault, Model, Once, Recorded, Recurring, Renewal
 from sim.systems.failures.common_cause import split_common_cause
 
 Spans = np.ndarray
@@ -22,7 +22,9 @@ Spans = np.ndarray
 MOST_DISTINCT_MEMBERS = 9
 """The members of a registry or store have different roles. In a larger one, they are taken to be interchangeable."""
 MOST_REPEATED_EPISODES = 200_000
-"""A record is not repeated to fill the period of an objective if the timeline would then have more occurrences."""
+"""Records and schedules are not repeated to fill a common cycle if the timeline would then have more occurrences."""
+MOST_PERIODS = 1000
+SAMPLED_OUTAGES = 1000
 
 
 @dataclass(frozen=True, eq=False)
@@ -34,6 +36,19 @@ class Track:
     pattern_s: Spans | None = None
     """The occurrences in the first cycle, for a job or a scheduled fault."""
     cycle_s: float = math.inf
+    is_unfinished: bool = False
+    """Whether it is an operation that was too costly to simulate until it ends."""
+
+    @property
+    def is_whole(self) -> bool:
+        """Whether it is a job or an operation. It takes its own course, so an excerpt cannot shorten it."""
+        return self.fault is None or self.fault._ends_by_itself
+
+    @property
+    def longest_s(self) -> float:
+        """The length of its longest occurrence, or of a long one if that is random."""
+        spans_s = self.draw(0, 0, SAMPLED_OUTAGES / self.rate_per_s) if self.rate_per_s else np.zeros((1, 2))
+        return float(np.diff(spans_s if self.pattern_s is None else self.pattern_s).max(initial=0.0))
 
     @property
     def is_random(self) -> bool:
@@ -122,36 +137,44 @@ def most_exposed_first(model: Model) -> tuple[str, ...]:
     return tuple(sorted(roles.of_instance, key=lambda name: -rates_per_s[name]))
 
 
-def schedule_cycle_s(model: Model) -> float:
-    """Return the time after which scheduled faults and rollouts recur: the longest period of an objective, and at least
-    the measured time."""
-    periods_s = (source.slo_period_s or 0.0 for source in model.sources)
-    return max(model.run.duration_s - model.run.warmup_s, *periods_s, 0.0)
-
-
 def fault_tracks(model: Model, roles: Roles) -> list[Track]:
-    """Return the tracks of a model's faults, except those that are part of its normal state.
+    """Return the tracks of a model's faults, except those that are part of its normal state."""
+    faults = (fault for fault in model.faults if not is_normal_state(fault, model))
+    start_s, cycle_s = schedule_start_s(model), schedule_cycle_s(model)
+    return [track_of(fault, roles, start_s, cycle_s) for fault in faults]
 
-    A scheduled fault recurs with the part of it that the run measures.
+
+def track_of(fault: Fault, roles: Roles, start_s: float, cycle_s: float) -> Track:
+    """Return a fault's track. Scheduled work without `repeat` occurs once in the cycle that begins at `start_s`, and
+    without a length it lasts until that ends. An operation has no length until it has been simulated."""
+    if not isinstance(when := fault.when, Once):
+        return Track(roles.kind_of(fault), fault)
+    at_s, cycle_s = (when.at_s, when.repeat_s) if isinstance(when, Recurring) else (max(when.at_s, start_s), cycle_s)
+    if when.for_s is not None:
+        end_s = min(when.at_s + when.for_s, at_s + cycle_s)
+    else:
+        end_s = at_s if fault._ends_by_itself else at_s + cycle_s - (at_s - start_s) % cycle_s
+    return Track(roles.kind_of(fault), fault, np.array([[at_s, max(at_s, end_s)]]), cycle_s)
+
+
+def whole_cycle_s(model: Model, tracks: Sequence[Track], load_cycles_s: Iterable[float] = ()) -> tuple[float, float]:
+    """Return the start and the end of a timeline that has each schedule and each record at least once.
+
+    If it can, it ends when all schedules and load curves begin anew, so that each has its true weight.
     """
-    tracks, run, normal = [], model.run, without_disturbances(model).faults
-    for fault in (fault for fault in model.faults if fault not in normal):
-        if isinstance(when := fault.when, Once):
-            end_s = run.duration_s if when.for_s is None else min(when.at_s + when.for_s, run.duration_s)
-            pattern_s = np.array([[max(when.at_s, run.warmup_s), end_s]])
-            tracks.append(Track(roles.kind_of(fault), fault, pattern_s, schedule_cycle_s(model)))
-        else:
-            tracks.append(Track(roles.kind_of(fault), fault))
-    return tracks
-
-
-def whole_cycle_s(model: Model, tracks: Sequence[Track]) -> tuple[float, float]:
-    """Return the start and the end of a timeline that has each schedule and each record at least once."""
     schedules = [track.fault.when for track in tracks if track.fault]
     records_s = [when.length_s for when in schedules if isinstance(when, Recorded)]
+    episodes_per_s = sum(track.rate_per_s for track in tracks)
     if records_s and not any(isinstance(when, Once) for when in schedules):
-        return 0.0, _whole_records_s(model, max(records_s), sum(track.rate_per_s for track in tracks))
-    return model.run.warmup_s, model.run.warmup_s + max([schedule_cycle_s(model), *records_s])
+        return 0.0, _whole_records_s(model, max(records_s), episodes_per_s)
+    repeats_s = [when.repeat_s for when in schedules if isinstance(when, Recurring)]
+    start_s, length_s = schedule_start_s(model), max([schedule_cycle_s(model), *records_s, *repeats_s])
+    if not repeats_s:
+        return start_s, start_s + length_s
+    most = max(min(MOST_PERIODS, int(MOST_REPEATED_EPISODES / (length_s * episodes_per_s))), 1)
+    rounds = np.arange(1, most + 1)[:, None] * length_s / [*repeats_s, *records_s, *load_cycles_s]
+    is_common = np.isclose(rounds, rounds.round(), rtol=0.0, atol=1e-6).all(axis=1)
+    return start_s, start_s + length_s * (int(is_common.argmax()) + 1 if is_common.any() else most)
 
 
 def _whole_records_s(model: Model, record_s: float, episodes_per_s: float) -> float:
@@ -212,3 +235,6 @@ class Timeline:
 
     def faults_at(self, time_s: float) -> tuple[Fault, ...]:
         return tuple(track.fault for track in self.active_at(time_s) if track.fault)
+
+
+NO_TIMELINE = Timeline((), ())

@@ -37,7 +37,7 @@ REGISTERED: tuple[Mapping[str, type], ...] = (
     POLICIES, *FILTERS.values(), LIMITS, SCALERS, STRATEGIES, STEPS, STEP_FORMS, FAULT_FORMS, REGISTRIES, STORES,
 )  # fmt: skip
 """The tables of classes, such as policies, to which plugins can add their own."""
-NOT_OF_THE_SYSTEM = ("scenario", "variant", "title", "billing", "run", "long_run")
+NOT_OF_THE_SYSTEM = ("scenario", "variant", "title", "billing", "run", "long_run", "_claims")
 _latest_system: tuple[list[Any], str] = [], ""
 
 

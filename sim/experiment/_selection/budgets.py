@@ -69,7 +69,8 @@ def error_budget(results: Replications, reader: FlowReader, *, splits_causes: bo
     estimated = long_run_of_model(model, results._long_runs.workers).budget_of(subject)
     if estimated is None or not estimated.causes:
         return budget
-    return replace(budget, causes=_scaled(estimated.causes, 1.0 - budget.availability.value))
+    causes = _scaled(estimated.causes, 1.0 - budget.availability.value)
+    return replace(budget, causes=causes, episodes=estimated.episodes, items=estimated.items)
 
 
 def budget_from_runs(reader: FlowReader) -> ErrorBudget | None:

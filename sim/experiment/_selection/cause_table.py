@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from sim.engine.measures._names import subtracted_from
-from sim.experiment._long_run.budget import Cause, ErrorBudget
+from sim.experiment._long_run.budget import Cause, EpisodeCost, ErrorBudget
 from sim.experiment._selection.readers import FlowReader
 from sim.experiment._storage.tables import make_data_frame
 
 if TYPE_CHECKING:
     import pandas as pd
+
+NO_EPISODES = EpisodeCost(math.nan, math.nan, math.nan)
 
 
 def cause_table(budgets: Sequence[tuple[FlowReader, ErrorBudget]]) -> pd.DataFrame:
@@ -32,6 +35,7 @@ def _rows(reader: FlowReader, budget: ErrorBudget) -> Iterator[dict[str, object]
             "low_s": downtime.low,
             "high_s": downtime.high,
             "share": min(share.value / bad.value, 1.0) if bad.value else 0.0,
+            **(budget.episode_cost(cause) or NO_EPISODES)._asdict(),
             "period_s": budget.downtime_period_s,
             "note": bad.reason,
         }

@@ -20,16 +20,22 @@ from sim.engine.measures import CLAIMED, MEASURES, Measure
 from sim.engine.measures._estimator import estimate_of, rough_estimate_of
 from sim.engine.measures._selected import SelectedMeasure
 from sim.engine.measures._workloads import GuaranteeViolations
+from sim.engine.measures.incidents import IncidentMeasure
+from sim.engine.measures.nodes import DrainTime
 from sim.engine.measures.recovery import RecoveryTime
 from sim.engine.observed.incidents import incidents_of
 from sim.engine.observed.run import Run
-from sim.experiment._long_run.budget import DISCONNECTED, SHARES, independent_difference
+from sim.experiment._long_run.budget import DISCONNECTED, independent_difference
+from sim.experiment._long_run.questions import is_about_long_run
 from sim.experiment._metrics.estimates import Estimates
 from sim.experiment._metrics.replications import Replications
 from sim.model.claims import Claim, Expectation, Op
 
 Status = Literal["holds", "fails", "undecided"]
 Interval = tuple[float, float]
+LEAST_EPISODES = 10
+"""Runs decide a claim that has no long-run value only if they met each random fault this many times together."""
+UNSEEN_FAULTS = "the runs see too few of the random faults; to test one, schedule it with at:"
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,46 +55,28 @@ class ClaimJudgement:
     """Why the claim fails regardless of the measurements, or why no interval can decide it."""
     is_long_run: bool = False
     """Whether `value` is the estimate over months of faults. More replications would not change the verdict."""
-    caveat: str = ""
-    """For a claim that holds in runs that are too short for the random faults: `in runs that met no fault`."""
 
 
 def judge_all_claims(results: Replications) -> list[ClaimJudgement]:
     """Judge every claim under the scenario's `expect:`, for each simulated variant that it applies to."""
     lines = claim_variant_pairs(results.origin.expectations, results.variants)
-    return [with_fault_caveat(results, judge_claim(results, claim, variant)) for claim, variant in lines]
+    return [unless_faults_are_unseen(results, judge_claim(results, claim, variant)) for claim, variant in lines]
 
 
-def with_fault_caveat(results: Replications, judged: ClaimJudgement) -> ClaimJudgement:
-    """Add a caveat to a claim that holds only as far as runs with too few random faults can tell.
+def unless_faults_are_unseen(results: Replications, judged: ClaimJudgement) -> ClaimJudgement:
+    """Return a judgement, but undecided if the claim holds only in runs that saw too little of some random fault.
 
-    A cost and a time range are not about these faults. This simulates nothing.
+    A cost, a time range and the incidents of the runs do not depend on such faults. This simulates nothing.
     """
-    claim = judged.claim
+    claim, measure, runs = judged.claim, CLAIMED[judged.claim.metric], results.of(judged.variant)
     has_time_range = claim.after_s is not None or claim.before_s is not None
-    if judged.status != "holds" or judged.is_long_run or has_time_range or CLAIMED[claim.metric].is_cost:
+    has_incidents = isinstance(measure, IncidentMeasure | RecoveryTime | DrainTime) and all(run.faults for run in runs)
+    if judged.status != "holds" or judged.is_long_run or has_time_range or has_incidents or measure.is_cost:
         return judged
-    return replace(judged, caveat=_fault_caveat(results, judged.variant))
-
-
-def _fault_caveat(results: Replications, variant: str) -> str:
-    """Return how few of a variant's random faults its runs met, or "" if it has none, or they met enough."""
-    runs = results.of(variant)
-    causes = {fault.name: fault.cause for fault in results.models[variant].faults if fault.at_random}
-    if not causes:
-        return ""
-    episodes = [name for run in runs for name, _, _ in run.faults]
-    counts = Counter(causes[name] for name in episodes if name in causes)
-    if not counts:
-        return "in runs that met none of the rare faults" if episodes else "in runs that met no fault"
-    if not results._long_runs.is_needed(variant, runs):
-        return ""
-    from sim.experiment._long_run.need import ENOUGH_VISITS  # most scenarios do not need this module
-
-    if len(episodes) < ENOUGH_VISITS:
-        return "in runs that met few faults"
-    has_rare_fault = any(counts[cause] < ENOUGH_VISITS for cause in causes.values())
-    return "in runs that met few of the rare faults" if has_rare_fault else ""
+    causes = {fault.name: fault.cause for fault in results.models[judged.variant].faults if fault.at_random}
+    episodes = Counter(causes.get(name) for run in runs for name, _, _ in run.faults)
+    is_seen = all(episodes[cause] >= LEAST_EPISODES for cause in causes.values())
+    return judged if is_seen else replace(judged, status="undecided", reason=UNSEEN_FAULTS)
 
 
 def claim_variant_pairs(expectations: Iterable[Expectation], variants: Sequence[str]) -> list[tuple[Claim, str]]:
@@ -148,11 +136,6 @@ def judge_claim(results: Replications, claim: Claim, variant: str, *, confidence
     return replace(judged, value=_widen_interval_to_limit(value, claim.limit)) if claim.of is None else judged
 
 
-def is_about_long_run(claim: Claim) -> bool:
-    """Return whether a claim is judged over months of faults if its variant's runs see too few of them."""
-    return CLAIMED[claim.metric].name in SHARES and claim.after_s is None and claim.before_s is None
-
-
 def long_run_estimate(results: Replications, claim: Claim, variant: str) -> Estimate | None:
     """Return the long-run value of a claim's measure, or None if the runs decide it. The first call may simulate."""
     long_run = results._long_run(variant) if is_about_long_run(claim) else None
@@ -181,6 +164,8 @@ def _judge_in_long_run(results: Replications, judged: ClaimJudgement, confidence
         base = base or claim_estimate(CLAIMED[claim.metric], _claim_estimates(results, claim, claim.of), confidence)
         difference = independent_difference(value, base, claim.limit)
         above = difference.low, difference.high
+        if math.isinf(max(value.high, base.high)):  # a percentile may lie among the failures
+            above = value.low - claim.limit * base.high, value.high - claim.limit * base.low
     status = _claim_status(claim.op, above)
     reason = "" if status == "holds" else value.reason
     return replace(judged, status=status, value=value, base=base, reason=reason, is_long_run=True)

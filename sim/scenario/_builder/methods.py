@@ -361,6 +361,7 @@ class SystemMethods(ABC):
         *,
         at: Duration | None = None,
         for_: Duration | None = None,
+        repeat: Duration | None = None,
         mtbf: Distribution | None = None,
         mttr: Distribution | None = None,
         outages: OutagesForm | None = None,
@@ -414,6 +415,7 @@ class SystemMethods(ABC):
             fault: a `sim.Fault` object, or the keys of a plugin's fault
             at: when it starts; in YAML e.g. `40s`
             for_: how long it lasts; in YAML e.g. `20s`
+            repeat: for planned work: the time from one start to the next; in YAML e.g. `7d`
             mtbf: the time from the end of one episode to the next; a plain time is the mean of an exponential distribution; in YAML e.g. `exponential(10min)`
             mttr: how long an episode lasts: a constant time, or a distribution; in YAML e.g. `exponential(30s)`
             outages: a file of recorded outages, instead of `mtbf` and `mttr`; in YAML e.g. `outages.csv`
@@ -469,6 +471,7 @@ class SystemMethods(ABC):
         *,
         at: Duration,
         service: str,
+        repeat: Duration | None = None,
         change: Mapping[Any, Any] | None = None,
         by: Strategy | None = None,
         reshard: RolloutReshardDict | None = None,
@@ -479,6 +482,7 @@ class SystemMethods(ABC):
         Args:
             at: when the new version is released; canaries only after the warm-up; in YAML e.g. `1min`
             service: the service that gets the new version; in YAML e.g. `api`
+            repeat: the time from one release to the next; in YAML e.g. `1d`
             change: what the new version does differently: a merge patch on the service; in YAML e.g. `{fail: 2%}`
             by: how it replaces the old version; in YAML e.g. `{flagger: {while: errors < 1%, step: 10%}}`
             reshard: instead of a new version: moves the data of a service or store to other `shards`; in YAML e.g. `{shards: 8, data: 1GB}`

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import replace
 
 from sim.core.units import format_duration
-from sim.model import ChaosDraw, Fault, Network, Once, Recorded, Renewal, RunPlan, Service, Source, Tcp
+from sim.model import ChaosDraw, Fault, Network, Once, Recorded, Recurring, Renewal, RunPlan, Service, Source, Tcp, When
 from sim.model.forms import MistakeError, MistakesError, inside
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario._calls.calls import iter_calls_with_policies
@@ -14,6 +15,7 @@ from sim.scenario._infrastructure.placement import Placement
 from sim.scenario._infrastructure.sites import Sites
 from sim.scenario._infrastructure.vertices import GraphSites
 from sim.scenario._resolution.custom_code import any_custom
+from sim.scenario._resolution.plan import counts_later_work
 from sim.scenario._resolution.registries import RegistryAdditions
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.topologies import VertexLocation
@@ -88,10 +90,9 @@ def resolve_faults(
     idle = faults_hidden_by_overlap([strike.fault for strikes in found.values() for strike in strikes], system.node_of)
     at = f"the run ends at {format_duration(run.duration_s)}; write an earlier time, or a longer run"
     effective: list[Fault] = []
+    end_s = math.inf if counts_later_work(form) else run.duration_s
     for name, strikes in found.items():
-        reasons = {
-            s.fault.name: at if _starts_after_run_ends(s.fault, run) else idle.get(s.fault.name, "") for s in strikes
-        }
+        reasons = {s.fault.name: at if _starts_after(s.fault, end_s) else idle.get(s.fault.name, "") for s in strikes}
         for strike in strikes:
             if reason := reasons[strike.fault.name]:
                 part = "" if all(reasons.values()) else strike.fault.target
@@ -143,7 +144,7 @@ def _resolve_failure(
     """Resolve one entry of `failures` to its targets, and validate it against the run."""
     _check_episodes(failure, run, findings)
     try:
-        strikes = _with_recorded_outages(failure, failure.strikes(name, system))
+        strikes = _with_repetition(failure, _with_recorded_outages(failure, failure.strikes(name, system)))
     except (MistakeError, MistakesError) as error:
         if findings.can_judge(*failure.needs):
             findings.add_error(failure, error)
@@ -172,18 +173,39 @@ def _with_recorded_outages(failure: FaultForm, strikes: list[ResolvedFault]) -> 
     ]
 
 
-def _with_schedule(fault: Fault, when: Recorded) -> Fault:
+def _with_repetition(failure: FaultForm, strikes: list[ResolvedFault]) -> list[ResolvedFault]:
+    """Let the faults of an entry with `repeat` recur. Raises MistakesError unless each ends before the next round."""
+    if failure.repeat is None or failure.at is None:
+        return strikes
+    repeated = []
+    for strike in strikes:
+        when = strike.fault.when
+        assert isinstance(when, Once)
+        with inside("repeat"):
+            if when.for_s is None and not strike.fault._ends_by_itself:
+                raise MistakeError("got repeat without for; a fault must end before it recurs; write e.g. for: 10min")
+            if (length_s := when.at_s + (when.for_s or 0.0) - failure.at) >= failure.repeat:
+                given, length = format_duration(failure.repeat), format_duration(length_s)
+                raise MistakeError(f"got {given}; must be longer than the fault, which takes at least {length}")
+        recurring = Recurring(when.at_s, when.for_s, repeat_s=failure.repeat)
+        repeated.append(strike._replace(fault=_with_schedule(strike.fault, recurring)))
+    return repeated
+
+
+def _with_schedule(fault: Fault, when: When) -> Fault:
     if isinstance(fault, AtLeader) and fault.part is not None:
         return replace(fault, when=when, part=replace(fault.part, when=when))
     return replace(fault, when=when)
 
 
-def _starts_after_run_ends(fault: Fault, run: RunPlan) -> bool:
-    return isinstance(fault.when, Once) and fault.when.at_s >= run.duration_s
+def _starts_after(fault: Fault, time_s: float) -> bool:
+    return isinstance(fault.when, Once) and fault.when.at_s >= time_s
 
 
 def _check_episodes(failure: FaultForm, run: RunPlan, findings: Findings) -> None:
     when = failure.when
+    if failure.repeat is not None:
+        _limit_episodes(failure, "repeat", run.duration_s / failure.repeat, run, findings)
     if isinstance(when, Renewal):
         _limit_episodes(failure, "mtbf", run.duration_s / (when.mtbf.mean() + when.mttr.mean()), run, findings)
 

@@ -34,7 +34,7 @@ def node_risks(form: ScenarioForm, model: Model) -> NodeRisks:
     for registry in model.components:
         if isinstance(registry, Kubernetes) and registry.reschedule:
             unready_s = registry.grace_s - registry.lease_s
-            least_s = unready_s + registry.toleration_s
+            least_s = _replacement_delay_s(registry)
             closable |= _nodes_lost_for(unready_s, model, registry)
             losable |= _nodes_lost_for(least_s, model, registry)
             if registry.name in stated or code_controls_cluster(model) or (form.chaos and losable):
@@ -43,6 +43,16 @@ def node_risks(form: ScenarioForm, model: Model) -> NodeRisks:
     if not (is_scheduled or losable):
         return NodeRisks()
     return NodeRisks(everyone if form.chaos and closable else closable, losable)
+
+
+def replacement_delay_s(model: Model) -> float:
+    """Return the least time for which a node must be lost before its pods are replaced; inf if they never are."""
+    registries = (one for one in model.components if isinstance(one, Kubernetes) and one.reschedule)
+    return min(map(_replacement_delay_s, registries), default=inf)
+
+
+def _replacement_delay_s(registry: Kubernetes) -> float:
+    return registry.grace_s - registry.lease_s + registry.toleration_s
 
 
 def stated_rescheduling(form: ScenarioForm) -> dict[str, object]:
@@ -59,19 +69,20 @@ def stated_rescheduling(form: ScenarioForm) -> dict[str, object]:
 def _nodes_lost_for(least_s: float, model: Model, registry: Kubernetes | None) -> frozenset[str]:
     """Return the nodes that may stay silent for `least_s`. Consecutive faults of a node count as one."""
     nodes = {one.name: one.node for service in model.services for one in service.all_instances}
+    horizon_s = max([model.run.duration_s, *(source.slo_period_s or 0.0 for source in model.sources)])
     first_s, last_s = dict[str, float](), dict[str, float]()
     for fault in model.faults:
-        start_s, end_s = _longest_episode(fault, inf if model.run.warmup_auto else model.run.duration_s)
+        start_s, end_s = _longest_episode(fault, inf if model.run.warmup_auto else horizon_s)
         for node in _silenced_nodes(fault, model, registry, nodes):
             first_s[node], last_s[node] = min(first_s.get(node, inf), start_s), max(last_s.get(node, 0.0), end_s)
     return frozenset(node for node in first_s if last_s[node] - first_s[node] >= least_s)
 
 
-def _longest_episode(fault: Fault, duration_s: float) -> tuple[float, float]:
-    """Return its start and its end. The long run simulates random outages that are longer than the run."""
+def _longest_episode(fault: Fault, horizon_s: float) -> tuple[float, float]:
+    """Return its start and its end. The long run simulates outages that are longer than the run."""
     match fault.when:
         case Once(at_s, for_s):
-            return at_s, min(at_s + (inf if for_s is None else for_s), duration_s)
+            return at_s, horizon_s if for_s is None else at_s + for_s
         case Renewal(mttr=Constant() as mttr):
             return 0.0, mttr.mean()
         case Renewal():

@@ -44,6 +44,16 @@ def run_plan(form: RunForm, findings: Findings) -> RunPlan:
     )
 
 
+def counts_later_work(form: ScenarioForm) -> bool:
+    """Return whether the scenario covers more time than its runs, so that the long run counts the scheduled faults and
+    rollouts that begin after them."""
+    if form.run.long_run != "auto":
+        return form.run.long_run == "always"
+    periods_s = (traffic.slo.per or 0.0 for traffic in form.traffic.values() if traffic.slo)
+    repeats_s = (entry.repeat or 0.0 for section in (form.failures, form.rollouts) for entry in section.values())
+    return any(time_s > form.run.duration for time_s in (*periods_s, *repeats_s))
+
+
 def check_auto_warmup(form: ScenarioForm, findings: Findings) -> None:
     """Check that with `warmup: auto`, which looks for one steady state, nothing is scheduled that changes it."""
     if form.run.warmup != AUTO:

@@ -26,6 +26,7 @@ from sim.model.steps.step import calls_in, walk_steps
 from sim.scenario._calls.calls import callees_in, iter_calls_with_policies
 from sim.scenario._infrastructure.placement import Placement
 from sim.scenario._resolution.custom_code import any_custom
+from sim.scenario._resolution.plan import counts_later_work
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.services import CONNECTION_KEYS, EVERY_CALLEE
 from sim.scenario._variants.shards import group_of
@@ -412,16 +413,16 @@ def _check_convergence(form: ScenarioForm, faults: Sequence[Fault], findings: Fi
         findings._record_visible_effect(form, ("network", "convergence"), may_change, text)
 
 
-def _may_have_long_run(form: ScenarioForm, sources: Sequence[Source], faults: Sequence[Fault]) -> bool:
+def _may_have_long_run(form: ScenarioForm, faults: Sequence[Fault]) -> bool:
     """Return whether the availability may be estimated over months. Only the runs decide whether it is."""
     if form.run.long_run != "auto":
         return form.run.long_run == "always"
-    has_longer_period = any((source.slo_period_s or 0.0) > form.run.duration for source in sources)
-    return any(has_longer_period or not isinstance(fault.when, Once) for fault in faults)
+    has_later_work = bool(faults or form.rollouts) and counts_later_work(form)
+    return has_later_work or any(not isinstance(fault.when, Once) for fault in faults)
 
 
 def _check_arrivals(form: ScenarioForm, sources: Sequence[Source], faults: Sequence[Fault], findings: Findings) -> None:
-    end_s, may_have_long_run = form.run.duration, _may_have_long_run(form, sources, faults)
+    end_s, may_have_long_run = form.run.duration, _may_have_long_run(form, faults)
     for source in sources:
         place = ("traffic", source.name, "arrivals")
         if isinstance(source.arrivals, PiecewiseLinearRate | Trace | Every | Cron):

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+import math
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import pairwise
 from typing import Any, NamedTuple
@@ -17,6 +18,7 @@ from sim.model.limits import bounded
 from sim.model.steps._process import BACKGROUND
 from sim.scenario._calls.endpoints import EndpointDirectory, declared_endpoints
 from sim.scenario._infrastructure.placement import Placement
+from sim.scenario._resolution.plan import counts_later_work
 from sim.scenario._sections.document import ScenarioForm
 from sim.scenario._sections.processors import requested_cores
 from sim.scenario._sections.rollouts import RolloutForm
@@ -31,6 +33,8 @@ from sim.systems.rollouts.in_place import StatefulSet
 
 Resolve = Callable[[str, ServiceForm, Mapping[str, EndpointParts]], tuple[Endpoint, ...]]
 STATEFULSET = PluginChoice(StatefulSet.name, {key: rule.default for key, rule in StatefulSet.parameters.items()})
+MOST_RELEASES = 50
+"""The most releases of one entry in a run. Each is a version of the service, with instances of its own."""
 MISSING_ENDPOINT = EndpointParts((STEP_FORMS["fail"].model_construct(fail=1.0),))  # type: ignore[call-arg]
 """What a version of a process does for an endpoint that only other versions have."""
 
@@ -65,11 +69,25 @@ class RolloutResolver:
         self._placement = placement
         self._releases: dict[str, list[Release]] = {}
         """The releases of each service, in order of time."""
-        found = {}
-        for name, rollout in sorted(form.rollouts.items(), key=lambda item: item[1].at):
-            if rollout.reshard is None and (version := self._changed_service_form(name, rollout)) is not None:
-                found[name] = self._add_release(name, rollout, version)
-        self.rollouts = [found[name] for name in form.rollouts if name in found]
+        found: dict[str, list[Rollout]] = {label: [] for label in form.rollouts}
+        planned = (one for label, rollout in form.rollouts.items() for one in self._rounds(label, rollout))
+        for label, name, rollout in sorted(planned, key=lambda one: one[-1].at):
+            if rollout.reshard is None and (version := self._changed_service_form(label, rollout)) is not None:
+                found[label].append(replace(self._add_release(name, rollout, version), _is_repetition=name != label))
+        self.rollouts = [rollout for rounds in found.values() for rollout in rounds]
+
+    def _rounds(self, label: str, rollout: RolloutForm) -> Iterator[tuple[str, str, RolloutForm]]:
+        """Yield an entry's label with the name and the settings of its first release, and of the others in the run."""
+        yield label, label, rollout
+        if rollout.repeat is None:
+            return
+        if (count := math.ceil((self._run.duration_s - rollout.at) / rollout.repeat)) > MOST_RELEASES:
+            text = f"makes {count:,} releases in a run of {format_duration(self._run.duration_s)}"
+            self._findings.add(rollout, ("repeat",), f"{text}; must make at most {MOST_RELEASES}", ("run", "duration"))
+            return
+        for number in range(1, count):
+            later = rollout.model_copy(update={"at": rollout.at + number * rollout.repeat})
+            yield label, f"{label}, release {number + 1}", later
 
     def _add_release(self, name: str, rollout: RolloutForm, version: ServiceForm) -> Rollout:
         releases = self._releases.setdefault(rollout.service, [])
@@ -84,7 +102,7 @@ class RolloutResolver:
         if version.process:
             self._callees.add_endpoints(rollout.service, dict.fromkeys(declared_endpoints(version), MISSING_ENDPOINT))
         equal = tuple(number for number, origin in enumerate(origins) if origin == release.origin)
-        return Rollout(name, rollout.service, rollout.at, rollout.by, len(releases), equal)
+        return Rollout(name, rollout.service, rollout.at, rollout.by, len(releases), equal, rollout.repeat)
 
     def with_new_versions(self, services: Sequence[Service], endpoints: Resolve) -> list[Service]:
         """Return the services, each with the new versions of its rollouts."""
@@ -124,7 +142,7 @@ class RolloutResolver:
         """Return a service's settings with its rollout's `change` applied, or None if the change is invalid or the
         rollout starts too late for the run."""
         findings, name, end_s = self._findings, rollout.service, self._form.run.duration
-        if rollout.at >= end_s:
+        if rollout.at >= end_s and not counts_later_work(self._form):
             text = f"the run ends at {format_duration(end_s)}; write an earlier time, or a longer run"
             findings.record_setting_effect(self._form, ("rollouts", label), False, text)
             return None
@@ -142,6 +160,9 @@ class RolloutResolver:
         if rollout.rollback:
             if len(earlier) == 1:
                 text = f"{name} has no earlier rollout to undo; add one, or write a later time"
+                findings.add(rollout, ("rollback",), text, ("rollouts",))
+            elif rollout.repeat != self._releases[name][-1].rollout.repeat:
+                text = "a rollback must recur as often as the rollout that it undoes; give both the same repeat"
                 findings.add(rollout, ("rollback",), text, ("rollouts",))
             return earlier[-2] if earlier[1:] else None
         tree = copy_tree(earlier[-1].given)

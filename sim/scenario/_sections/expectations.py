@@ -228,13 +228,13 @@ def read_expectations(
     return tuple(found), problems
 
 
-def with_claim_time_ranges(model: Model, expectations: Iterable[Expectation]) -> Model:
-    """Return the model, set to measure the time ranges and the liveness that its claims refer to."""
+def with_claims(model: Model, expectations: Iterable[Expectation]) -> Model:
+    """Return the model, with its claims, and set to measure the time ranges and the liveness that they refer to."""
     claims = [c for e in expectations for c in e.claims if model.variant in (e.variant or model.variant, c.of)]
     if any(claim.metric == guarantees()[LIVE].claim for claim in claims):
         model = with_liveness_checks(model)
     spans = dict.fromkeys(span for claim in claims if (span := model.run.span(claim.after_s, claim.before_s)))
-    return replace(model, run=replace(model.run, spans=tuple(spans))) if spans else model
+    return replace(model, run=replace(model.run, spans=tuple(spans)), _claims=tuple(claims)) if claims else model
 
 
 def _parse_claim(text: str) -> Claim:

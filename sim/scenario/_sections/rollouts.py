@@ -15,7 +15,15 @@ from sim.model import PluginChoice
 from sim.model.claims import Claim
 from sim.model.forms import Form, MistakeError, show, suggestion
 from sim.model.forms._sharding import Reshard
-from sim.model.forms.fields import DurationOrZero, Flag, Identifier, custom_parser_metadata, declare_optional, require
+from sim.model.forms.fields import (
+    Duration,
+    DurationOrZero,
+    Flag,
+    Identifier,
+    custom_parser_metadata,
+    declare_optional,
+    require,
+)
 from sim.model.forms.hooked import plugin_choice_schema, read_plugin_choice
 from sim.model.forms.parameters import READERS, ValueReader
 from sim.model.forms.schemas import schema_reference, shared_schema
@@ -92,8 +100,12 @@ _CHANGES = {"type": "object", "propertyNames": {"enum": list(CHANGEABLE)}}
 
 class RolloutForm(Form):
     shape = "a mapping such as {at: 1min, service: api, change: {fail: 2%}}"
+    also = {"every": "repeat"}  # noqa: RUF012
 
     at: DurationOrZero = require("when the new version is released; canaries only after the warm-up", "1min")
+    repeat: Duration | None = declare_optional(
+        "the time from one release to the next", "1d", left_out="it happens once"
+    )
     service: Identifier = require("the service that gets the new version", "api")
     change: Annotated[VersionPatch, *custom_parser_metadata(_read_change, _CHANGES)] = declare_optional(
         "what the new version does differently: a merge patch on the service",
@@ -111,13 +123,15 @@ class RolloutForm(Form):
     rollback: Flag = declare_optional("instead of a `change`: undoes the service's previous rollout", "true", False)
 
     rules = (
-        *({"not": {"required": ["reshard", key]}} for key in ("change", "by", "rollback")),
+        *({"not": {"required": ["reshard", key]}} for key in ("change", "by", "rollback", "repeat")),
         {"not": {"required": ["rollback", "change"]}},
     )
 
     def problems(self) -> Iterator[InputProblem]:
         if "rollback" in self.given and "change" in self.given:
             yield InputProblem(("change",), "a rollback restores an earlier version; remove change or rollback")
+        if self.reshard and self.repeat:
+            yield InputProblem(("repeat",), "a resharding cannot recur, since its data has moved; remove repeat")
         for key in ("change", "by", "rollback"):
             if self.reshard and key in self.given:
                 yield InputProblem((key,), "a resharding releases no new version; put it into a rollout of its own")

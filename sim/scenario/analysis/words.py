@@ -15,7 +15,7 @@ from sim.core.numbers import format_rate as format_rate
 from sim.core.station_kinds import resource_kind
 from sim.core.units import format_duration
 from sim.core.words import listed, truncate_names
-from sim.model import Recorded, Renewal, When
+from sim.model import Recorded, Recurring, Renewal, When
 
 MAX_NAMES, MAX_PARTS = 3, 4
 
@@ -61,4 +61,6 @@ def describe_schedule(schedule: When) -> str:
             return f"periodically: after {format_duration(after_s, 3)}, for {format_duration(for_s, 3)}"
         return f"at random: after {format_duration(after_s, 3)}, for {format_duration(for_s, 3)}, on average"
     until = "" if schedule.for_s is None else f" for {format_duration(schedule.for_s)}"
+    if isinstance(schedule, Recurring):
+        return f"at {format_duration(schedule.at_s)}{until}, and again every {format_duration(schedule.repeat_s)}"
     return f"{'from' if schedule.for_s is None else 'at'} {format_duration(schedule.at_s)}{until or ' on'}"

@@ -10,7 +10,8 @@ from sim.engine.measures import CLAIMED
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 from sim.experiment._long_run.estimates import LongRuns
-from sim.experiment._verdicts.judging import ClaimJudgement, is_about_long_run
+from sim.experiment._long_run.questions import is_about_long_run
+from sim.experiment._verdicts.judging import ClaimJudgement
 from sim.model import Model
 from sim.model.claims import Claim
 from sim.search.objectives import SMALLEST_LIMIT, used_share
@@ -44,9 +45,11 @@ def unproven(judged: ClaimJudgement) -> ClaimJudgement:
 
 
 def long_run_excess(judged: ClaimJudgement) -> Estimate:
-    """Return the share of a claim's allowance of bad requests that its long-run estimate uses, with its interval."""
-    limit, shares = judged.claim.limit, (judged.value.value, judged.value.low, judged.value.high)
-    if CLAIMED[judged.claim.metric].better == "more":
-        limit, shares = 1.0 - limit, (1.0 - shares[0], 1.0 - shares[2], 1.0 - shares[1])
-    value, low, high = (used_share(share, max(limit, SMALLEST_LIMIT)) for share in shares)
+    """Return the share of a claim's allowance that its long-run estimate uses, with its interval."""
+    limit, found, measure = judged.claim.limit, judged.value, CLAIMED[judged.claim.metric]
+    amounts = [(one, limit) for one in (found.value, found.low, found.high)]
+    if measure.better == "more":
+        goods = found.value, found.high, found.low
+        amounts = [(1.0 - good, 1.0 - limit) if measure.unit == "share" else (limit, good) for good in goods]
+    value, low, high = (used_share(amount, max(allowance, SMALLEST_LIMIT)) for amount, allowance in amounts)
     return Estimate(value, low, high)

@@ -13,7 +13,7 @@ import numpy as np
 
 from sim.answer.claims import claim_sentence
 from sim.core._address_space.limits import MemoryLimitError
-from sim.core.errors import DsimError, ScenarioErrors
+from sim.core.errors import DsimError, ScenarioErrors, UndecidedError
 from sim.core.statistics import Estimate
 from sim.core.statistics.crossing import ObjectiveExcess, interpolate_crossing_load
 from sim.core.traffic import Closed
@@ -65,8 +65,8 @@ _PROBE_EVENTS = 4.0
 """A run for the first range is aborted beyond this multiple of the first run's events per request."""
 
 
-class UnfinishedSearchError(ScenarioErrors):
-    """No capacity was found, because the budget ended first."""
+class UnfinishedSearchError(ScenarioErrors, UndecidedError):
+    """No capacity was found, because the budget ended first, or because the long run proves no load."""
 
 
 def find_capacity(
@@ -83,7 +83,7 @@ def find_capacity(
 ) -> Capacities:
     """Find the highest load at which a claim holds, for each variant.
 
-    If the runs see too few faults, a claim about availability must hold in the long run, with its whole interval.
+    If the runs see too few faults, a claim must hold in the long run, with its whole interval.
 
     Args:
         scenario: a scenario, the path of its file, or the name of a gallery scenario.
@@ -139,7 +139,7 @@ def find_capacity(
             raise
         except DsimError as error:
             without[name] = str(error)
-            is_unfinished |= runs.left <= 0
+            is_unfinished |= runs.left <= 0 or isinstance(error, UndecidedError)
             if not runs.is_interrupted:
                 report_interim(f"no capacity was found for {name}", name)
         is_interrupted = runs.is_interrupted
@@ -327,7 +327,8 @@ class _CapacitySearch:
         try:
             load = self.search.find_highest_load()
         except ClaimNeverHoldsError:
-            raise DsimError(self._fails_at_all_loads_message()) from None
+            error = UndecidedError if self.points[min(self.search.trials)]._is_undecided else DsimError
+            raise error(self._fails_at_all_loads_message()) from None
         except ClaimAlwaysHoldsError:
             if math.isinf(self.ceiling):
                 raise DsimError(self._holds_at_all_loads_message()) from None

@@ -101,6 +101,13 @@ class MinimumSearchResult(_PrintsAnswer):
         return next((one for one in reversed(below) if not one.holds), None)
 
     @property
+    def _is_undecided(self) -> bool:
+        """Whether no value is proven to be enough, although one may be."""
+        if self.enough:
+            return bool(self.enough.confirmation and self.enough.confirmation.unproven)
+        return bool(self.stopped_after) or any(one._is_undecided for one in self.tried)
+
+    @property
     def sentences(self) -> list[str]:
         """Return the search result as sentences: its range across the uncertain parameters, if there are any, and then
         the result with the values in the scenario file."""

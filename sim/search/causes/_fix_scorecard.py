@@ -12,7 +12,7 @@ from sim.engine.measures import CLAIMED
 from sim.experiment import Results
 from sim.experiment._verdicts.comparison import compare
 from sim.experiment._verdicts.concerns import objectives
-from sim.experiment._verdicts.judging import judge_claim
+from sim.experiment._verdicts.judging import judge_claim, unless_faults_are_unseen
 from sim.experiment._verdicts.scorecard.cells import Cell
 from sim.experiment._verdicts.scorecard.harm import harm_clauses
 from sim.experiment._verdicts.scorecard.verdict import OverallVerdict, Side, first_look, without_repeats
@@ -71,7 +71,7 @@ def _claim_lines(side: Side, model: Model, expectations: Sequence[Expectation], 
             yield f"{MARKS['undecided']} {claim.text} is undecided: the cost is unknown"
         else:
             judged = judge_claim(results, claim, variant)
-            judged = unproven(judged) if claim in beyond_runs else judged
+            judged = unproven(judged) if claim in beyond_runs else unless_faults_are_unseen(results, judged)
             yield f"{MARKS[judged.status]} {claim_text(judged, several=False)}"
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from sim.answer._budget.causes import main_causes
 from sim.answer._budget.wording import downtime_text, period_text
 from sim.experiment._long_run.budget import LongRun, Subject
-from sim.experiment._verdicts.judging import is_about_long_run
+from sim.experiment._long_run.questions import is_about_long_run
 from sim.model.claims import Claim
 from sim.search.challenges.definition import ChallengeDefinition
 from sim.search.trials import outline_of
@@ -14,7 +14,7 @@ TEST_NAME = "faults occur at random for months"
 
 
 def claims_over_months(challenge: ChallengeDefinition) -> list[Claim]:
-    """Return the goal's claims about availability, if the scenario has random faults and an objective with a period.
+    """Return the goal's claims with a long-run value, if the scenario has random faults and an `slo` with a period.
 
     A lab has none, because the limits on its code are for single runs.
     """

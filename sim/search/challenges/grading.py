@@ -226,8 +226,9 @@ def _test_over_months(challenge: ChallengeDefinition, trials: FaultTrials, calm:
     """Judge the availability under the random faults of the challenge's scenario, whatever faults the solution has."""
     system = trials.system
     faults = {"failures": to_inline_yaml(challenge.start.value_in_file("failures"))}
-    long_run = trials.budget.long_run(trial_model(system.scenario, system.variant, faults, seed=trials.seed))
-    judged = _judge_claims(with_long_run(trials.results_of(calm), long_run), claims_over_months(challenge))
+    claims = claims_over_months(challenge)
+    long_run = trials.budget.long_run(trial_model(system.scenario, system.variant, faults, seed=trials.seed), claims)
+    judged = _judge_claims(with_long_run(trials.results_of(calm), long_run), claims)
     if all(map(claim_holds, judged)):
         return GradedTest(TEST_NAME, True, _measured_text(judged), long_run.simulations)
     command = join_command(_run_command(trials))

@@ -106,6 +106,7 @@ class Advice(NotebookDisplay):
         best, assured = self.best, self.best.confirmation
         assert assured is not None
         action = f"Set {self.changes_text(best)}" if best.changes else "Keep the file as it is"
+        action = f"Undecided under the random faults. {action}, if they do no harm" if assured.unproven else action
         scope = {
             None: "",
             True: ", with the pessimistic values of the unknowns",

@@ -212,7 +212,7 @@ class DesignTrials:
         """Give a trial the long run that it needs, unless its runs speak against it. Raises: BudgetSpentError."""
         if trial._waiting is None or not self._awaits_long_run(trial):
             return
-        results = with_long_run(trial._waiting, self.budget.long_run(trial.model, reserve=self.reserve))
+        results = with_long_run(trial._waiting, self.budget.long_run(trial.model, self.claims, reserve=self.reserve))
         trial._long_run = tuple(judge_claim(results, claim, results.variants[0]) for claim in trial._beyond_runs)
         trial._waiting = None
 

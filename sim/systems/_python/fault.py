@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 from sim import model
 from sim.core._user_code import Extension, _name_of, latest
 from sim.core._user_files import user_error
-from sim.core.errors import DsimError
+from sim.core.errors import DsimError, PluginError
 from sim.model.forms.fields import declare_optional, make_form_subclass, parameter_field, require
 from sim.systems._python.base import Simulated, create, parameters_of
 from sim.systems.failures import FAULT_FORMS, MachinesForm
@@ -48,6 +48,8 @@ class Fault(Simulated, Extension):
     @classmethod
     def _register(cls, name: str, definition: Any) -> None:
         rules = parameters_of(definition)
+        if taken := sorted(rules.keys() & MachinesForm.model_fields.keys()):
+            raise PluginError(f"fault {name}: every fault has the key {taken[0]}; give that parameter another name")
 
         def made(form: MachinesForm, kind: model.TargetKind, target: str, system: Any, cause: str) -> model.Fault:
             params = {key: getattr(form, key) for key in rules if key in form.model_fields_set}

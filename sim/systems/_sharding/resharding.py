@@ -68,6 +68,9 @@ class Resharding(Component):
     def is_disturbance(self) -> bool:
         return True
 
+    def _moved_by(self, shift_s: float) -> Resharding:
+        return replace(self, stages=tuple(stage._replace(at_s=stage.at_s + shift_s) for stage in self.stages))
+
     def chunks(self, stage: Stage) -> Iterator[Chunk]:
         """Yield the chunks of a stage in the order in which they move. A dedicated key is one whole chunk."""
         before, after = self.shard_map.owners[stage.number - 1 : stage.number + 1]

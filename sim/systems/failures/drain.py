@@ -54,7 +54,7 @@ class Drain(Fault):
     down_s: float | None = None
     force_after_s: float | None = None
 
-    condition = "drained"
+    condition, _ends_by_itself = "drained", True
 
     @property
     def subject(self) -> str:
@@ -83,7 +83,7 @@ class DrainOperation:
             [self._env.process(self._drain_remaining()) for _ in self._drain.hosts[: self._drain.at_once]]
         )
         self._cluster.record(DRAIN, DRAIN_ENDED, name)
-        episodes[[episode[0] for episode in episodes].index(name)] = name, at_s, self._env.now
+        episodes[[episode[:2] for episode in episodes].index((name, at_s))] = name, at_s, self._env.now
         self._env._on_episode_edge()
 
     def _drain_remaining(self) -> Process:

@@ -42,7 +42,7 @@ FAULT_FORMS: dict[str, type[FaultForm]] = {}
 """The pydantic class that parses each kind of fault, by the scenario key that names the kind."""
 ON_THE_NETWORK = (("nodes",), ("services",), ("traffic",), ("network",))
 """Scenario sections that must be readable before the targets of a network fault can be validated."""
-SCHEDULES = "use at: and for: to put the fault on a schedule, or mtbf: and mttr: for a random one"
+SCHEDULES = "use at:, for: and repeat: to put the fault on a schedule, or mtbf: and mttr: for a random one"
 SHAPE = "a mapping such as {at: 40s, crash: app-2, for: 20s}"
 
 
@@ -72,10 +72,13 @@ class FaultForm(Form, ABC):
     some_of: ClassVar[tuple[str, ...]] = ()
     """Keys of which an entry must give at least one; empty if there is no such rule."""
     rules: ClassVar[Rules] = ({"required": ["at"]},)
-    also: ClassVar[Mapping[str, str]] = {"duration": "for"}
+    also: ClassVar[Mapping[str, str]] = {"duration": "for", "every": "repeat"}
 
     at: DurationOrZero | None = declare_optional("when it starts", "40s")
     for_: Duration | None = declare_optional("how long it lasts", "20s", left_out="until the end", alias="for")
+    repeat: Duration | None = declare_optional(
+        "for planned work: the time from one start to the next", "7d", left_out="it happens once"
+    )
 
     @classmethod
     def __pydantic_init_subclass__(cls, **kwargs: Any) -> None:
@@ -108,7 +111,7 @@ class RandomFaultForm(FaultForm):
     """Form of a fault that occurs on a schedule (`at`), at random (`mtbf` and `mttr`), or as recorded (`outages`)."""
 
     rules: ClassVar[Rules] = (
-        exactly_one_key_set_rule((("at",), ("for",)), (("mtbf", "mttr"), ()), (("outages",), ())),
+        exactly_one_key_set_rule((("at",), ("for", "repeat")), (("mtbf", "mttr"), ()), (("outages",), ())),
     )
 
     mtbf: MeanInterval | None = declare_optional(
@@ -128,8 +131,12 @@ class RandomFaultForm(FaultForm):
             examples = ", or ".join(f"{key}: {example_value(type(self), key)}" for key in self.some_of)
             yield InputProblem((), f"the key {listed(self.some_of, 'or')} is missing; write e.g. {examples}")
 
+    @property
+    def _schedule_keys(self) -> tuple[tuple[str, float | None], ...]:
+        return ("at", self.at), ("for", self.for_), ("repeat", self.repeat)
+
     def _conflicts_with_outages(self) -> Iterator[InputProblem]:
-        for key, value in (("at", self.at), ("for", self.for_), ("mtbf", self.mtbf), ("mttr", self.mttr)):
+        for key, value in (*self._schedule_keys, ("mtbf", self.mtbf), ("mttr", self.mttr)):
             if value is not None:
                 text = f"got {key} with outages; must be one of the two, since the file gives the times; remove {key}"
                 yield InputProblem((key,), text)
@@ -139,7 +146,7 @@ class RandomFaultForm(FaultForm):
         if not random and self.at is None:
             distributions = "mtbf: exponential(10min) and mttr: exponential(30s)"
             yield InputProblem((), f"the key at is missing; write e.g. at: 40s, or for a random fault {distributions}")
-        for key, value in (("at", self.at), ("for", self.for_)):
+        for key, value in self._schedule_keys:
             if random and value is not None:
                 yield InputProblem((key,), f"got {key} with {random}; must be one of the two; {SCHEDULES}")
         if random in ("mtbf", "mttr"):

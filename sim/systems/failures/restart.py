@@ -93,7 +93,7 @@ class RestartForm(MachinesForm):
     def problems(self) -> Iterator[InputProblem]:
         yield from super().problems()
         if self.graceful and self.at is None and (self.mtbf is not None or self.outages is not None):
-            text = "got a graceful restart at random; must be on a schedule; write at: 40s"
+            text = "got a graceful restart at random; must be on a schedule; write e.g. at: 40s and repeat: 1d"
             yield InputProblem(("graceful",), text)
 
     @classmethod

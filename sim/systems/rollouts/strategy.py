@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core.errors import PluginError
@@ -87,10 +87,16 @@ class Rollout(Component):
     """The position of its version among those of the service, of which the original is 0."""
     _equal_versions: tuple[int, ...] = ()
     """In a rollback, the earlier versions that it restores."""
+    repeat_s: float | None = None
+    """The time to the next release of the same entry. The model has those that begin within the run."""
+    _is_repetition: bool = False
 
     @property
     def is_disturbance(self) -> bool:
         return True
+
+    def _moved_by(self, shift_s: float) -> Rollout:
+        return replace(self, at_s=self.at_s + shift_s)
 
     def start(self, cluster: Cluster) -> None:
         cluster.env.process(self._run(cluster))

@@ -41,7 +41,7 @@ def advise(
     The cost is money if the file has prices:, and cores otherwise. The best
     design is confirmed on fresh runs; --replications sets their number.
     The exit status is 1 if no design meets the claim, and 4 if the budget ran
-    out before one was confirmed, or if its long-run availability is undecided.
+    out before one was confirmed, or if rare faults leave the claim undecided.
     """
     with exit_status() as stage:
         from sim.experiment._storage.folder import check_file_writable
@@ -78,3 +78,5 @@ def advise(
             if not (as_json or given.quiet):
                 command = f"dsim diff {quote_argument(file)} {quote_argument(out)} --as kubernetes"
                 print_answer([f"{out} has this design; {command} gives its patches"])
+        if advice.best.confirmation and advice.best.confirmation.unproven:
+            raise typer.Exit(ExitStatus.UNDECIDED)

@@ -14,7 +14,7 @@ from sim.core.errors import DsimError
 from sim.core.startup import enable_garbage_collector
 from sim.core.words import listed
 from sim.ui.cli import options
-from sim.ui.cli.errors import CommandStage, exit_status
+from sim.ui.cli.errors import CommandStage, ExitStatus, exit_status
 from sim.ui.cli.output import print_json, print_rich
 
 if TYPE_CHECKING:
@@ -64,6 +64,8 @@ def capacity(
 
     With --over, the load stays fixed and a setting is searched instead:
     --over services.api.instances=2..20 finds how many instances are enough.
+
+    The exit status is 4 if nothing was decided.
     """
     with exit_status() as stage:
         from sim.experiment._running.cluster import dask_executor
@@ -101,7 +103,7 @@ def capacity(
                     **given.run_arguments,
                 )
             except UnfinishedSearchError:
-                stage.outcome = "the search did not finish"
+                stage.outcome = "nothing was decided"
                 raise
         if out is not None:
             _write_output_files(found, out)
@@ -113,6 +115,8 @@ def capacity(
             print_rich(lambda console: _print_capacities(found, out, console))
         if found.is_interrupted:
             raise KeyboardInterrupt
+        if all(one.confirmation and one.confirmation.unproven for one in found):
+            raise typer.Exit(ExitStatus.UNDECIDED)
 
 
 def _search_range(
@@ -157,6 +161,8 @@ def _search_range(
             print_rich(partial(print_paragraph, text=sentence))
     if found.is_interrupted:
         raise KeyboardInterrupt
+    if found._is_undecided:
+        raise typer.Exit(ExitStatus.UNDECIDED)
 
 
 def _progress_line(stage: CommandStage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:

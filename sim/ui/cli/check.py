@@ -49,8 +49,8 @@ def check(
     every claim is decided or the budget is spent. The exit status is 0 if all
     hold, 1 if one fails, and 4 if one is undecided.
 
-    If the runs see too few faults, a claim about availability is judged by its
-    long-run estimate. More runs or a larger budget do not change that.
+    If the runs see too few faults, a claim is judged by its long-run estimate,
+    or is undecided if its measure has none.
     """
     with exit_status() as stage:
         from sim.answer.claims import checked_claim_lines

@@ -15,7 +15,7 @@ import typer
 
 from sim.core._address_space.on_demand import out_of_memory_message
 from sim.core._memory import is_out_of_memory
-from sim.core.errors import DsimError, ScenarioErrors
+from sim.core.errors import DsimError, ScenarioErrors, UndecidedError
 from sim.ui.cli.interrupt import INTERRUPTED, report_interrupt
 from sim.ui.cli.output import escape_control_characters
 
@@ -32,7 +32,7 @@ class ExitStatus(IntEnum):
     STOPPED = 3
     """A run stopped early because it hit a limit. The measurements up to that point are kept."""
     UNDECIDED = 4
-    """The result is undecided: the allowed number of replications or the time budget ran out first."""
+    """The result is undecided: the budget ran out first, or the long run cannot decide it."""
     BUG = 70
     INTERRUPTED = INTERRUPTED
 
@@ -58,7 +58,7 @@ def exit_status(left_out: str = "nothing was run") -> Iterator[CommandStage]:
         sys.stdout.flush()
     except DsimError as error:
         _print_errors(error, stage.outcome)
-        raise typer.Exit(ExitStatus.BAD_INPUT) from None
+        raise typer.Exit(ExitStatus.UNDECIDED if isinstance(error, UndecidedError) else ExitStatus.BAD_INPUT) from None
     except KeyboardInterrupt:
         raise typer.Exit(report_interrupt()) from None
     except BrokenPipeError:  # the reader (head, less) closed the pipe

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from types import TracebackType
 from typing import TYPE_CHECKING, TypedDict
@@ -29,6 +29,26 @@ if TYPE_CHECKING:
 SHOWN_AFTER_S = 1.0
 _LOGGED_AFTER_S = 2.0
 """How long a search runs before it prints interim answers to a stderr that is not a terminal."""
+LOGGED_EVERY_S = 10.0
+
+
+class ProgressLog:
+    """Prints a line from time to time, for a stderr that is not a terminal, such as the log of a CI job."""
+
+    def __init__(self) -> None:
+        self._last_s: float | None = None
+
+    def __call__(self, text: str) -> None:
+        now_s = time.perf_counter()
+        self._last_s = self._last_s or now_s
+        if text and now_s - self._last_s >= LOGGED_EVERY_S:
+            self._last_s = now_s
+            _write_to_stderr([f"Working: {escape_control_characters(text)}"])
+
+
+def _write_to_stderr(lines: Iterable[str]) -> None:
+    with suppress(OSError):  # like the message after Ctrl-C, this bypasses a caller's `sys.stderr`
+        os.write(2, "\n".join([*lines, ""]).encode(errors="backslashreplace"))
 
 
 def announce_compilation(enabled: bool) -> None:
@@ -41,13 +61,13 @@ def announce_compilation(enabled: bool) -> None:
 class ProgressBar:
     """A context manager that shows each `Progress` that it is called with.
 
-    It prints nothing unless enabled. The bar needs a terminal; the compilation notice does not.
+    It prints nothing unless enabled. Without a terminal, lines replace the bar.
     """
 
     def __init__(self, enabled: bool = True) -> None:
         self._console = Console(stderr=True)
         announce_compilation(enabled)
-        self._enabled = enabled and self._console.is_terminal
+        self._enabled, self._log = enabled, ProgressLog()
         self._bar: Bar | None = None
         self._first: tuple[float, int] | None = None
         self._started_s = time.perf_counter()
@@ -59,11 +79,14 @@ class ProgressBar:
         now = time.perf_counter()
         if not self._enabled or now - self._started_s < SHOWN_AFTER_S:
             return
+        runs = f"{progress.done} of {progress.jobs} runs done, {progress.simulated_s:.0f} s simulated"
+        if not self._console.is_terminal:
+            self._log(progress.activity or runs)
+            return
         if self._bar is None:
             self._bar = _new_bar(self._console)
             self._bar.start()
         self._first = self._first or (now, progress.events)
-        runs = f"{progress.done} of {progress.jobs} runs done, {progress.simulated_s:.0f} s simulated"
         self._bar.update(
             self._bar.task_ids[0],
             completed=progress.completed_share,
@@ -121,7 +144,7 @@ def status_line(quiet: bool, before: Callable[[], object]) -> Iterator[Callable[
     from sim.search._interim import interim_answers
 
     console, log_from_s = Console(stderr=True), time.perf_counter() + _LOGGED_AFTER_S
-    unlogged: dict[str, str] = {}
+    unlogged, log = dict[str, str](), ProgressLog()
     _interim_lines.clear()
     _is_reporting.clear()
 
@@ -135,9 +158,10 @@ def status_line(quiet: bool, before: Callable[[], object]) -> Iterator[Callable[
         if console.is_terminal:
             status.update(Text("\n".join([escape_control_characters(text), *_interim_lines.values()])))
         elif unlogged and time.perf_counter() >= log_from_s:
-            with suppress(OSError):  # like the message after Ctrl-C, this bypasses a caller's `sys.stderr`
-                os.write(2, "\n".join([*unlogged.values(), ""]).encode(errors="backslashreplace"))
+            _write_to_stderr(unlogged.values())
             unlogged.clear()
+        elif not quiet:
+            log(text)
 
     with InterruptGuard() as interrupts, console.status("") as status, interim_answers(keep):
         if quiet or not console.is_terminal:

@@ -16,11 +16,12 @@ from sim.answer._budget.wording import downtime_text, downtime_unit, objective_t
 from sim.core.errors import DsimError
 from sim.core.numbers import format_estimate, format_interval_ends, format_number, format_quantity
 from sim.core.words import listed, quoted, truncate_names
+from sim.engine.measures import CLAIMED
 from sim.experiment import Results
 from sim.experiment._long_run.budget import SHARES, ErrorBudget
+from sim.experiment._long_run.questions import is_about_long_run
 from sim.experiment._selection.budgets import FROM_RUNS, has_long_run, objective_status
 from sim.experiment._selection.selection import Selection
-from sim.experiment._verdicts.judging import is_about_long_run
 from sim.ui.report import style
 
 CAUSE_COLOURS, OTHER_COLOUR = style.COLOURS[:-1], "#B8BCC2"
@@ -52,7 +53,8 @@ def is_about_error_budget(results: Results) -> bool:
         return results.judged.measure.name in SHARES
     claims = [claim for expectation in results.origin.expectations for claim in expectation.claims]
     sources = (source for model in results.models.values() for source in model.sources)
-    if any(map(is_about_long_run, claims)) or any(source.slo_availability is not None for source in sources):
+    shares = (claim for claim in claims if CLAIMED[claim.metric].name in SHARES)
+    if any(map(is_about_long_run, shares)) or any(source.slo_availability is not None for source in sources):
         return True
     return not claims and all(fault.at_random for model in results.models.values() for fault in model.faults)
 

@@ -16,7 +16,8 @@ from sim.core.words import listed
 from sim.engine.measures import MEASURES, Measure
 from sim.engine.measures.measure import MARGIN
 from sim.engine.measures.wording import is_plural, value_clause
-from sim.experiment._sweep_long_runs import LONG_RUN_AVAILABILITY
+from sim.experiment._long_run.budget import LONG_RUN
+from sim.experiment._sweep_long_runs import long_run_measure
 from sim.experiment._verdicts.concerns import NOTABLE_SHARE
 from sim.experiment._verdicts.scorecard.evidence import LARGE_MARGINS
 from sim.experiment.sweep import Objective, Sweep, SweepPoint
@@ -29,7 +30,6 @@ PRIMARY = ("latency_p99_s", "availability", "throughput_per_s")
 ROWS_SHOWN = 60
 ALIKE = 0.01
 """Relative difference up to which values without intervals count as equal."""
-LONG_RUN = LONG_RUN_AVAILABILITY.name
 NOT_JUDGED = (
     "Availability is not judged, because the runs see too few of the faults; "
     "--set judge_by=availability estimates it over months."
@@ -60,12 +60,12 @@ def reported_metrics(sweep: Sweep) -> tuple[str, ...]:
 
 
 def judged_measure(sweep: Sweep, metric: str) -> Measure:
-    """Return the measure that sentences and plots show for a metric: availability is that of the long run, if known."""
-    return LONG_RUN_AVAILABILITY if metric in ("availability", LONG_RUN) and sweep._has_long_runs else MEASURES[metric]
+    """Return the measure that sentences and plots show for a metric: that of the long run, if it is known."""
+    return long_run_measure(metric) if metric in sweep._long_run_metrics else _measure_of(metric)
 
 
 def _measure_of(metric: str) -> Measure:
-    return LONG_RUN_AVAILABILITY if metric == LONG_RUN else MEASURES[metric]
+    return long_run_measure(metric.removeprefix(LONG_RUN)) if metric.startswith(LONG_RUN) else MEASURES[metric]
 
 
 def sweep_series(sweep: Sweep) -> Iterator[SweepSeries]:
@@ -263,7 +263,7 @@ def sweep_grid(sweep: Sweep) -> TextTable:
     sweep = sweep._for_display()
     known = [estimates for point in sweep.points for estimates in point.estimates.values()]
     figures = latency_columns(known, ["p99"], spread=True) | {"availability": partial(_format_metric, "availability")}
-    figures |= {LONG_RUN_AVAILABILITY.label: partial(_format_metric, LONG_RUN)} if sweep._has_long_runs else {}
+    figures |= {long_run_measure(one).label: partial(_format_metric, LONG_RUN + one) for one in sweep._long_run_metrics}
     figures |= outcome_columns(known)
     figures |= {
         MEASURES[metric].label: partial(_format_metric, metric) for metric in ("throughput_per_s", *sweep.extras)

@@ -10,9 +10,8 @@ from sim.experiment._long_run.budget import Cause, Subject
 from sim.experiment._long_run.estimates import long_run_of_model
 from sim.experiment._long_run.study import Study
 from sim.experiment._long_run.summary import summarize
+from tests.experiment.long_run.budgets import DAY_S, HOUR_S, MONTH_S, assert_downtime, budget, model_of
 
-HOUR_S, DAY_S = 3600.0, 86400.0
-MONTH_S = 30 * DAY_S
 ONE_SERVER = """
 scenario: s
 run: {duration: 5min}
@@ -38,22 +37,6 @@ services:
 traffic: {users: {to: api, arrivals: poisson(5/s), timeout: 1s}}
 failures: {dies: {crash: worker, mtbf: 30d, mttr: exponential(4h)}}
 """
-
-
-def model_of(text, *changes):
-    return sim.load_text(text, "s.yaml", changes).resolve("baseline")
-
-
-def budget(text, *changes, subject=Subject("source", "users")):  # noqa: B008
-    return long_run_of_model(model_of(text, *changes), workers=1).budgets[subject]
-
-
-def assert_downtime(found, share, tolerance=0.1):
-    """The value is close, and the interval is too narrow to hide a wrong mechanism."""
-    good = found.availability
-    assert 1.0 - good.value == pytest.approx(share, rel=tolerance)
-    assert good.high - good.low < 0.6 * share
-    assert abs(1.0 - good.value - share) <= 1.5 * good.half_width
 
 
 @pytest.mark.quick
@@ -318,7 +301,7 @@ def test_a_rollout_counts_once_in_each_period():
         "traffic.users.slo={availability: 99%, per: 1d}",
     )
     found = budget(ONE_SERVER, *changes)
-    assert found.causes[Cause(("rollouts",))].value == pytest.approx(30 / DAY_S, rel=0.15)
+    assert found.causes[Cause(("v2",))].value == pytest.approx(30 / DAY_S, rel=0.15)
 
 
 @pytest.mark.slow

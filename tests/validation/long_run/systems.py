@@ -11,8 +11,7 @@ import numpy as np
 
 import sim
 from sim.experiment._long_run.budget import Subject
-from sim.experiment._long_run.study import Study
-from sim.experiment._long_run.summary import summarize
+from sim.experiment._long_run.summary import estimate_long_run
 
 HOURS = 8
 REGISTRY_KINDS = ("consul", "dns", "etcd", "eureka", "go_micro", "kubernetes", "redis", "static")
@@ -116,11 +115,15 @@ class Outcome(NamedTuple):
 
 
 def both_methods(number: int) -> Outcome:
-    scenario = sim.load(system(number))
+    return compared(system(number))
+
+
+def compared(tree: dict) -> Outcome:
+    scenario = sim.load(tree)
     full = 1.0 - sim.run(scenario, workers=1)._measured("baseline")["availability"].value
     model = scenario.resolve("baseline")
-    study = Study(model, workers=1, span_s=(model.run.warmup_s, model.run.duration_s))
-    good = summarize(study).budgets[Subject("source")].availability
+    long_run = estimate_long_run(model, workers=1, span_s=(model.run.warmup_s, model.run.duration_s))
+    good = long_run.budgets[Subject("source")].availability
     return Outcome(full, 1.0 - good.value, 1.0 - good.high, 1.0 - good.low)
 
 

@@ -4,9 +4,9 @@ import pytest
 
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.registries import REGISTRIES
-from tests.validation.long_run import closed_forms, systems
+from tests.validation.long_run import closed_forms, storms, systems, timers
 
-CASES, SYSTEMS = range(2000, 2200), range(30)
+CASES, SYSTEMS, TIMERS = range(2000, 2200), range(30), range(60)
 LEAST_DOWNTIME = 1e-6
 
 
@@ -25,6 +25,27 @@ def test_of_30_systems_27_are_within_15_percent_of_a_full_simulation():
     outcomes = list(map(systems.both_methods, SYSTEMS))
     assert all(outcome.full > 0.0 for outcome in outcomes)
     assert sum(outcome.estimate == pytest.approx(outcome.full, rel=0.15) for outcome in outcomes) >= 27
+
+
+@pytest.mark.verification
+@pytest.mark.parametrize("number", [11, 13])
+def test_the_interval_allows_for_instances_that_have_moved(number):
+    outcome = systems.both_methods(number)
+    assert outcome.low <= outcome.full <= outcome.high
+
+
+@pytest.mark.verification
+def test_the_interval_covers_a_retry_storm_that_only_some_outages_have():
+    outcome = storms.both_methods(storms.MEANS_PER_S[1])
+    assert 0.0 < outcome.low <= outcome.full <= outcome.high
+
+
+@pytest.mark.verification
+def test_of_60_systems_with_a_timer_54_are_covered_and_no_verdict_is_wrong():
+    outcomes = list(map(timers.both_methods, TIMERS))
+    assert sum(outcome.is_covered for outcome in outcomes) >= 54
+    assert not any(outcome.is_wrong for outcome in outcomes)
+    assert sum(outcome.verdict == "undecided" for outcome in outcomes) <= 6
 
 
 def test_the_systems_have_every_kind_of_fault_and_registry():
@@ -48,3 +69,9 @@ def test_a_closed_form(number):
 def test_a_system(number):
     outcome = systems.both_methods(number)
     assert outcome.estimate == pytest.approx(outcome.full, rel=0.15)
+
+
+@pytest.mark.parametrize("number", [2, 4, 6, 13, 37])
+def test_a_system_with_a_timer(number):
+    outcome = timers.both_methods(number)
+    assert outcome.is_covered and outcome.verdict == outcome.right_verdict

@@ -15,6 +15,7 @@ from sim.engine.measures._names import ERRORS, SUCCESSES, subtracted_from
 from sim.engine.measures.measure import Better
 from sim.engine.measures.wording import change_clause
 from sim.engine.observed._subjects import Flow, TrafficClass
+from sim.experiment._long_run.budget import LONG_RUN
 from sim.experiment._verdicts.scorecard.evidence import (
     FLOORS,
     Direction,
@@ -26,7 +27,7 @@ from sim.experiment._verdicts.scorecard.evidence import (
     weigh,
 )
 from sim.experiment._verdicts.scorecard.readings import Topic
-from sim.experiment._verdicts.scorecard.rows import LONG_RUN, LOST_WORK, Row
+from sim.experiment._verdicts.scorecard.rows import LOST_WORK, Row
 
 State = Literal["better", "worse", "same", "open", "not counted"]
 

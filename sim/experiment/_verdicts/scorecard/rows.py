@@ -13,12 +13,11 @@ from sim.core.names import _FlowName
 from sim.core.statistics.quantiles import TAIL_OBSERVATIONS_MIN
 from sim.engine.measures._names import ERRORS
 from sim.engine.observed._subjects import Flow
+from sim.experiment._long_run.budget import LONG_RUN
 from sim.experiment._verdicts.scorecard.readings import JOB_COUNT, FlowReadings, Question, Reading
 from sim.experiment._verdicts.scorecard.shared_work import FlowPair, SharedWork
 
 MEDIAN = 50
-LONG_RUN = "long_run_"
-"""The start of the metric of a row that compares estimates over months of faults."""
 LOST_WORK = 0.05
 """A flow that loses this share of its items puts less load on the system, which speeds up its other items."""
 SAME_TIME = 1e-6

@@ -13,11 +13,12 @@ from sim.core.words import quoted
 from sim.engine.measures._names import ERRORS, SUCCESSES
 from sim.engine.measures.measure import MARGIN
 from sim.engine.observed._subjects import Flow, TrafficClass
+from sim.experiment._long_run.budget import LONG_RUN
 from sim.experiment._metrics.replications import Replications
 from sim.experiment._verdicts.scorecard.cells import FEW_FAULTS, NEUTRAL, Cell, gain_from_faults, judge_rows
 from sim.experiment._verdicts.scorecard.evidence import FLOORS, Direction
 from sim.experiment._verdicts.scorecard.readings import VariantReadings, read_variant
-from sim.experiment._verdicts.scorecard.rows import LONG_RUN, detail_rows, scorecard_rows
+from sim.experiment._verdicts.scorecard.rows import detail_rows, scorecard_rows
 from sim.experiment._verdicts.scorecard.shared_work import SharedWork, UnsharedWork
 
 Side = tuple[Replications, str]
