@@ -85,7 +85,7 @@ class BudgetRows:
         return budget_from_runs(FlowReader(self.results, variant, flow, users))
 
     def _subject_of(self, cell: Cell) -> Subject | None:
-        if not is_of_long_run(cell):
+        if not is_of_long_run(cell) or cell.metric.removeprefix(LONG_RUN) not in SHARES:
             return None
         flow = Subject("flow", cell.flow)
         if any(flow in one.budgets for one in self.long_runs.values()):

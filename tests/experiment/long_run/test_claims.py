@@ -75,6 +75,12 @@ def test_a_percentile_is_compared_with_that_of_another_variant():
     assert found.status == "holds" and found.base.value == pytest.approx(1.0, rel=0.02)
 
 
+def test_a_comparison_is_decided_by_a_claimed_percentile_that_rare_faults_change():
+    text = f"{SLOW}variants: {{often: {{}}, seldom: {{failures.slow.mtbf: 30d}}}}\n"
+    shown = " ".join(str(sim.compare(sim.run(scenario(text, "p99 < 100ms"), workers=1))).split())
+    assert "better seldom long-run p99 falls from 1.01 s to 10" in shown
+
+
 def test_a_deadline_of_jobs_counts_the_outage_and_the_drain_of_its_backlog():
     """The backlog drains in twice the outage. So (2 h − t) × 3 in 170 h are later than t, and 1 % later than 86 min."""
     available, done, deadline = judged(BACKLOG, "availability >= 99.9%", "done >= 99.9%", "done_p99 < 5min")

@@ -38,6 +38,8 @@ Span = tuple[float, float]
 JobsBySource = Mapping[str, Sequence[Scope]]
 """The jobs of one flow in each run, by the traffic class that caused them; "" stands for none."""
 PERCENTILES = (50, 90, 95, 99)
+RARE_FAULTS_FACTOR = 1.25
+"""A latency is compared in the long run if it is surely this many times as high there as in the runs."""
 UNKNOWN = Estimate(math.nan)
 STOPPED_RUNS = "runs"
 """The metric of the runs that stop early."""
@@ -87,9 +89,9 @@ class Reading:
     unseen: float = 0.0
     """For a share of successes, the part that outages may fail which the runs have missed."""
     long_run: Estimate | None = None
-    """The same share over months of faults, if that has been estimated."""
+    """The same share, or a claimed latency that rare faults change, over months of faults."""
     is_long_run: bool = False
-    """Whether `estimate` is such a share. It is then compared by its interval, and not run by run."""
+    """Whether `estimate` is such a value. It is then compared by its interval, and not run by run."""
     has_objective: bool = False
     """Whether `long_run` is the availability of a traffic class that has an objective for it."""
 
@@ -173,12 +175,19 @@ def read_variant(results: Replications, variant: str) -> VariantReadings:
 
 def _flow_with_long_run(flow: FlowReadings, long_run: LongRun) -> FlowReadings:
     further = [_with_long_run(reading, long_run) for reading in flow.further]
-    return flow._replace(succeeded=_with_long_run(flow.succeeded, long_run), further=further)
+    percentiles = {level: _with_long_run(reading, long_run) for level, reading in flow.percentiles.items()}
+    succeeded, mean = _with_long_run(flow.succeeded, long_run), _with_long_run(flow.mean, long_run)
+    return flow._replace(succeeded=succeeded, percentiles=percentiles, mean=mean, further=further)
 
 
 def _with_long_run(reading: Reading, long_run: LongRun) -> Reading:
-    if reading.metric not in SHARES or reading.span is not None:
+    if reading.span is not None:
         return reading
+    if reading.metric not in SHARES:
+        # The runs measure a latency more precisely, unless the rare faults change it. An infinite one is the failures'.
+        claimed = long_run.estimate_of(reading.metric, reading.flow) if reading.topic == "latency" else None
+        is_changed = claimed is not None and RARE_FAULTS_FACTOR * reading.value < claimed.low <= claimed.high < math.inf
+        return replace(reading, long_run=claimed) if is_changed else reading
     budget = long_run.budget_of(Subject("source", reading.flow)) if reading.metric == "availability" else None
     has_objective = budget is not None and budget.objective is not None
     return replace(reading, long_run=long_run.estimate_of(reading.metric, reading.flow), has_objective=has_objective)
