@@ -252,7 +252,7 @@ def test_an_interrupt_during_a_long_run_ends_the_search_without_a_winner(long_ru
 
 def test_claims_without_a_long_run_value_get_no_long_run(long_runs: list[Model], tmp_path: Path) -> None:
     scenario = how_many({"run.duration": "20s"}, "amplification < 2")
-    sim.check(scenario, budget=10, workers=1)
+    sim.check(scenario, workers=1)
     sim.advise(scenario, "amplification < 2", INSTANCES, replications=2, workers=1)
     sim.least(scenario, "amplification < 2", INSTANCES, budget=10, workers=1)
     sweep = sim.sweep(scenario, [INSTANCES], replications=2, workers=1)

@@ -8,10 +8,13 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator
+from statistics import NormalDist
 from typing import NamedTuple
 
 import numpy as np
 
+from sim.core.compiled.draws import stream_key
+from sim.core.distributions import Uniform, draw_many
 from sim.core.statistics import Estimate
 from sim.core.statistics.availability import exact_binomial_interval
 from sim.core.statistics.estimate import withheld_estimate
@@ -31,6 +34,9 @@ PRIOR_ITEMS = 10.0
 """A sample with few items says little about its segment, so its stratum's mean counts as this many further items."""
 REPLICATES = 8
 """The interval of a class repeats the estimate this often, each time with some samples exchanged for a neighbour."""
+EXACT_COUNTS = 20
+_DEVIATIONS = np.linspace(-6.0, 6.0, 241)
+_NORMAL_CDF = np.array([NormalDist().cdf(deviation) for deviation in _DEVIATIONS])
 
 
 class PeriodItems(NamedTuple):
@@ -65,7 +71,7 @@ class Periods:
         shares = (np.arange(points) + 0.5) / points
         levels = np.column_stack([segments.level(plan.loads, plan.lengths, share)[1] for share in shares])
         lengths_s, active = (np.repeat(own, points) for own in (segments.length_s, segments.active))
-        ties = np.repeat(np.random.default_rng(len(rows)).random(len(rows)), points)
+        ties = np.repeat(_uniform(len(rows), 0), points)
         order = np.lexsort([ties, lengths_s.round(3), levels.ravel(), active])
         sizes, positions = (lengths_s + lengths_s.mean())[order], np.empty(len(order))
         positions[order] = (sizes.cumsum() - sizes / 2.0) / sizes.sum()
@@ -135,7 +141,7 @@ class Periods:
 
         Each stratum keeps its sum.
         """
-        totals, random = self._totals, np.random.default_rng(replicate)
+        totals = self._totals
         calm, excess = totals.calm[subject, BAD], totals.excess[self._numbers, :, subject, BAD]
         for number, (rows, nearest) in self._nearest.items():
             samples = sorted(self._study.strata.all[number].samples, key=lambda sample: sample.position)
@@ -143,8 +149,8 @@ class Periods:
             is_open, mean = self._study.plan.subjects.is_open[subject], excess[rows[0]] + calm
             items = counts[..., OFFERED] if is_open else np.array([sample.load[:, subject] for sample in samples])
             rates = (counts[..., BAD] + PRIOR_ITEMS * mean) / (items + PRIOR_ITEMS)
-            ranks = np.arange(len(samples)) + random.integers(-1, 2, len(samples)) * bool(replicate)
-            own = rates[ranks.clip(0, len(samples) - 1)][nearest].mean(axis=1)
+            ranks = np.arange(len(samples)) + (3.0 * _uniform(len(samples), replicate)).astype(int) - 1
+            own = (rates[ranks.clip(0, len(samples) - 1)] if replicate else rates)[nearest].mean(axis=1)
             wanted, found = (mean * loads[rows]).sum(axis=0), (own * loads[rows]).sum(axis=0)
             excess[rows] = np.where(found > 0.0, own * wanted / np.where(found > 0.0, found, 1.0), mean) - calm
         return np.asarray(excess)
@@ -153,7 +159,22 @@ class Periods:
 def _missed_share(periods: PeriodItems, objective: float, *, has_rounds: bool) -> float:
     """Return the share of periods with too many bad items. Their number is random, unless they come on a schedule."""
     allowed = np.floor((1.0 - objective) * periods.offered + 1e-6)
-    if has_rounds:
-        return round(float((periods.bad - allowed).clip(0.0, 1.0).mean()), 6)
-    draws = np.random.default_rng(0).poisson(periods.bad, (MOST_PERIODS // len(allowed), len(allowed)))
-    return float((draws > allowed).mean())
+    chances = (periods.bad - allowed).clip(0.0, 1.0) if has_rounds else _poisson_above(allowed, periods.bad)
+    return round(float(chances.mean()), 6)
+
+
+def _poisson_above(limits: np.ndarray, means: np.ndarray) -> np.ndarray:
+    """Return the probability that each Poisson count exceeds its limit. A site has no SciPy, which would have this.
+
+    It is exact for small limits, and otherwise the approximation of Wilson and Hilferty.
+    """
+    term, at_most = np.exp(-means), np.zeros(len(means))
+    for count in range(EXACT_COUNTS if limits.min() < EXACT_COUNTS else 0):
+        at_most, term = at_most + term * (count <= limits), term * means / (count + 1)
+    variances = 1.0 / (9.0 * (limits + 1.0))
+    deviations = (np.cbrt(means / (limits + 1.0)) - 1.0 + variances) / np.sqrt(variances)
+    return np.where(limits < EXACT_COUNTS, 1.0 - at_most, np.interp(deviations, _DEVIATIONS, _NORMAL_CDF))
+
+
+def _uniform(count: int, number: int) -> np.ndarray:
+    return draw_many(Uniform(0.0, 1.0), stream_key(0, number, "periods"), count)

@@ -73,7 +73,8 @@ def trace_times_s(folder: Path, cells: Sequence[str]) -> list[float]:
 
 
 def outage_starts_s(folder: Path, cells: Sequence[str]) -> list[float]:
-    return [start_s for start_s, _ in schedules_of(load(folder, column(cells, "start", "0.1")))[0].spans_s]
+    spans_s = schedules_of(load(folder, column(cells, "start", "0.1")))[0].spans_s
+    return [start_s - spans_s[0][0] for start_s, _ in spans_s]
 
 
 def load_test_times_s(folder: Path, cells: Sequence[str]) -> list[float]:

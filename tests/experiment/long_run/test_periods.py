@@ -2,13 +2,16 @@
 
 import math
 
+import numpy as np
 import pytest
+from scipy.stats import poisson
 
 import sim
 from sim.answer._budget.wording import missed_text
 from sim.core.statistics import Estimate
 from sim.experiment._long_run.budget import Subject
 from sim.experiment._long_run.estimates import long_run_of_model
+from sim.experiment._long_run.periods import _poisson_above
 from sim.experiment._selection.budgets import objective_status
 from tests.experiment.long_run.budgets import budget, costs, model_of
 
@@ -58,6 +61,12 @@ def test_an_outage_misses_the_month_only_at_the_peak(tmp_path):
     model = sim.load_text(PEAK, "s.yaml", folder=tmp_path).resolve("baseline")
     missed = long_run_of_model(model, workers=1).budgets[Subject("source", "users")].missed_periods
     assert missed.low <= 0.094 <= missed.high and missed.value == pytest.approx(0.094, rel=0.2)
+
+
+def test_the_poisson_tail_agrees_with_scipy():
+    limits = np.repeat([0.0, 1.0, 7.0, 19.0, 20.0, 300.0, 25_000.0], 50)
+    means = (limits + 1.0) * np.tile(np.linspace(0.0, 2.0, 50), 7)
+    assert _poisson_above(limits, means) == pytest.approx(poisson.sf(limits, means), abs=1e-3)
 
 
 def test_a_few_requests_miss_more_months():

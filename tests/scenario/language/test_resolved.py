@@ -33,11 +33,16 @@ def models() -> list[Model]:
     return [scenario.resolve(name) for scenario in scenarios for name in scenario.variants]
 
 
+def exported_fields(thing: Any) -> list[dataclasses.Field]:
+    """A model's claims are questions about it, and no part of the system."""
+    return [field for field in dataclasses.fields(thing) if (type(thing), field.name) != (Model, "_claims")]
+
+
 def objects_in(value: Any) -> Iterator[Any]:
     """Every dataclass object in a value."""
     if dataclasses.is_dataclass(value):
         yield value
-        for field in dataclasses.fields(value):
+        for field in exported_fields(value):
             yield from objects_in(getattr(value, field.name))
     elif isinstance(value, tuple | list):
         for item in value:
@@ -98,7 +103,7 @@ def test_the_plain_model_has_every_field_of_every_object() -> None:
 
 def fields_missing(thing: Any, keys: set[str]) -> Iterator[str]:
     human = {p.attribute or name: name for name, p in getattr(thing, "parameters", {}).items()}
-    for field in dataclasses.fields(thing):
+    for field in exported_fields(thing):
         names = {field.name}
         if isinstance(thing, Parameterized):
             name = human.get(field.name, field.name)
