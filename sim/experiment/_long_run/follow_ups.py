@@ -116,15 +116,17 @@ class FollowUp:
         if drift.any() or is_waiting.any() or is_filling:
             usual_s = LONGEST_SETTLE_S if drift.any() else SLOW_REACTION_S - 1.0
             is_urgent = is_waiting.any() or plan.lengths.settle_s <= usual_s
-            self._lengthen(EXTENSION * plan.lengths.settle_s, MOST_WORK if is_urgent else LONG_EXCERPT_WORK)
+            # Requests for a paused instance wait outside it, so no backlog has them.
+            waiting = periods.between(self.planned.excerpt.onset_s, end_s)[is_waiting, OFFERED].max(initial=0.0)
+            self._lengthen(EXTENSION * plan.lengths.settle_s, MOST_WORK if is_urgent else LONG_EXCERPT_WORK, waiting)
         drain = periods.drain_s(self.planned.repair_s) / plan.lengths.hold_s if is_waiting.any() else 0.0
         return drift, is_waiting * (1.0 + drain)
 
-    def _lengthen(self, settle_s: float, most_work: float) -> None:
-        """Ask for longer excerpts, unless they cost too much, or their backlog might stop the run."""
+    def _lengthen(self, settle_s: float, most_work: float, waiting: float) -> None:
+        """Ask for longer excerpts, unless they cost too much, or the items that wait might stop the run."""
         plan, longer = self.plan, self.plan.with_settling(settle_s)
         is_growing = self.periods.has_growing_backlog(self.planned.excerpt.onset_s, self.planned.repair_s)
-        held = self.periods.held.max() * longer.lengths.hold_s / plan.lengths.hold_s if is_growing else 0.0
+        held = (self.periods.held.max() if is_growing else waiting) * longer.lengths.hold_s / plan.lengths.hold_s
         is_affordable = longer.excerpt_work <= most_work and held < plan.model.run.max_in_flight
         if is_affordable and longer.lengths.settle_s > plan.lengths.settle_s:
             raise PhaseTooShortError(longer)
