@@ -15,15 +15,16 @@ run: {duration: 3s, warmup: 1s}
 services:
   web: {instances: 2, io: 1ms}
   search: {io: 1ms}
+  spare: {io: 1ms}
 traffic:
   users: {to: web, arrivals: poisson(20/s)}
   searches: {to: search, arrivals: poisson(5/s)}
 rollouts:
-  release: {at: 1.5s, service: web, change: {io: 2ms}}
+  release: {at: 1.5s, service: spare, change: {io: 2ms}}
 failures:
-  crashes: {crash: web-1, mtbf: 4s, mttr: 1s}
+  crashes: {crash: spare-1, mtbf: 4s, mttr: 1s}
 """
-"""A run with the rollout has only ten searches, so it lowers their bound far less than its work would suggest."""
+"""No request fails, and an excerpt has few searches, so it lowers their bound far less than its work would suggest."""
 
 
 @pytest.fixture(autouse=True)

@@ -285,11 +285,12 @@ def case(text: str, key: str, *values: str, as_is: bool = True, shows: str = "nu
 
 
 def schedule(form: str, fault: str, lasts: str = "null", text: str = SYSTEM) -> dict[str, Case]:
-    """`at` and `for` of a fault; `lasts` is another `for` than the two that are tried."""
+    """`at`, `for` and `repeat` of a fault; `lasts` is another `for` than the two that are tried."""
     on = entry(f"{fault}, at: 800ms, for: 300ms", text)
     return {
         f"{form}.at": case(on, "failures.x.at", "500ms", "1s"),
         f"{form}.for": case(on, "failures.x.for", lasts, "600ms"),
+        f"{form}.repeat": case(on, "failures.x.repeat", "850ms", "1s"),
     }
 
 
@@ -389,6 +390,7 @@ FILE = {
     "ScenarioForm.traffic": case(PLAIN, "traffic", "{users: {to: api, arrivals: constant(9/s)}}"),
     "ScenarioForm.rollouts": case(RELEASED, "rollouts", "null"),
     "RolloutForm.at": case(RELEASED, "rollouts.x.at", "30s", "50s"),
+    "RolloutForm.repeat": case(RELEASED, "rollouts.x.repeat", "30s", "50s"),
     "RolloutForm.service": case(RELEASED, "rollouts.x.service", "db"),
     "RolloutForm.change": case(RELEASED, "rollouts.x.change", "{start: {boot: 5s}}", "{steps: [{cpu: 9ms}]}"),
     "RolloutForm.by": case(RELEASED, "rollouts.x.by", "{flagger: {step: 50%, interval: 10s, while: errors < 90%}}"),
@@ -457,6 +459,7 @@ FAULTS = {
     "ClockJumpForm.by": case(SET, "failures.x.by", "-500us", "2500us"),
     "ClockJumpForm.at": case(SET, "failures.x.at", "500ms", "1s"),
     "ClockJumpForm.for": case(SET, "failures.x.for", "null", "600ms"),
+    "ClockJumpForm.repeat": case(SET, "failures.x.repeat", "500ms", "1s"),
     "ClockJumpForm.mtbf": case(SET_AT_RANDOM, "failures.x.mtbf", "exponential(400ms)", "200ms"),
     "ClockJumpForm.mttr": case(SET_AT_RANDOM, "failures.x.mttr", "exponential(300ms)", "100ms"),
     "ClockJumpForm.outages": case(

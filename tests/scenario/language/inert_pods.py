@@ -94,6 +94,7 @@ AGAIN = "failures.y={at: 20s, drain: app-2, for: 5s}"
 PODS |= {
     "DrainForm.at": case(DRAINED, "failures.x.at", "5s"),
     "DrainForm.for": case(DRAINED, "failures.x.for", "1s", "null"),
+    "DrainForm.repeat": case(DRAINED, "failures.x.repeat", "20s", "25s"),
     "DrainForm.drain": case(DRAINED, "failures.x.drain", "app-2"),
     "DrainForm.at_once": case(DRAINED, "failures.x.at_once", "2", "3"),
     "DrainForm.force_after": case(DRAINED, "failures.x.force_after", "1s", "9s", also=STRICT),

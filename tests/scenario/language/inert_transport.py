@@ -121,6 +121,7 @@ TRANSPORT: dict[str, Case] = {
     ),
     "DnsOutageForm.at": case(RESOLVED, "failures.x.at", "500ms", "1200ms"),
     "DnsOutageForm.for": case(RESOLVED, "failures.x.for", "6s", "7s"),
+    "DnsOutageForm.repeat": case(RESOLVED, "failures.x.repeat", "6s", "8s", also="run.duration=12s"),
     "DnsOutageForm.dns_outage": case(RESOLVED, "failures.x.dns_outage", "api", "[api, db]"),
     "DnsOutageForm.mtbf": case(AT_RANDOM, "failures.x.mtbf", "300ms", "exponential(1s)"),
     "DnsOutageForm.mttr": case(AT_RANDOM, "failures.x.mttr", "300ms", "7s", also="run.duration=12s"),
