@@ -153,7 +153,7 @@ def test_recorded_outages_are_shown_beside_independent_ones(tmp_path: Path) -> N
 def test_a_scheduled_fault_counts_once_in_the_period() -> None:
     text = words(run(SINGLE, "failures.dies={at: 10s, crash: api-1, for: 30s}"))
     assert "of the requests fail in the simulated runs" in text and "misses" not in text
-    assert "% holds" in text and "scheduled faults count once in 30 d" in text
+    assert "% holds" in text and "scheduled work without repeat counts once in 30 d" in text
 
 
 def test_without_the_long_run_the_alert_stays() -> None:

@@ -166,7 +166,7 @@ def test_the_fewest_instances_hold_in_the_long_run(long_runs: list[Model]) -> No
     assert instance_counts(long_runs) == [1, 2, 3]
     assert "long-run availability 99.4" in found.sentences[1]
     assert found.enough.confirmation and found.enough.confirmation.to_json_data()["long_run"][0]["low"] >= 0.9999
-    assert any("over months" in line for line in lines)
+    assert any("long run of" in line for line in lines)
 
 
 def test_an_undecided_value_is_not_proven_to_be_enough() -> None:
@@ -297,7 +297,7 @@ def test_a_sweep_that_judges_availability_uses_the_long_run(
     assert frame["long_run_availability"].tolist() == pytest.approx([ONE_SERVER, 1.0], abs=TOLERANCE)
     assert "long-run availability rises from 99.4" in text and "Best: instances 1" not in text
     assert not sweep.objectives or re.search(r"long-run availability at least .* is met at 2, not met at 1", text)
-    assert any("over months" in report.activity for report in reports)
+    assert any("long run of" in report.activity for report in reports)
     sweep.save(tmp_path / "sweep")
     loaded = sim.load_sweep(tmp_path / "sweep")
     assert loaded.to_frame().equals(frame) and sweep_sentences(loaded) == sweep_sentences(sweep)
@@ -308,7 +308,7 @@ def test_a_plot_of_availability_asks_for_the_long_run(long_runs: list[Model]) ->
     sweep = sim.sweep(how_many(), ["services.api.instances=1..2"], replications=2, workers=1)
     assert not long_runs
     (axes,) = sweep.plot("availability").axes
-    assert axes.get_ylabel().startswith("long-run availability") and instance_counts(long_runs) == [1, 2]
+    assert axes.get_ylabel().startswith("long_run_availability") and instance_counts(long_runs) == [1, 2]
     assert axes.lines[0].get_ydata()[0] == pytest.approx(100 * ONE_SERVER, abs=100 * TOLERANCE)
 
 

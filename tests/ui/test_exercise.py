@@ -90,6 +90,7 @@ def test_the_plain_worker_runs_no_code(route: str, tmp_path: Path) -> None:
 
 def test_the_preview_does_not_judge_an_error_budget_by_its_short_runs() -> None:
     challenge = sim.challenge("spend-the-budget")
-    availability, *others = challenges.scores(challenge, sim.run(challenge.load_scenario(), replications=2, workers=1))
-    assert availability["is_met"] is None and all(score["is_met"] for score in others)
+    scores = challenges.scores(challenge, sim.run(challenge.load_scenario(), replications=2, workers=1))
+    availability, median, cost = (score["is_met"] for score in scores)
+    assert (availability, median, cost) == (None, None, True)
     assert choices(challenge.definition, challenge.starting_text)[-1]["label"] == "The call to ads is optional"

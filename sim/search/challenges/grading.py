@@ -223,7 +223,7 @@ def _run_tests(challenge: ChallengeDefinition, trials: FaultTrials) -> Iterator[
 
 
 def _test_over_months(challenge: ChallengeDefinition, trials: FaultTrials, calm: FaultTrial) -> GradedTest:
-    """Judge the availability under the random faults of the challenge's scenario, whatever faults the solution has."""
+    """Judge the goal under the random faults of the challenge's scenario, whatever faults the solution has."""
     system = trials.system
     faults = {"failures": to_inline_yaml(challenge.start.value_in_file("failures"))}
     claims = claims_over_months(challenge)

@@ -7,8 +7,10 @@ from collections.abc import Iterator
 
 from sim.core.statistics import Estimate
 from sim.engine.measures import CLAIMED
+from sim.experiment._long_run.questions import is_about_long_run
 from sim.experiment._selection.budgets import has_long_run
 from sim.experiment._verdicts.judging import judge_all_claims
+from sim.model.claims import Claim
 from sim.ui.report.document import _to_json_data
 from tests.validation.views.cells import Case, Check, same_estimate
 from tests.validation.views.tables import TRAFFIC_COLUMNS
@@ -26,8 +28,8 @@ def claims(case: Case) -> Iterator[Check]:
         expected = case.cell(judged.variant, claim.metric, source=source, **period)
         cell = f"{judged.variant} {claim.text} after {claim.after_s}"
         is_whole_run = claim.after_s is None and claim.before_s is None
-        if is_whole_run and claim.metric in ("availability", "errors") and has_long_run(case.results, judged.variant):
-            yield from same_estimate(cell, judged.value, _long_run_share(case, judged.variant, claim.metric, source))
+        if is_whole_run and is_about_long_run(claim) and has_long_run(case.results, judged.variant):
+            yield from same_estimate(cell, judged.value, _long_run_value(case, judged.variant, claim, source))
             continue
         # An undecided claim shows an interval that reaches its limit, and a stopped run has none in `select`.
         if judged.status == "undecided" or case.results.unstable():
@@ -36,10 +38,12 @@ def claims(case: Case) -> Iterator[Check]:
             yield from same_estimate(cell, judged.value, expected)
 
 
-def _long_run_share(case: Case, variant: str, measure: str, source: str) -> Estimate:
-    """Return the long-run availability or errors that a selection gives. Only its error budget has the errors."""
-    if measure == "availability":
+def _long_run_value(case: Case, variant: str, claim: Claim, source: str) -> Estimate:
+    """Return a claim's long-run value. A selection has the availability, and its error budget has the errors."""
+    if claim.metric == "availability":
         return case.cell(variant, "long_run_availability", source=source)
+    if claim.metric != "errors":
+        return case.results._long_run(variant).estimate_of(CLAIMED[claim.metric].name, claim.source or "")
     ((_, budget),) = case.results.select(variant=variant, source=source)._budgets("errors")
     return budget.errors
 
