@@ -3,25 +3,24 @@
 import { ReactFlowProvider } from "@xyflow/react";
 import { useCallback, useLayoutEffect, useMemo, useState, useSyncExternalStore } from "react";
 import type { MachinePart } from "../data/protocol";
-import { Board, type DropTarget } from "./board/board";
+import { Board } from "./board/board";
 import { isFoldable } from "./board/folding";
 import { freePosition, positionsOf } from "./board/layout";
 import { ICONS } from "./board/shapes";
 import type { Draft } from "./draft";
 import { useOutcome, usePage, usePointedControl, useReference } from "./hooks";
-import { instancesOf } from "./inside/instances";
 import { MachineBoard } from "./machines/machine-board";
 import { asResource, namesIn } from "./machines/readings";
 import { ViewChoice } from "./machines/view-choice";
 import { nextFramePosition } from "./model/cards";
 import { type Clipping, copyParts, pasteParts } from "./model/clipboard";
-import { disconnect } from "./model/connections";
-import { addFault, FAULTS, type FaultKind, parseSeconds } from "./model/faults";
+import { deleteItems } from "./model/deletion";
+import { FAULTS, type FaultKind, parseSeconds } from "./model/faults";
 import { asSelected, graphOf } from "./model/graph";
-import { addLink, addMachine, deleteLink, deleteMachines, groupIn, idOf, toggleHost, zonesIn } from "./model/machines";
-import { deletePart } from "./model/parts";
-import { at, equal, LAYOUT, put, remove } from "./model/tree";
-import { CARD, COLUMN, deleteZone, framesOf, NEW_FRAME, type Point, setZones } from "./model/zones";
+import { addLink, addMachine, groupIn, idOf, toggleHost, zonesIn } from "./model/machines";
+import { changePlacement } from "./model/refusals";
+import { at, equal, LAYOUT, put } from "./model/tree";
+import { CARD, COLUMN, framesOf, hostCount, NEW_FRAME, type Point, setZones } from "./model/zones";
 import { Banners } from "./panels/banners";
 import { Inspector } from "./panels/inspector";
 import { addItem, type Item, isFrame, isProxy, Palette } from "./panels/palette";
@@ -30,6 +29,7 @@ import { TextPane } from "./panels/text-pane";
 import { snapTime, Timeline } from "./panels/timeline";
 import { Toolbar } from "./panels/toolbar";
 import { useShortcuts } from "./shortcuts";
+import { nameOf, strike, type Target, targetOfBox, targetOfSelection } from "./targets";
 
 let clipboard: Clipping = []; // it outlives a drawing, so that parts can be copied to another
 const TABS = ["Settings", "Charts", "Messages", "YAML"];
@@ -67,8 +67,6 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
   const duration_s = outcome?.structure.duration_s || parseSeconds(at(design.run, "duration")) || 60;
   const servers = graph.parts.filter(({ kind }) => kind !== "users");
   const selectedPart = graph.parts.find(({ id }) => id === selection);
-  const selectedCall = graph.connections.find(({ id }) => id === selection);
-  const target = servers.find(({ id }) => id === selection) ?? selectedCall?.to ?? servers[0];
   // A copy of a variant starts with the same picture.
   if (reference && !automatic(variant).size && equal(draft.design(reference).services, design.services))
     for (const entry of automatic(reference)) automatic(variant).set(...entry);
@@ -77,13 +75,18 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
   const showsMachines = usePage(page, () => page.shown === "machines");
   const picture = usePage(page, () => (draft.isBlank ? draft.version.machines : page.structure?.machines));
   const [clicked, setClicked] = useState<MachinePart>();
-  const selectedBox = clicked && idOf(design, clicked) === selection ? clicked : undefined;
+  const selectedBox = showsMachines && clicked && idOf(design, clicked) === selection ? clicked : undefined;
+  const target =
+    selectedBox && selectedBox.kind !== "clients"
+      ? targetOfBox(design, picture, selectedBox)
+      : targetOfSelection(design, selection);
   const resource = [selectedBox, ...(picture?.parts ?? [])].find(
     (box) => box?.meters.length && (box === selectedBox || (zonesIn(selection) && idOf(design, box) === selection)),
   );
 
   function select(id: string) {
     setGroup(id ? [id] : []);
+    setClicked(undefined);
     // While a part's charts are shown, a click on another part shows its charts too.
     const part = page.part && tab === "Charts" ? graph.parts.find((one) => one.id === id) : undefined;
     page.selectPart(asSelected(part));
@@ -138,49 +141,24 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
     if (isProxy(item) && !servers.length) draft.say("It needs a service to call, so web was added behind it.", false);
   }
 
-  function inject(kind: FaultKind, at_s = duration_s / 3, dropped?: DropTarget) {
+  function inject(kind: FaultKind, at_s = duration_s / 3, struck = target) {
     const [start_s, for_s] = [at_s, Math.min(duration_s / 6, duration_s - at_s)].map((time_s) =>
       snapTime(time_s, duration_s),
     );
-    const {
-      part,
-      zone,
-      machine,
-      instance: chosen,
-    } = dropped ?? (selectedZone ? { zone: selectedZone } : { part: target });
-    const instance = chosen ?? (part && outcome && instancesOf(part, outcome.structure)[0]?.name);
-    const call =
-      !dropped &&
-      outcome?.structure.calls.find(({ from, to }) => from === selectedCall?.from.name && to === selectedCall.to.name);
-    const times = { at_s: start_s, for_s };
-    if (call && (kind === "cut" || kind === "slow"))
-      draft.inject({ do: kind === "cut" ? kind : "delay", target: call.name, ...times });
-    else if (machine && ["crash", "pause", "slow"].includes(kind))
-      draft.inject({ do: kind, target: machine, ...times });
-    else if (!part) draft.inject({ do: kind === "outage" ? "crash" : kind, target: zone!, ...times });
-    else if (kind === "cut" || kind === "loss")
-      draft.inject({ do: kind, target: `instance ${instance ?? `${part.name}-1`}`, ...times });
-    else draft.change((next) => select(addFault(next, kind, part, start_s, for_s, { instance, zone })));
+    strike(draft, kind, struck, { at_s: start_s, for_s }, select);
     page.seek(start_s + for_s / 2);
   }
 
-  function drop(item: string, centre: Point | undefined, on: DropTarget) {
+  function drop(item: string, centre: Point | undefined, on: Target) {
     if (Object.hasOwn(ICONS, item)) add(item as Item, centre, on.zone);
-    else if (Object.hasOwn(FAULTS, item) && (on.part ? on.part.kind !== "users" : on.zone))
-      inject(item as FaultKind, undefined, on);
-    else draft.say("Drop a fault on a service, a store, a zone or the timeline.");
+    else if (Object.hasOwn(FAULTS, item)) inject(item as FaultKind, undefined, on);
   }
 
   function dropOnBoxes(item: string, boxes: MachinePart[]) {
-    const [zone, machine, tile] = ["zone", "machine", "instance"].map((kind) => boxes.find((box) => box.kind === kind));
-    const [part, instance] = [
-      tile && servers.find(({ id }) => id === idOf(design, tile)),
-      tile && namesIn(tile, "instance")[0],
-    ];
-    const node = machine && !part ? namesIn(machine, "node")[0] : undefined;
-    const target = { part, instance, machine: node, zone: (zone ?? machine)?.zones[0] };
-    if (machine && Object.hasOwn(ICONS, item)) addToMachine(item as Item, machine, target.zone);
-    else drop(item, undefined, target);
+    const [machine, innermost] = [boxes.find(({ kind }) => kind === "machine"), boxes.at(-1)];
+    const zone = boxes.find(({ kind }) => kind === "zone" || kind === "machine")?.zones[0];
+    if (machine && Object.hasOwn(ICONS, item)) addToMachine(item as Item, machine, zone);
+    else drop(item, undefined, { ...(innermost && targetOfBox(design, picture, innermost)), zone });
   }
 
   function addToMachine(item: Item, machine: MachinePart, zone?: string) {
@@ -195,23 +173,27 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
 
   const withGroup = (id: string) => (group.includes(id) ? group : [id]);
 
-  function deleteItem(chosen: string) {
+  /** With the `box` of a machine, only that machine of a node group is deleted. */
+  function deleteItem(chosen: string, box = selectedBox) {
     const ids = withGroup(chosen);
     const isAll = ids.length > 1 && graph.parts.every(({ id }) => ids.includes(id));
     if (ids.length > 1) select("");
     if (isAll) return draft.startNew();
-    draft.change((next) => {
-      for (const id of ids) {
-        const { parts, connections } = graphOf(next);
-        const [part, call] = [parts.find((one) => one.id === id), connections.find((one) => one.id === id)];
-        if (part) deletePart(next, part);
-        else if (call) disconnect(next, call);
-        else if (groupIn(id)) deleteMachines(next, groupIn(id)!);
-        else if (zonesIn(id)) deleteLink(next, zonesIn(id)!);
-        else if (id.startsWith("zones.")) deleteZone(next, id);
-        else if (id.startsWith("failures.")) remove(next, ["failures", id.slice("failures.".length)]);
-      }
+    changePlacement(draft, (next) => {
+      deleteItems(next, ids, box && namesIn(box, "node"));
+      if (box) select(""); // another machine may get its name
     });
+  }
+
+  // An instance or a part's own host selects the whole part, which is more than the key points at.
+  function deleteBox(name: string) {
+    const box = picture?.parts.find((one) => one.name === name);
+    const id = box ? idOf(design, box) : `zones.${name.slice("zone ".length)}`; // an empty zone is not in the picture
+    const part = servers.find((one) => one.id === id);
+    if (part && hostCount(part, at(design, ...part.settings)) > 1)
+      draft.say(`${part.name} has several instances. Lower their number in its settings, or delete all of it there.`);
+    else if (id) deleteItem(id, box);
+    else draft.say("This has no settings of its own to delete.");
   }
 
   const copy = (id: string) => copyParts(design, withGroup(id), positions);
@@ -226,7 +208,7 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
     d: (id: string) => paste(copy(id)),
     v: () => paste(clipboard),
   };
-  useShortcuts(draft, selection, { select, deleteItem, commands });
+  useShortcuts(draft, selection, { select, deleteItem, deleteBox, commands });
 
   const extent = (axis: "x" | "y") =>
     Math.max(...[...positions.values()].map((one) => one[axis])) -
@@ -280,7 +262,7 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
                         page={page}
                         design={draft.design(name)}
                         isReference={!isSelected}
-                        change={isSelected ? (mutate) => draft.change(mutate) : undefined}
+                        change={isSelected ? (mutate) => changePlacement(draft, mutate) : undefined}
                         variant={name}
                         automatic={automatic(name)}
                         outcome={shown}
@@ -335,7 +317,7 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
         draft={draft}
         outcome={outcome}
         duration_s={outcome ? page.clock.end_s : duration_s}
-        target={selectedZone ? `zone ${selectedZone}` : target?.name}
+        target={nameOf(target)}
         selection={selection}
         select={select}
         add={inject}

@@ -1,4 +1,4 @@
-"""Faults injected on the page: turn a click on an instance, machine, zone or call into an entry of `failures`.
+"""Faults injected on the page: turn a click on an instance, machine, zone, link or call into an entry of `failures`.
 
 A page state is `{"variant": …, "set": {key: value}, "acts": [{"do", "target", "at_s", "for_s"}]}`.
 """
@@ -26,9 +26,11 @@ ZONE = {**MACHINE, "cut": "is cut off"}
 CALL = {"cut": "is cut", "delay": "is slow"}
 INSTANCE = "instance "
 """Prefix of a target that is an instance, since a machine may have the same name."""
+_ZONE, _DRAWN_LINK = "zone ", "link "
+"""Prefixes of a target that is a zone, which may be empty, and of a link between two zones or regions."""
 _NETWORK = {"cut": "is cut off", "loss": "loses packets"}
 _LINK = " ↔ "
-"""Joins the two instances of a target that is the link between their machines."""
+"""Joins the ends of a link: two zones, two regions, or two instances that stand for their machines."""
 _LOSS = "5%"
 SLOW = 0.2
 """Speed factor of a machine that is slowed down."""
@@ -125,22 +127,27 @@ def _fault_entry(model: Model, do: str, target: str) -> tuple[str, FaultEntry]:
     """Return a fault's name, as charts show it, and its entry."""
     nodes = [node.name for node in model.nodes]
     zones = dict.fromkeys(node.zone for node in model.nodes)
+    if target.startswith(_DRAWN_LINK):
+        return _drawn_link_fault(model, do, target)
     if " → " in target:
         return _call_fault(model, do, target)
     if _LINK in target and do == "cut":
         return _link_fault(model, target)
     if target.startswith(INSTANCE) and do in _NETWORK:
-        return _instance_network_fault(model, do, target.removeprefix(INSTANCE))
-    if target in zones and do == "loss":
-        return f"zone {target} {_NETWORK[do]}", {"loss": _LOSS, "to": {"zone": target}}
+        name = target.removeprefix(INSTANCE)
+        return f"{name} {_NETWORK[do]}", _network_fault(model, do, _node_of(model, name))
     if target.startswith(INSTANCE) and do in MACHINE:
         return _instance_fault(model, do, target.removeprefix(INSTANCE))
     if target in nodes and target not in _used_nodes(model):
         raise DsimError(f"Nothing runs on {target}, so nothing would change.")
     if target in nodes and do in MACHINE:
         return f"{target} {MACHINE[do]}", _machine_fault(model, do, [target])
-    if target in zones and do in ZONE:
-        return f"zone {target} {ZONE[do]}", _zone_fault(model, do, target)
+    if target in nodes and do in _NETWORK:
+        sources = [source.name for source in model.sources]
+        return f"{target} {_NETWORK[do]}", _network_fault(model, do, target, sources)
+    if (target in zones or target.startswith(_ZONE)) and do in (words := ZONE | _NETWORK):
+        zone = target.removeprefix(_ZONE)
+        return f"zone {zone} {words[do]}", _zone_fault(model, do, zone)
     raise DsimError(f"{do}: {unknown('machine or zone', target, [*nodes, *zones])}")
 
 
@@ -161,14 +168,30 @@ def _link_fault(model: Model, target: str) -> tuple[str, FaultEntry]:
     return f"{target} {CALL['cut']}", {"partition": _groups_to_separate(first, second, target)}
 
 
-def _instance_network_fault(model: Model, do: str, name: str) -> tuple[str, FaultEntry]:
-    """Drop some packets to an instance's machine, or cut it off from the other machines. Users still reach it."""
-    node, title = _node_of(model, name), f"{name} {_NETWORK[do]}"
+def _drawn_link_fault(model: Model, do: str, target: str) -> tuple[str, FaultEntry]:
+    """Return a fault on all messages between two zones or regions, in both directions."""
+    kinds = {node.region: "region" for node in model.nodes if node.region}
+    kinds |= {place.zone: "zone" for place in (*model.nodes, *model.sources) if place.zone}
+    ends = target.removeprefix(_DRAWN_LINK).split(_LINK)
+    if len(ends) != 2 or not all(end in kinds for end in ends):
+        raise DsimError("Only a link between two zones or regions can fail here. Write this fault under YAML.")
+    groups = [{kinds[end]: end} for end in ends]
     if do == "loss":
-        return title, {"loss": _LOSS, "to": {"node": node}}
-    if not (others := sorted(_used_nodes(model) - {node})):
+        return f"{target} {_NETWORK[do]}", {"loss": _LOSS, "between": groups}
+    if do not in CALL:
+        raise DsimError("A link does not crash or pause. Use Partition, Slowdown or Packet loss.")
+    return f"{target} {CALL[do]}", {"partition": groups} if do == "cut" else {"latency": DELAY, "between": groups}
+
+
+def _network_fault(model: Model, do: str, node: str, sources: Sequence[str] = ()) -> FaultEntry:
+    """Drop some packets to a machine, or cut it off from the other machines and from `sources`."""
+    if do == "loss":
+        return {"loss": _LOSS, "to": {"node": node}}
+    places = {"node": sorted(_used_nodes(model) - {node}), "source": list(sources)}
+    others = [{kind: names} for kind, names in places.items() if names]
+    if not others:
         raise DsimError(f"Everything runs on {node}, so there is no network to cut; stop the machine instead.")
-    return title, {"partition": [{"node": node}, {"node": others}]}
+    return {"partition": [{"node": node}, others if len(others) > 1 else others[0]]}
 
 
 def _instance_fault(model: Model, do: str, name: str) -> tuple[str, FaultEntry]:
@@ -184,14 +207,19 @@ def _machine_fault(model: Model, do: str, names: Sequence[str]) -> FaultEntry:
 
 
 def _zone_fault(model: Model, do: str, zone: str) -> FaultEntry:
+    used = _used_nodes(model)
+    hosts = [node.name for node in model.nodes if node.zone == zone and node.name in used]
+    if not hosts and (do in ("pause", "slow") or all(node.zone != zone for node in model.nodes)):
+        raise DsimError(f"Nothing runs in zone {zone}, so nothing would change.")
     if do == "crash":
         return {"outage": {"zone": zone}}
-    if do == "cut":
-        others = {node.zone for node in model.nodes} - {zone}
-        return {"partition": [{"zone": zone}, {"zone": sorted(others)}]}
-    return _machine_fault(
-        model, do, [node.name for node in model.nodes if node.zone == zone and node.name in _used_nodes(model)]
-    )
+    if do == "loss":
+        return {"loss": _LOSS, "to": {"zone": zone}}
+    if do != "cut":
+        return _machine_fault(model, do, hosts)
+    if not (others := {node.zone for node in model.nodes} - {zone}):
+        raise DsimError(f"All machines are in zone {zone}, so there is no other zone to cut it off from.")
+    return {"partition": [{"zone": zone}, {"zone": sorted(others)}]}
 
 
 def _call_fault(model: Model, do: str, target: str) -> tuple[str, FaultEntry]:

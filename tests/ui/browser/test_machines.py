@@ -104,7 +104,7 @@ def test_a_student_adds_machines_and_fills_a_thin_link(browser: Browser, server:
         for zone in "ab":
             canvas.click("Add zone")
             canvas.drag(canvas.button("Add machine"), f"[data-part='zone {zone}'] .frame", 60, 60)
-            part(tab, f"machine machine{'2' * (zone == 'b')}-1").wait_for()
+            part(tab, f"machine machine_{zone}-1").wait_for()
         canvas.click("Run web here")
         canvas.click(part(tab, "clients of users"))
         canvas.click("Zone a")
@@ -113,7 +113,7 @@ def test_a_student_adds_machines_and_fills_a_thin_link(browser: Browser, server:
         canvas.enter("bandwidth", "30Mbps")
         written = yaml.safe_load(canvas.text())
         assert written["network"] == {"between": [{"zones": ["a", "b"], "latency": "1ms", "bandwidth": "30Mbps"}]}
-        assert written["services"]["web"]["nodes"] == "machine2"
+        assert written["services"]["web"]["nodes"] == "machine_b"
         wait_until(tab, "page.isAnswered && page.last.machines.notes.length")
         tab.evaluate("page.seek(10)")
         assert "saturated" in part_text(tab, "link a ↔ b")
@@ -160,8 +160,8 @@ def test_machines_are_drawn_before_anything_is_simulated(browser: Browser, serve
         tab = canvas.tab
         assert tab.locator(".part-machine").count() == 3 and not tab.locator(".welcome").count()
         assert [part_text(tab, f"zone {zone}").strip() for zone in "abc"] == ["zone a", "zone b", "zone c"]
-        drop_on(canvas, "service", "machine machine2-1")
-        wait_for_placement(tab, "web-1", "machine2-1")
+        drop_on(canvas, "service", "machine machine_b-1")
+        wait_for_placement(tab, "web-1", "machine_b-1")
         assert tab.locator(".part-machine").count() == 3 and not tab.locator(".part-clients").count()
 
 
@@ -183,7 +183,7 @@ def test_a_store_moves_to_the_chosen_machine(browser: Browser, server: Server, i
 def test_parts_dropped_on_machines_lie_in_their_zones_in_both_views(browser: Browser, server: Server) -> None:
     zones = {"services.web": "a", "services.api": "b", "services.api2": "c", "services.api3": "c", "stores.db": "c"}
     with three_zones(browser, server) as canvas:
-        tab, machines = canvas.tab, {"a": "machine-1", "b": "machine2-1", "c": "machine3-1"}
+        tab, machines = canvas.tab, {"a": "machine_a-1", "b": "machine_b-1", "c": "machine_c-1"}
         canvas.click("Add users")
         for key, zone in zones.items():
             drop_on(canvas, "database" if key == "stores.db" else "service", f"machine {machines[zone]}")

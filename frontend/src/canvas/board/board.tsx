@@ -17,10 +17,12 @@ import { type Outcome, usePage } from "../hooks";
 import type { PressTile } from "../inside/tiles";
 import { connect } from "../model/connections";
 import type { Part } from "../model/graph";
+import { linksOf } from "../model/machines";
 import { movePart } from "../model/parts";
 import { type Design, LAYOUT, put } from "../model/tree";
 import { CARD, type Frame, framesOf, type Point, setFrame, zoneAt } from "../model/zones";
 import { DRAGGED } from "../panels/buttons";
+import type { Target } from "../targets";
 import { DiscoveryArrows } from "./discovery";
 import { callEdges, partNodes } from "./elements";
 import { type Fold, isFoldable } from "./folding";
@@ -38,14 +40,6 @@ const GRID: [number, number] = [10, 10];
 const NAME_PX = { onScreen: 13, least: 15, detailed: 18, most: 24 }; // above `detailed`, cards show only name and load
 const CLOSE_UP = 1.333; // the largest automatic zoom
 
-/** What an item is dropped on. */
-export interface DropTarget {
-  part?: Part;
-  instance?: string;
-  machine?: string;
-  zone?: string;
-}
-
 interface Props extends SceneProps {
   variant: string;
   comparedWith?: Design;
@@ -56,7 +50,7 @@ interface Props extends SceneProps {
   setGroup?: (ids: string[]) => void;
   /** Without it, the drawing cannot be edited. */
   change?: (mutate: (next: Design) => void) => void;
-  drop?: (item: string, centre: Point, target: DropTarget) => void;
+  drop?: (item: string, centre: Point, target: Target) => void;
   press?: PressTile;
   /** Whether panning and zooming are off, so that the surrounding page scrolls. */
   isStill?: boolean;
@@ -98,7 +92,11 @@ export function Board(props: Props) {
   );
   const arrows = useMemo(() => callEdges(design, graph, scene, control), [design, graph, scene, control]);
   const zones = scene.frames.map(({ id, name, x, y, width, height }): ZoneNode => {
-    const data = { name, resize: (frame: Frame) => finish((next) => setFrame(next, id, storedFrame(frame))) };
+    const data = {
+      name,
+      links: linksOf(design, name),
+      resize: (frame: Frame) => finish((next) => setFrame(next, id, storedFrame(frame))),
+    };
     return {
       id,
       type: "zone",
@@ -145,7 +143,7 @@ export function Board(props: Props) {
       const centre = centreOf({ ...before, ...shown });
       const isRight = zoneAt(design, to) === resting.frames.findLast((one) => contains(one, centre))?.name;
       const corner = moved(resting.toStored(centre), { x: -CARD.width / 2, y: -CARD.height / 2 });
-      return movePart(next, partWith(id)!, isRight ? to : corner);
+      return movePart(next, partWith(id)!, isRight ? to : corner, positions.get(id));
     }
     for (const [part, { x, y }] of positions)
       if (zoneAt(design, { x, y }) === frame.name) put(next, [LAYOUT, part], [x + to.x - frame.x, y + to.y - frame.y]);

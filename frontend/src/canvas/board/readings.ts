@@ -126,7 +126,8 @@ export function readingsAt({ result, structure }: Outcome, time_s: number, compa
     return { policies: [...new Set(own.map(([, , , policy]) => policy))], shares };
   }
 
-  const staleNotes = activeNotes(result, time_s).filter(({ note }) => note.tone === "stale");
+  const notes = activeNotes(result, time_s);
+  const staleNotes = notes.filter(({ note }) => note.tone === "stale");
 
   /** Return the note of a caller that lists a server which cannot answer. */
   function staleList({ name, kind }: Part) {
@@ -138,6 +139,8 @@ export function readingsAt({ result, structure }: Outcome, time_s: number, compa
     window: index,
     balancing,
     staleList,
+    /** Return the note on a zone or a link, given as subjects such as `zone a`. */
+    noteOn: (...subjects: string[]) => noteOn(subjects, notes),
     backlog,
     backlogScale: (part: Part) => Math.max(10, ...compared.map((one) => one?.peak_backlogs?.[part.name] ?? 0)),
     hitRatio,

@@ -7,6 +7,7 @@ import type { Structure } from "../../data/protocol";
 import { tileSize } from "../inside/fields";
 import { arrangeTiles, type Block, type Instance, instancesOf, type Tile, visibleInstances } from "../inside/instances";
 import { type Graph, listedServices, type Part } from "../model/graph";
+import { linksOf } from "../model/machines";
 import type { Design } from "../model/tree";
 import { CARD, type Frame, framesOf, type Point, zoneAt } from "../model/zones";
 import { type DiscoveryLink, discoveryLinks } from "./discovery";
@@ -20,6 +21,7 @@ import { type Route, route, separateLabels } from "./routing";
 export const MARGIN = 18;
 const OPEN = { header: 38, padding: 10 };
 const MESSAGE_ROOM = 30; // beside an open part
+const LINK_ROW = 20; // links are listed below a frame
 const BALANCING_HEIGHT = 28;
 const GUEST = { margin: 14, header: 34 };
 
@@ -150,7 +152,11 @@ export class Scene {
     const listed = listedServices(design, whole, structure);
     this.discovery = discoveryLinks(graph, listed, this.cards, separateLabels(this.routes.values(), cards));
     const bends = this.discovery.map(({ points }) => ({ ...pointAlong(points, 0.5), width: 0, height: 0 }));
-    this.bounds = padded(boundsOf([...cards, ...this.frames, ...bends]), MARGIN);
+    const withLinks = this.frames.map((one) => ({
+      ...one,
+      height: one.height + LINK_ROW * linksOf(design, one.name).length,
+    }));
+    this.bounds = padded(boundsOf([...cards, ...withLinks, ...bends]), MARGIN);
     const title = (card: Contents & Frame) => ({ ...card, width: Math.min(card.width, 220), height: OPEN.header - 6 });
     this.obstacles = [...cards.map((card) => (card.block ? title(card) : card)), ...this.tiles.values()];
   }

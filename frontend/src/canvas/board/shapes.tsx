@@ -32,6 +32,7 @@ import { createContext, useContext } from "react";
 import { briefRate, number } from "../../common/drawing";
 import { partsOfColumn } from "../../state/view";
 import type { Connection, Part } from "../model/graph";
+import type { linksOf } from "../model/machines";
 import { regionOfZone } from "../model/regions";
 import { CARD, type Frame } from "../model/zones";
 import { Balancing } from "./balancing";
@@ -59,7 +60,10 @@ export type PartNode = Node<
   { part: Part; summary: string; isPartial: boolean; isChanged: boolean; isOpen: boolean; fold?: Fold },
   "part"
 >;
-export type ZoneNode = Node<{ name: string; resize: (frame: Frame) => void }, "zone">;
+export type ZoneNode = Node<
+  { name: string; links: ReturnType<typeof linksOf>; resize: (frame: Frame) => void },
+  "zone"
+>;
 export type CallEdge = Edge<{ connection: Connection; note: string; route: Route; isOpen: boolean }, "call">;
 
 /** Opens or closes a part, or with `fold` its group. */
@@ -246,6 +250,9 @@ function Backlog({ series, window, scale }: { series: number[]; window: number; 
 }
 
 export function ZoneFrame({ data, selected }: NodeProps<ZoneNode>) {
+  const { name, links } = data;
+  const readings = useContext(ReadingsContext);
+  const isDown = readings?.noteOn(`zone ${name}`)?.word === "down"; // network faults have fences
   return (
     <>
       <NodeResizer
@@ -254,7 +261,21 @@ export function ZoneFrame({ data, selected }: NodeProps<ZoneNode>) {
         minHeight={CARD.height}
         onResizeEnd={(_, frame) => data.resize(frame)}
       />
-      <span className="zone-name">{regionOfZone(data.name)?.city ?? `Zone ${data.name}`}</span>
+      <span className={`zone-name ${isDown ? "down" : ""}`}>
+        {regionOfZone(name)?.city ?? `Zone ${name}`}
+        {isDown && " is down"}
+      </span>
+      <span className="zone-links">
+        {links.map(({ other, text }) => {
+          const note = readings?.noteOn(`link ${name} → ${other}`, `link ${other} → ${name}`);
+          return (
+            <span key={other} className={note ? "noted" : ""} title={note?.text}>
+              link to {regionOfZone(other)?.city ?? other}
+              {[text, note?.word].map((word) => word && `, ${word}`)}
+            </span>
+          );
+        })}
+      </span>
     </>
   );
 }

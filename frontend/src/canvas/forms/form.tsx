@@ -5,8 +5,9 @@ import type { Edit, Path } from "../../data/protocol";
 import type { Draft } from "../draft";
 import { requireKeys } from "../model/connections";
 import { retargetRegistryFaults } from "../model/patterns";
+import { inPlainWords } from "../model/refusals";
 import { at, type Design, differences, equal, withEdits } from "../model/tree";
-import { resizeHosts } from "../model/zones";
+import { followMachines, resizeHosts } from "../model/zones";
 
 const FormContext = createContext<{ design: Design; submit: (edit: Edit) => void; refused?: Path } | null>(null);
 export const useForm = () => useContext(FormContext)!;
@@ -23,6 +24,7 @@ export function Form({ draft, children }: { draft: Draft; children: ReactNode })
     const after = withEdits(before, edits);
     const resized = structuredClone(after);
     resizeHosts(before, resized);
+    if (edits.some(({ path }) => path[0] === "nodes" && path[2] === "count")) followMachines(before, resized);
     if (edit.path.includes("shards")) requireKeys(resized);
     if (edit.path.length === 1 && edit.path[0] === "registry") retargetRegistryFaults(before, resized);
     const parent = edit.path.slice(0, -1);
@@ -32,7 +34,7 @@ export function Form({ draft, children }: { draft: Draft; children: ReactNode })
     const error = await draft.perform({
       edits: [...edits, ...differences(after, resized), ...(isEmptied ? [{ path: parent }] : [])],
     });
-    if (error) setRefusal({ edits, error });
+    if (error) setRefusal({ edits, error: error.startsWith(`${edit.path[0]}.`) ? error : inPlainWords(error) });
   }
 
   return (

@@ -76,7 +76,9 @@ export function MachineBoard(props: Props) {
   function onDrop(event: DragEvent) {
     event.preventDefault();
     const point = flow.screenToFlowPosition({ x: event.clientX, y: event.clientY });
-    drop?.(event.dataTransfer.getData(DRAGGED), partsAt(point));
+    const line = (event.target as Element).closest<SVGElement>("[data-line]")?.dataset.line;
+    const lines = picture.parts.filter(({ name }) => name === line);
+    drop?.(event.dataTransfer.getData(DRAGGED), [...partsAt(point), ...lines]);
   }
 
   const hasWheel = Boolean(props.select) && !props.isEmbedded;

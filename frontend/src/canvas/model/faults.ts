@@ -1,8 +1,8 @@
-// The gestures that add and reschedule entries of `failures`.
+// The gestures that add and reschedule entries of `failures`, and keep their targets up to date.
 
 import type { Fault } from "../../generated/scenario";
 import type { Part } from "./graph";
-import { type Design, entries, mappingsIn, names, put, Refusal, remove, strings, unusedName } from "./tree";
+import { type Design, entries, equal, isMapping, names, put, Refusal, remove, unusedName } from "./tree";
 
 export const FAULTS = {
   crash: "Crash",
@@ -64,15 +64,42 @@ export function reschedule(design: Design, name: string, key: "at" | "for", time
   put(design, ["failures", name, key], duration(time_s));
 }
 
-/** Remove the faults and rollouts that name a part, its instances or its hosts. */
-export function removeFaultsOf(design: Design, part: Part) {
-  const suffix = /(-host|_hosts)?-\d+$/;
+/** Return the new name of a target, or undefined if it is gone. `key` is the key above it, such as `zone`. */
+type Renaming = (name: string, key: string) => string | undefined;
+
+const AREAS = ["zone", "rack", "region"];
+/** These keys need two sides. */
+const SIDES = ["partition", "between"];
+
+function renamed(value: unknown, key: string, rename: Renaming): unknown {
+  if (typeof value === "string") return rename(value, key);
+  if (Array.isArray(value)) {
+    const hasSides = SIDES.includes(key);
+    const items = value.map((item) => renamed(item, hasSides ? "" : key, rename)).filter((item) => item !== undefined);
+    return items.length < Math.min(value.length, hasSides ? 2 : 1) ? undefined : items;
+  }
+  if (!isMapping(value)) return value;
+  const children = entries(value).map(([own, item]) => [own, renamed(item, own, rename)]);
+  return children.some(([, item]) => item === undefined) ? undefined : Object.fromEntries(children);
+}
+
+/** Rename or remove targets of faults and rollouts. An entry goes with its last target. */
+export function retarget(design: Design, rename: Renaming) {
   for (const section of ["failures", "rollouts"] as const)
     for (const [name, entry] of entries(design[section])) {
-      const targets = mappingsIn(entry, []).flatMap(([{ zone, rack, region, nodes, ...rest }]) =>
-        strings(Object.values(rest).flat()),
-      );
-      if (targets.some((target) => [target, target.replace(suffix, "")].includes(part.name) || target === part.id))
-        remove(design, [section, name]);
+      const left = renamed(entry, "", rename);
+      if (left === undefined) remove(design, [section, name]);
+      else if (!equal(left, entry)) put(design, [section, name], left);
     }
+}
+
+/** Like `retarget`, for the names of parts, instances and machines. */
+export const retargetServers = (design: Design, rename: (name: string) => string | undefined) =>
+  retarget(design, (name, key) => (AREAS.includes(key) ? name : rename(name)));
+
+/** Remove a part, its instances and its own hosts from the faults and rollouts. */
+export function removeFaultsOf(design: Design, part: Part) {
+  const suffix = /(-host|_hosts)?-(\d+|\*)$/;
+  const isOwn = (name: string) => [name, name.replace(suffix, "")].includes(part.name) || name === part.id;
+  retargetServers(design, (name) => (isOwn(name) ? undefined : name));
 }

@@ -42,13 +42,15 @@ export function addPart(design: Design, kind: keyof typeof TEMPLATES, position?:
   return added.id;
 }
 
-/** Crossing the frame of a zone also changes where the part runs. */
-export function movePart(design: Design, part: Part, position: Point) {
-  const old = storedPosition(design, part.id);
+/** Only crossing the frame of a zone changes where the part runs. `old` is where its card was shown. */
+export function movePart(design: Design, part: Part, position: Point, old = storedPosition(design, part.id)) {
   const [left, entered] = [old && zoneAt(design, old), zoneAt(design, position)];
   put(design, [LAYOUT, part.id], [Math.round(position.x), Math.round(position.y)]);
-  if (entered && part.zones.join() !== entered) setZones(design, part, [entered]);
-  else if (!entered && left && part.zones.join() === left) setZones(design, part, []);
+  if (left === entered || part.zones.includes(entered ?? "")) return;
+  // A part in several zones has one card, which stands for its servers in the zone of that frame.
+  const others = part.zones.length > 1 ? part.zones.filter((zone) => zone !== left) : [];
+  if (entered) setZones(design, part, [...others, entered]);
+  else if (part.zones.join() === left) setZones(design, part, []);
 }
 
 export function deletePart(design: Design, part: Part) {

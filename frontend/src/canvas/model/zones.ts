@@ -13,6 +13,7 @@ export const CARD = { width: 170, height: 80 };
 export const COLUMN = CARD.width + 80;
 export const NEW_FRAME = { width: 240, height: 260 };
 const ZONE = "zones.";
+const MAX_NODES = 100_000; // as in the simulator
 
 function storedNumbers(design: Design, id: string, count: number): number[] | undefined {
   const value = at(design, LAYOUT, id);
@@ -47,6 +48,9 @@ export function zonesOf(design: Design) {
   return [...new Set([...used, ...declared, ...framesOf(design).map(({ name }) => name)])].sort();
 }
 
+/** Return the zones that have a machine. */
+export const hostingZones = (design: Design) => zonesOf({ ...design, traffic: {}, [LAYOUT]: {} });
+
 export function setFrame(design: Design, id: string, { x, y, width, height }: Frame) {
   put(design, [LAYOUT, id], [x, y, width, height].map(Math.round));
 }
@@ -77,47 +81,84 @@ export function updateRegions(design: Design) {
   for (const part of graphOf(design).parts)
     if (!part.zones.length && !["from", "over"].some((key) => at(design, ...part.path, key)))
       setZones(design, part, [REGIONS[0].zone]);
-  declareRegions(design, zonesOf({ ...design, traffic: {}, [LAYOUT]: {} }));
-}
-
-/** Remove a frame. The parts in it leave the zone. */
-export function deleteZone(design: Design, id: string) {
-  for (const part of graphOf(design).parts) {
-    const position = storedPosition(design, part.id);
-    if (position && ZONE + zoneAt(design, position) === id && ZONE + part.zones.join() === id)
-      setZones(design, part, []);
-  }
-  remove(design, [LAYOUT, id]);
+  declareRegions(design, hostingZones(design));
 }
 
 /** The node group that the canvas creates for a part that the key `zone` cannot place. */
 export const hostsOf = (part: Part) => `${part.name}_hosts`;
 
-export function setZones(design: Design, part: Part, zones: string[]) {
-  if (part.kind === "users") {
-    const zone = zones.at(-1);
-    const region = regionOfZone(zone)?.name;
-    if (region || regionOfZone(part.zones[0])) put(design, [...part.path, "from"], region && { region });
-    if (region) return;
-    const isHosting = zone && zonesOf({ ...design, traffic: {}, [LAYOUT]: {} }).includes(zone);
-    if (zone && !isHosting && !at(design.network, "between"))
-      throw new Refusal(`Place a service in zone ${zone} first.`);
-    if (zone) put(design, [...part.path, "from"], { zone });
-    else remove(design, [...part.path, "from", "zone"], 2);
-    return;
-  }
-  const settings = at(design, ...part.settings);
-  const old = at(design.nodes, strings(at(settings, "nodes"))[0] ?? "") as PoolForm | undefined;
-  const needsGroup = zones.length > (part.kind === "service" && !old ? 1 : 0);
-  put(design, [...part.settings, "zone"], needsGroup ? undefined : zones[0]);
-  put(design, [...part.settings, "nodes"], needsGroup ? hostsOf(part) : undefined);
-  if (!needsGroup) return releaseHosts(design, part);
-  const { first_zone, at: vertices, autoscale, ...hardware } = old ?? { cores: hostCores(settings) };
-  put(design, ["nodes", hostsOf(part)], {
-    ...hardware,
-    count: Math.max(hostCount(part, settings), zones.length),
-    zones,
+export const groupsOf = (design: Design, part: Part) => strings(at(design, ...part.settings, "nodes"));
+
+export const setGroups = (design: Design, part: Part, groups: string[]) =>
+  put(design, [...part.settings, "nodes"], groups.length > 1 ? groups : groups[0]);
+
+/** Return the machines of some node groups. Those of a group take its zones in turn. */
+export function machinesOf(design: Design, groups = names(design.nodes)) {
+  return groups.flatMap((group) => {
+    const zones = strings(at(design.nodes, group, "zones"));
+    const length = Math.min(Number(at(design.nodes, group, "count")) || zones.length || 1, MAX_NODES);
+    return Array.from({ length }, (_, index) => ({
+      name: `${group}-${index + 1}`,
+      group,
+      zone: zones[index % zones.length] as string | undefined,
+    }));
   });
+}
+
+export const instanceCount = (design: Design, part: Part) => Number(at(design, ...part.settings, "instances") ?? 1);
+
+/** A service that had an instance on each of its machines still has one on each, after their number has changed. */
+export function followMachines(before: Design, after: Design, parts = graphOf(after).parts) {
+  for (const part of parts.filter(({ kind }) => kind === "service")) {
+    const [old, count] = [before, after].map((design) => machinesOf(design, groupsOf(design, part)).length);
+    const instances = instanceCount(after, part);
+    if (count && count !== old && (instances === old || (old < instances && instances < count)))
+      put(after, [...part.settings, "instances"], count);
+  }
+}
+
+function setZoneOfUsers(design: Design, users: Part, zone?: string) {
+  const region = regionOfZone(zone)?.name;
+  if (region || regionOfZone(users.zones[0])) put(design, [...users.path, "from"], region && { region });
+  if (region) return;
+  if (zone && !hostingZones(design).includes(zone) && !at(design.network, "between"))
+    throw new Refusal(`Place a service in zone ${zone} first.`);
+  if (zone) put(design, [...users.path, "from"], { zone });
+  else remove(design, [...users.path, "from", "zone"], 2);
+}
+
+/** Run a part in each of some zones. It stays on its shared machines there, and gets its own in the other zones. */
+export function setZones(design: Design, part: Part, zones: string[]) {
+  if (part.kind === "users") return setZoneOfUsers(design, part, zones.at(-1));
+  const [before, settings] = [structuredClone(design), at(design, ...part.settings)];
+  const isService = part.kind === "service";
+  const servers = hostCount(part, settings);
+  if (!isService && servers < zones.length)
+    throw new Refusal(`${part.name} has too few servers for ${zones.length} zones. Add servers in its settings first.`);
+
+  const isWanted = ({ zone }: { zone?: string }) => zones.includes(zone ?? "");
+  const shared = groupsOf(design, part).filter(
+    (one) => one !== hostsOf(part) && machinesOf(design, [one]).every(isWanted),
+  );
+  const machines = machinesOf(design, shared);
+  const uncovered = zones.filter((zone) => !machines.some((machine) => machine.zone === zone));
+  // The servers of a store fill its groups in order, so some must be left for the other zones.
+  const staysShared =
+    shared.length && (isService || !uncovered.length || machines.length + uncovered.length <= servers);
+  const [kept, own] = staysShared ? [shared, uncovered] : [[], zones];
+
+  const old = at(design.nodes, groupsOf(design, part)[0] ?? "") as PoolForm | undefined;
+  const needsGroup = own.length > (isService && !old ? 1 : 0);
+  put(design, [...part.settings, "zone"], needsGroup ? undefined : own[0]);
+  setGroups(design, part, needsGroup ? [...kept, hostsOf(part)] : kept);
+  if (needsGroup) {
+    const { first_zone, at: vertices, autoscale, ...hardware } = old ?? { cores: hostCores(settings) };
+    const needed = !kept.length ? servers : isService ? 0 : servers - machines.length;
+    put(design, ["nodes", hostsOf(part)], { ...hardware, count: Math.max(needed, own.length), zones: own });
+  } else releaseHosts(design, part);
+  if (kept.length) followMachines(before, design, [part]);
+  if (isService && instanceCount(design, part) < zones.length)
+    put(design, [...part.settings, "instances"], zones.length);
 }
 
 // As on the hosts that a part gets without `nodes`.

@@ -13,9 +13,10 @@ import { type Connection, endpointsOf, graphOf, type Part, refersTo } from "../m
 import { addLink, groupIn, zonesIn } from "../model/machines";
 import { accessOf, addOutbox, directPublishes, holdConnections, setWriteShare } from "../model/patterns";
 import { profileKeys } from "../model/profiles";
+import { changePlacement, inPlainWords } from "../model/refusals";
 import { REGIONS, regionOfZone } from "../model/regions";
-import { at, isMapping, LAYOUT, names, put, remove, strings } from "../model/tree";
-import { setZones, zonesOf } from "../model/zones";
+import { at, isMapping, LAYOUT, names, put, remove } from "../model/tree";
+import { groupsOf, setZones, zonesOf } from "../model/zones";
 import { IconButton, Menu } from "./buttons";
 import { LinkSettings, MachineSettings } from "./machine-settings";
 import { PartSettings, Policy } from "./part-settings";
@@ -55,7 +56,10 @@ export function Inspector(props: Props) {
   function nameInput(section: string, old: string) {
     async function rename(typed: string) {
       const name = section === "failures" ? typed : typed.replaceAll(" ", "_");
-      if (!draft.say(await draft.perform({ rename: [section, old, name] })) && latest.current === selection)
+      if (
+        !draft.say(inPlainWords(await draft.perform({ rename: [section, old, name] }))) &&
+        latest.current === selection
+      )
         select(`${section}.${name}`);
     }
     return <TextInput label="Name" value={old} commit={rename} />;
@@ -105,7 +109,7 @@ export function Inspector(props: Props) {
       ) : nodeGroup ? (
         <>
           <Heading icon={ICONS.machine} kind="machine" onDelete={deleteSelection}>
-            <h2>Machines {nodeGroup}</h2>
+            {nameInput("nodes", nodeGroup)}
           </Heading>
           {chartsButton}
           <MachineSettings draft={draft} group={nodeGroup} />
@@ -177,7 +181,7 @@ function Placement({ draft, part, select }: Props & { part: Part }) {
   const { parts, connections } = graphOf(draft.design());
   const own = connections.filter(({ from, to }) => from.id === part.id || to.id === part.id);
   const targets = parts.filter((other) => !obstacle(part, other) && !own.some(({ to }) => to.id === other.id));
-  const groups = strings(at(draft.design(), ...part.settings, "nodes"));
+  const groups = groupsOf(draft.design(), part);
   const known = zonesOf(draft.design());
   const zones = known.every((zone) => zone.length === 1) ? [...new Set([...known, ..."abc"])].sort() : known;
   const toggled = (zone: string) =>
@@ -196,7 +200,7 @@ function Placement({ draft, part, select }: Props & { part: Part }) {
             key={zone}
             aria-label={`Zone ${zone}`}
             aria-pressed={part.zones.includes(zone)}
-            onClick={() => draft.change((next) => setZones(next, part, toggled(zone)))}
+            onClick={() => changePlacement(draft, (next) => setZones(next, part, toggled(zone)))}
           >
             {zone}
           </button>

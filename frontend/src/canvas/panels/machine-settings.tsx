@@ -4,6 +4,7 @@ import type { Draft } from "../draft";
 import { Fields } from "../forms/fields";
 import { graphOf } from "../model/graph";
 import { addLink, linkPath, runsOn, toggleHost } from "../model/machines";
+import { changePlacement } from "../model/refusals";
 
 const LINK_KEYS = ["bandwidth", "latency", "loss"];
 
@@ -20,7 +21,7 @@ export function MachineSettings({ draft, group }: { draft: Draft; group: string 
             key={part.id}
             aria-label={`Run ${part.name} here`}
             aria-pressed={runsOn(design, part, group)}
-            onClick={() => draft.change((next) => toggleHost(next, part, group))}
+            onClick={() => changePlacement(draft, (next) => toggleHost(next, part, group))}
           >
             {part.name}
           </button>

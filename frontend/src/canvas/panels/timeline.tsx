@@ -62,7 +62,7 @@ export function Timeline({ draft, outcome, duration_s, target, selection, select
               type="button"
               key={kind}
               disabled={!target}
-              title={`Click to strike ${target}, or drag onto a part, a zone or the timeline`}
+              title={`Click to strike ${target}, or drag onto what should fail, or onto the timeline`}
               {...draggable(kind)}
               onClick={() => add(kind)}
             >
