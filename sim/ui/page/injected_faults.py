@@ -171,7 +171,8 @@ def _link_fault(model: Model, target: str) -> tuple[str, FaultEntry]:
 def _drawn_link_fault(model: Model, do: str, target: str) -> tuple[str, FaultEntry]:
     """Return a fault on all messages between two zones or regions, in both directions."""
     kinds = {node.region: "region" for node in model.nodes if node.region}
-    kinds |= {place.zone: "zone" for place in (*model.nodes, *model.sources) if place.zone}
+    kinds |= {node.zone: "zone" for node in model.nodes}
+    kinds |= {source.zone: "zone" for source in model.sources if source.zone}
     ends = target.removeprefix(_DRAWN_LINK).split(_LINK)
     if len(ends) != 2 or not all(end in kinds for end in ends):
         raise DsimError("Only a link between two zones or regions can fail here. Write this fault under YAML.")

@@ -93,6 +93,7 @@ async ([text, seed, count]) => {
     },
   });
 
+  document.body.style.opacity = 0; // laid out, but not painted
   page.source.ask = async () => {};
   await draft.startNew(text);
   await settle();
