@@ -1,11 +1,11 @@
 // The scenario text that is being edited, which is the canvas's only model.
 //
 // A gesture is drawn at once, from its edits. The simulator then writes it into the text and validates that. A gesture
-// that would make a valid scenario invalid is taken back. Undo restores the earlier text itself.
+// that would make a valid scenario invalid is taken back. All work that needs the simulator runs in order, in one queue.
 
-import type { DraftVersion, Edit, Fault, Gesture, State } from "../data/protocol";
+import type { Edit, Fault, FileVersion, Gesture, State } from "../data/protocol";
 import type { LiveSource } from "../data/source";
-import type { Page } from "../state/page";
+import { type Comparison, isCondition, type Page, type UndoStep } from "../state/page";
 import { draftKey, loadStored, store } from "../state/storage";
 import { moveCardsIntoZones } from "./model/cards";
 import { duplicateVariant } from "./model/parts";
@@ -23,18 +23,20 @@ import {
   withEdits,
 } from "./model/tree";
 import { updateRegions } from "./model/zones";
+import { EditedText, type Snapshot, type TextChange } from "./text/edited-text";
+import { SimulatedText, UNREACHABLE, type Version } from "./text/simulated-text";
 
 const EMPTY = "scenario: design\nrun: {duration: 60s, warmup: 5s, replications: 5}\n";
 const NEW_FILE = { name: "design.yaml", changes: [] };
-const UNREACHABLE = "The simulator cannot be reached.";
+const PAUSE_MS = 350; // time without typing after which the text is read
+const MERGED = "The file changed on disk, and that change was merged with your edits.";
+const OTHER_FILE = "dsim play now has another file. Your unsaved text stays here as a new drawing; Download keeps it.";
 
-/** `newId` identifies a new or uploaded scenario, which must not replace the opened file; otherwise it is 0. */
-type Version = DraftVersion & { newId: number };
-
-const simulated = ({ content, newId }: Version) => [newId, content?.variants, { ...content?.common, [LAYOUT]: null }];
+type TextStep = UndoStep & { change?: TextChange };
 
 export class Draft {
   readonly page: Page;
+  /** The text as the simulator read it last. */
   version: Version = { text: "", problems: [], newId: 0 };
   /** The last refusal or confirmation. */
   message: { text: string; isError: boolean } | null = null;
@@ -44,30 +46,36 @@ export class Draft {
   downloaded = "";
 
   #source: LiveSource;
-  #saved = this.version;
-  #running = this.version;
+  #edited = new EditedText();
+  #simulated: SimulatedText;
   #variant = "";
-  #isShared = new Map<string, boolean>();
+  #isShared = true;
   #pending: { variant: string; edits: Edit[] }[] = [];
-  #changedKeys: string[] = [];
+  #typing: { step: TextStep; timer: number } | null = null;
+  #isUnread = false; // whether the simulator has to read the text again, although it has not changed
+  #readings = 0; // counts the changes of the design that were no gestures
   #queue: Promise<unknown> = Promise.resolve();
   #saving: Promise<unknown> = Promise.resolve();
-  #kept: State | null = null; // the state that is being written into the text
   #queued = 0;
-  #isOpen = false; // until then, the stored draft is still to be restored
   #designs = new Map<string, Design>();
   #listeners = new Set<() => void>();
 
   constructor(page: Page, source: LiveSource) {
     this.page = page;
     this.#source = source;
+    this.#simulated = new SimulatedText(page, source);
     page.editor = this;
     addEventListener("beforeunload", (event) => {
-      if (this.isModified && ![this.downloaded, EMPTY].includes(this.version.text)) event.preventDefault();
+      if (this.isModified && ![this.downloaded, EMPTY].includes(this.text)) event.preventDefault();
     });
-    page.on("state", () => this.#select(page.state.variant));
+    page.on("state", () => {
+      this.#variant = page.state.variant;
+      this.#simulated.wanted = null;
+      this.#notify();
+    });
+    page.on("file", () => this.#enqueue(() => this.#followFile()));
     page.on("opened", () => {
-      if (page.info.file.id !== this.#running.file?.id) this.#enqueue(() => this.#followFile());
+      if (page.info.file.id !== this.#simulated.running.file?.id) this.#enqueue(() => this.#followFile());
     });
   }
 
@@ -75,6 +83,14 @@ export class Draft {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   };
+
+  get text() {
+    return this.#edited.now.text;
+  }
+
+  get conflict() {
+    return this.#edited.conflict;
+  }
 
   get variants() {
     return this.version.content?.variants.map(([name]) => name) ?? [];
@@ -84,15 +100,20 @@ export class Draft {
     return this.variants.includes(this.#variant) ? this.#variant : (this.variants[0] ?? "");
   }
 
-  /** Whether the other variants inherit the edits of this one. By default they inherit the baseline's. */
+  /** Whether edits and sliders reach all variants, or only the selected one. */
   get isShared() {
-    return this.#isShared.get(this.variant) ?? this.variant === this.variants[0];
+    return this.#isShared;
   }
 
   set isShared(isShared: boolean) {
-    this.#isShared.set(this.variant, isShared);
-    if (this.page.reference) this.page.compareWith(this.page.reference); // the sliders now reach other variants
+    this.#isShared = isShared;
+    if (this.page.reference) this.page.showComparison(this.page.comparison); // the sliders now reach other variants
     this.#notify();
+  }
+
+  /** Whether there are sliders that belong to the selected variant alone. */
+  get hasOwnSliders() {
+    return !this.#isShared && !Object.keys(this.page.state.set).every(isCondition);
   }
 
   get isValid() {
@@ -104,27 +125,26 @@ export class Draft {
   }
 
   get isModified() {
-    return this.version.text !== this.#saved.text;
+    return this.#edited.isModified;
   }
 
   /** Whether the page's results belong to this text. */
   get isRunning() {
-    return this.version === this.#running || equal(simulated(this.version), simulated(this.#running));
+    return this.#simulated.isRunning(this.version);
   }
 
   /** Whether a new drawing has had no results yet. */
   get isBlank() {
-    return Boolean(
-      this.version.newId && !(this.#running.newId === this.version.newId && (this.isValid || this.design().traffic)),
-    );
+    const { newId } = this.version;
+    return Boolean(newId && !(this.#simulated.running.newId === newId && (this.isValid || this.design().traffic)));
   }
 
   get canSave() {
-    return Boolean(this.#saved.is_writable && !this.version.newId && !this.#source.isLinked());
+    return Boolean(this.#simulated.opened.is_writable && !this.#edited.now.newId && !this.#source.isLinked());
   }
 
   get fileName() {
-    return this.#file(this.version).name;
+    return this.#file.name;
   }
 
   design(variant = this.variant): Design {
@@ -140,11 +160,19 @@ export class Draft {
 
   /** Load the page's scenario, and any unsaved text from before a reload. */
   async open(isEmpty: boolean) {
-    const kept = loadStored<Version>("sessionStorage", draftKey(this.page.info.file.id));
-    await this.#enqueue(() => this.#followFile());
-    this.#isOpen = true;
-    if (kept) await this.setText(kept.text, kept.newId);
-    else if (isEmpty) await this.#enqueue(() => this.#send({ text: EMPTY, newId: Date.now() }, {}, "", false));
+    await this.#enqueue(async () => {
+      await this.#followFile();
+      const key = draftKey(this.#edited.onDisk.path);
+      const kept = loadStored<Snapshot & { shown: Comparison }>("sessionStorage", key);
+      this.#isShared = loadStored<boolean>("sessionStorage", `scope of ${key}`) ?? true;
+      if (kept) {
+        this.#edited.change({ text: kept.text, base: kept.base, newId: kept.newId });
+        this.#want(kept.shown);
+        if (this.text !== kept.text) this.say(MERGED, false);
+      } else if (isEmpty) this.#edited.change({ text: EMPTY, newId: Date.now() });
+      this.subscribe(() => this.#store());
+      await this.#read();
+    });
   }
 
   /** Perform a gesture that changes a copy of the design. Resolve to its error, or "". */
@@ -164,29 +192,52 @@ export class Draft {
     return error && this.say(`Not changed: ${error}`);
   }
 
-  /** Resolve to the gesture's error, or "". `selected` is the variant to show afterwards. */
-  perform(gesture: Gesture, selected?: string) {
+  /** Resolve to the gesture's error, or "". Afterwards `selected` is shown, and compared with `reference`. */
+  perform(gesture: Gesture, selected?: string, reference?: string) {
     const pending = { variant: this.variant, edits: gesture.edits ?? [] };
-    // Variants are comparable only under the same faults.
-    const shared =
-      (gesture.shared ?? this.isShared) || Boolean(gesture.edits?.every(({ path }) => path[0] === "failures"));
+    const [shared, readings] = [this.#isShared, this.#readings];
     this.#pending.push(pending);
     this.#designs.clear();
     return this.#undoable(async () => {
-      const error = await this.#send(this.version, { ...gesture, shared }, pending.variant, this.isValid);
+      const replacesList = pending.edits.some(({ path, value }) => path[0] !== LAYOUT && Array.isArray(value));
+      const found =
+        replacesList && readings !== this.#readings
+          ? "the text changed at the same moment. Try again."
+          : await this.#draw({ ...gesture, shared }, pending.variant);
       this.#pending.shift();
-      if (error) return error;
-      this.#variant = selected ?? this.#variant;
-      this.#changedKeys.push(...pending.edits.map(({ path }) => path.join(".")));
-      this.#changedKeys.push(...(gesture.overrides ?? []).map((override) => override.split("=")[0]));
-      if (this.version.is_confined)
-        this.say(`Changed only ${pending.variant}, because this does not fit the other variants.`, false);
-      return "";
+      if (typeof found === "string") return found;
+      const { state, reference: compared } = this.#simulated.comparison;
+      if (selected) this.#want({ state: { ...state, variant: selected }, reference: reference ?? compared });
+      this.#simulated.changedKeys.push(
+        ...pending.edits.map(({ path }) => path.join(".")),
+        ...(gesture.overrides ?? []).map((override) => override.split("=")[0]),
+      );
+      if (found.remark) this.say(found.remark, false);
+      this.version = found;
+      return { text: found.text };
     });
   }
 
-  async setText(text: string, newId = this.version.newId) {
-    this.say(await this.#undoable(() => this.#send({ text, newId }, {}, "", false)));
+  /** Take the editor's text at each keystroke. What is typed without a pause is one undo step. */
+  type(text: string) {
+    clearTimeout(this.#typing?.timer);
+    const step = this.#typing?.step ?? this.#record();
+    const { before, after } = this.#edited.change({ text });
+    step.change = { before: step.change?.before ?? before, after };
+    this.#typing = { step, timer: setTimeout(() => this.endTyping(), PAUSE_MS) };
+    if (this.#edited.now !== after) this.endTyping(); // a conflict has gone, and the merge is no part of this step
+    this.say("");
+  }
+
+  endTyping() {
+    if (!this.#typing) return;
+    clearTimeout(this.#typing.timer);
+    this.#typing = null;
+    this.#enqueue(async () => {});
+  }
+
+  async setText(text: string, newId = this.#edited.now.newId) {
+    await this.#undoable(async () => ({ text, newId }));
   }
 
   /** Replace the drawing with an empty one, or with the text of another file. */
@@ -194,34 +245,55 @@ export class Draft {
     return this.setText(text, Date.now());
   }
 
-  revert() {
-    return this.setText(this.#saved.text, 0);
+  /** Discard all edits, or settle a conflict in favour of one side. */
+  revert(side?: "mine" | "theirs") {
+    return this.#undoable(async () => {
+      const base = this.#edited.onDisk.text;
+      return { text: side ? (this.conflict?.[side] ?? this.text) : base, base };
+    });
   }
 
+  /** Undo or redo a step. It then holds what it replaced. */
+  restore(step: TextStep) {
+    this.#enqueue(async () => {
+      this.endTyping();
+      const inverse = step.change && this.#edited.takeBack(step.change);
+      if (inverse === null) {
+        this.page.forget(step);
+        return this.say("This step cannot be taken back, because the file has changed on disk in the same place.");
+      }
+      const wanted = step.shown;
+      [step.change, step.shown, this.message] = [inverse, this.#shown, null];
+      this.#want(wanted);
+    });
+  }
+
+  /** Copy the selected variant. Further edits are for the copy, which is compared with its original. */
   async duplicate() {
     const [original, design] = [this.variant, structuredClone(this.design())];
     const name = unusedName("variant", this.variants);
     duplicateVariant(design, original, name);
-    this.page.reference = original;
-    this.say(await this.perform({ edits: differences(this.design(), design) }, name));
+    const done = this.perform({ edits: differences(this.design(), design) }, name, original);
+    this.#isShared = false;
+    this.say(await done);
   }
 
   /** Add a fault to all variants. The simulator writes its entry, since that may have to name machines. */
   async inject(fault: Fault) {
-    await this.#queue;
-    return this.#write({ variant: this.variant, set: {}, acts: [fault] }, true);
+    await this.#idle();
+    return this.#write({ variant: this.variant, set: {}, acts: [fault] });
   }
 
   /** Write the sliders, the injected faults and the open parts into the text. Resolve to an error, or "". */
   async keepShown() {
-    await this.#queue;
+    await this.#idle();
     const { state, inside } = this.page;
     if (!this.isValid) return "";
     if (Object.keys(state.set).length || state.acts.length) {
-      this.#kept = state;
+      this.#simulated.isKeeping = true;
       const error = await this.#write(state);
-      await this.#queue;
-      this.#kept = null;
+      await this.#idle();
+      this.#simulated.isKeeping = false;
       if (error) return error;
       if (this.page.state === state) await this.page.adopt({ set: {}, acts: [] }); // the new text is not simulated
     }
@@ -230,35 +302,41 @@ export class Draft {
     return this.change((next) => (open.length ? put(next, path, open) : remove(next, path)));
   }
 
-  async #write(state: State, shared?: boolean) {
+  async #write(state: State) {
     const reply = await this.page.request(this.#source.overrides(state));
     if (!reply || reply.error) return this.say(reply?.error ?? UNREACHABLE);
-    const error = await this.perform({ overrides: reply.overrides, shared });
+    const error = await this.perform({ overrides: reply.overrides });
     return error && this.say(`Not changed: ${error}`);
   }
 
   async save() {
-    this.#saving = this.keepShown().then((error) => error || this.#saveText());
+    this.#saving = this.keepShown().then((error) => error || this.#enqueue(() => this.#saveText()));
     await this.#saving;
   }
 
-  #saveText() {
-    return this.#enqueue(async () => {
-      const reply = await this.page.request(this.#source.saveText(this.#file(this.version), this.#saved.file!.id));
-      if (!reply || reply.error) return this.say(reply?.error ?? UNREACHABLE);
-      store("sessionStorage", draftKey(this.#saved.file!.id), null);
-      this.#saved = this.#running = this.version;
+  async #saveText() {
+    if (this.conflict) return this.say("Nothing was saved. Choose first which lines to keep.");
+    const [file, version] = [this.#file, this.version];
+    const reply = await this.page.request(this.#source.saveText(file, this.#edited.onDisk.stamp));
+    if (!reply || reply.error) return this.say(`Nothing was saved. ${reply?.error ?? UNREACHABLE}`);
+    if (!reply.is_saved) {
+      this.#follow(reply.on_disk);
+      return this.say(this.conflict ? "" : `Nothing was saved yet. ${MERGED} Check it, and save again.`);
+    }
+    this.#edited.confirmSaved(reply.on_disk);
+    if (version.text === file.text) {
+      this.#simulated.opened = this.#simulated.running = version;
       this.#source.revert();
       await this.page.adopt({ variant: this.variant });
-      this.say(`Saved ${this.fileName}.`, false);
-    });
+    }
+    if (!this.isModified) this.say(`Saved ${file.name}.`, false);
   }
 
   /** Resolve to the text once all gestures so far have been written into it. */
   async settled() {
     await this.#saving;
-    await this.#queue;
-    return this.version.text;
+    await this.#idle();
+    return this.text;
   }
 
   say(text: string, isError = true) {
@@ -272,52 +350,80 @@ export class Draft {
     for (const listener of this.#listeners) listener();
   }
 
-  #select(variant: string) {
-    if (variant === this.#variant) return;
-    this.#variant = variant;
-    this.#notify();
-  }
-
-  #file({ text, newId }: Pick<Version, "text" | "newId">) {
-    const { name, changes } = newId ? NEW_FILE : (this.#saved.file ?? NEW_FILE);
+  get #file() {
+    const { text, newId } = this.#edited.now;
+    const { name, changes } = newId ? NEW_FILE : (this.#simulated.opened.file ?? NEW_FILE);
     return { name, changes, text };
   }
 
-  async #send(base: Pick<Version, "text" | "newId">, gesture: Gesture, variant: string, mustBeValid: boolean) {
-    const own = !base.newId && !this.#source.isLinked();
-    const reply = await this.page.request(this.#source.draw(variant, { ...gesture, own }, this.#file(base)));
+  get #shown(): Comparison {
+    const { state, reference } = this.#simulated.comparison;
+    return { state: { ...state, variant: this.#variant }, reference };
+  }
+
+  #want(shown: Comparison) {
+    [this.#simulated.wanted, this.#variant] = [shown, shown.state.variant];
+  }
+
+  #store() {
+    const key = draftKey(this.#edited.onDisk.path);
+    store("sessionStorage", key, this.isModified ? { ...this.#edited.now, shown: this.#shown } : null);
+    store("sessionStorage", `scope of ${key}`, this.#isShared);
+  }
+
+  /** Resolve to the version after a gesture, or to an error. If the user types meanwhile, it is made again. */
+  async #draw(gesture: Gesture, variant: string): Promise<Version | string> {
+    const { now } = this.#edited;
+    const own = !now.newId && !this.#source.isLinked();
+    const reply = await this.page.request(this.#source.draw(variant, { ...gesture, own }, this.#file));
+    if (now !== this.#edited.now) return this.#draw(gesture, variant);
     if (!reply || reply.error) return reply?.error ?? UNREACHABLE;
-    if (mustBeValid && reply.problems.length) return reply.problems[0].text;
+    if (reply.text !== now.text && this.isValid && reply.problems.length) return reply.problems[0].text;
     // The picture of an unfinished drawing stays until the first simulation replaces it.
-    const machines = this.isBlank && base.newId === this.version.newId ? this.version.machines : undefined;
-    this.version = { content: this.version.content, machines, ...reply, newId: base.newId };
-    return "";
+    const machines = this.isBlank && now.newId === this.version.newId ? this.version.machines : undefined;
+    return { content: this.version.content, machines, ...reply, newId: now.newId };
+  }
+
+  async #read() {
+    const { text, newId } = this.#edited.now;
+    if (!this.#isUnread && this.version.text === text && this.version.newId === newId) return;
+    const found = await this.#draw({}, "");
+    this.#isUnread = typeof found === "string";
+    this.version =
+      typeof found === "string"
+        ? { ...this.#edited.now, content: this.version.content, problems: [{ line: null, text: found }] }
+        : found;
+    this.#readings++;
+    this.#designs.clear();
+  }
+
+  #record() {
+    const step: TextStep = { shown: this.#shown, isOfText: true };
+    this.page.record(step);
+    return step;
   }
 
   // The step is recorded before the work is done, so that an immediate Ctrl+Z undoes this step and no earlier one.
-  #undoable(work: () => Promise<string>) {
-    let other: [Version, string] | undefined;
-    const swap = () =>
-      this.#enqueue(async () => {
-        if (other) [other, [this.version, this.#variant]] = [[this.version, this.#variant], other];
-        this.message = null;
-      });
-    const forget = this.page.record(swap);
+  #undoable(work: () => Promise<Partial<Snapshot> | string>) {
+    this.endTyping();
+    const step = this.#record();
     this.message = null;
     return this.#enqueue(async () => {
-      const before: [Version, string] = [this.version, this.#variant];
-      const error = await work();
-      if (this.version.text === before[0].text) forget();
-      else other = before;
-      return error;
+      step.shown = this.#shown;
+      const found = await work();
+      this.endTyping();
+      step.change = typeof found === "string" ? undefined : this.#edited.change(found);
+      if (equal(step.change?.before, step.change?.after)) this.page.forget(step);
+      return typeof found === "string" ? found : "";
     });
   }
 
-  // Work runs in order. The text is simulated when no more is waiting.
+  // Work runs in order, each on a text that has been read. The text is simulated when no more is waiting.
   #enqueue<T>(work: () => Promise<T>) {
     this.#queued++;
     this.#notify();
-    const done = this.#queue.then(work).finally(() => {
+    const done = this.#queue.then(work).finally(async () => {
+      if (this.#simulated.opened.file) await this.#read();
       this.#designs.clear();
       this.#notify();
     });
@@ -331,55 +437,43 @@ export class Draft {
     return done;
   }
 
+  async #idle() {
+    this.endTyping();
+    while (this.isBusy) await this.#queue;
+  }
+
   async #followFile() {
-    if (this.#source.isEdited()) return;
     const reply = await this.page.request(this.#source.draw("", {}));
     if (!reply || reply.error) return this.say(reply?.error ?? UNREACHABLE);
-    if (reply.file?.id === this.#saved.file?.id && this.#saved.file) return;
-    const loaded = { ...reply, newId: 0 };
-    if (this.isModified) this.say("The file has changed on disk. Revert loads it; Download keeps your version.");
-    else this.version = loaded;
-    this.#saved = this.#running = loaded;
-    this.#variant = this.page.state.variant;
+    if (this.message?.text.endsWith(UNREACHABLE)) this.message = null;
+    const simulated = this.#simulated;
+    if (reply.file!.id !== simulated.opened.file?.id || reply.text !== simulated.opened.text) {
+      simulated.opened = { ...reply, newId: 0 };
+      if (!this.#source.isEdited()) [simulated.running, this.#variant] = [simulated.opened, this.page.state.variant];
+      if (this.isModified)
+        this.#isUnread = true; // an included file may have changed
+      else if (!this.#edited.now.newId) this.version = simulated.opened;
+      this.#readings++;
+    }
+    // An invalid file is merged only on Save, since another editor may still be writing it.
+    if (!reply.is_outdated || !this.#edited.onDisk.path)
+      this.#follow(reply.on_disk ?? { path: reply.file!.id, text: reply.text, stamp: "" });
+  }
+
+  #follow(onDisk: FileVersion) {
+    if (equal(onDisk, this.#edited.onDisk)) return;
+    this.endTyping();
+    const wasNew = this.#edited.now.newId;
+    this.#edited.follow(onDisk);
+    const isMerged = this.isModified && !wasNew && !this.conflict;
+    this.say(this.#edited.now.newId !== wasNew ? OTHER_FILE : isMerged ? MERGED : "", false);
   }
 
   async #run() {
-    const { page, version } = this;
-    const { file, text, newId } = version;
-    if (!this.#saved.file) return;
-    if (this.#isOpen) store("sessionStorage", draftKey(this.#saved.file.id), this.isModified ? { text, newId } : null);
+    if (!this.#simulated.opened.file) return;
     // Saving a variant under File would bypass the unsaved text.
-    page.can.save &&= !this.isModified;
-    if (!this.isModified && this.canSave) page.can.save = true;
-    if (!file || (this.isModified && version.needs_files)) return;
-    if (this.isRunning && (this.isModified || !this.#source.isEdited())) {
-      page.info.file = file; // only positions or comments differ: links carry them, and the results stay
-      return;
-    }
-    const isOtherScenario = newId !== this.#running.newId;
-    if (this.isModified) {
-      const reply = await page.request(this.#source.edit(file, isOtherScenario ? "" : this.#running.file!.id));
-      if (!reply || reply.error) return this.say(reply?.error ?? UNREACHABLE);
-    } else this.#source.revert();
-    this.#running = version;
-    if (isOtherScenario) {
-      page.last = null;
-      page.selectPeriod(null);
-      page.clock.rewind();
-    }
-    await page.adopt(await this.#remainingState(isOtherScenario));
-  }
-
-  // Sliders and injected faults stay, unless they would hide an edit or refer to something that is gone.
-  async #remainingState(isOtherScenario: boolean) {
-    const changed = this.#changedKeys.splice(0);
-    const isHiding = (key: string) =>
-      changed.some((other) => `${key}.`.startsWith(`${other}.`) || other.startsWith(`${key}.`));
-    const set = Object.entries(this.page.state.set).filter(([key]) => !isHiding(key));
-    const state = { ...this.page.state, variant: this.variant, set: Object.fromEntries(set) };
-    if (this.#kept && changed.length) return { ...state, set: {}, acts: [] };
-    const needsCheck = set.length || state.acts.length || Object.keys(state.sliders ?? {}).length;
-    const isStale = isOtherScenario || (needsCheck && (await this.page.request(this.#source.structure(state)))?.error);
-    return isStale ? { ...state, set: {}, acts: [], sliders: {} } : state;
+    this.page.can.save = !this.isModified && (this.page.can.save || this.canSave);
+    const error = await this.#simulated.run(this.version, this.variant);
+    if (error) this.say(error);
   }
 }

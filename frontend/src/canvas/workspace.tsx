@@ -226,7 +226,7 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
               const isSelected = name === variant;
               const shown = isSelected ? outcome : referenceOutcome;
               const activate = (id: string) => {
-                if (!isSelected) page.change(`variant ${name}`, (state) => (state.variant = name));
+                if (!isSelected) page.selectVariant(name);
                 select(id);
               };
               return (

@@ -14,6 +14,7 @@ const NO_STATE = { variant: "", set: {}, acts: [] };
 export function liveSource(transport: Transport): LiveSource {
   const answer = <R extends keyof Routes>(route: R, body: RequestBody) => transport.request(route, { file, ...body });
   const openLink = (carried: ScenarioFile) => answer("link", { file: carried, state: NO_STATE });
+  const linked = () => (unedited === undefined ? file : unedited);
   let asked = new AbortController();
   let looked = new AbortController();
   return {
@@ -43,15 +44,15 @@ export function liveSource(transport: Transport): LiveSource {
             problems: [],
             error: `The text has more than ${MAX_BYTES.toLocaleString("en")} bytes. Edit the file instead.`,
           }
-        : answer("draw", { file: edited ?? file, gesture, state: { ...NO_STATE, variant } }),
-    saveText: (edited, savedId) => answer("save-text", { file: edited, name: savedId, state: NO_STATE }),
-    isLinked: () => Boolean(unedited === undefined ? file : unedited),
+        : answer("draw", { file: edited ?? linked(), gesture, state: { ...NO_STATE, variant } }),
+    saveText: (edited, stamp) => answer("save-text", { file: edited, name: stamp, state: NO_STATE }),
+    isLinked: () => Boolean(linked()),
     isEdited: () => unedited !== undefined,
 
     // Switch to the editor's text, unless the response has an `error`. Results are compared with the text `beforeId`.
     async edit(edited, beforeId) {
       const found = await answer("edit", { file: edited, name: beforeId, state: NO_STATE });
-      if (!found.error) [unedited, file] = [unedited === undefined ? file : unedited, edited];
+      if (!found.error) [unedited, file] = [linked(), edited];
       return found;
     },
 
@@ -84,7 +85,7 @@ export function liveSource(transport: Transport): LiveSource {
     // returns.
     watch(tell) {
       transport.subscribe((event) => {
-        if (!file || event !== "file") tell(event);
+        if (!linked() || event !== "file") tell(event);
       });
     },
   };

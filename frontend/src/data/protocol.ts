@@ -15,8 +15,6 @@ export interface Fault {
 
 /** The user's changes to the scenario. */
 export interface State {
-  /** Set if the sliders were moved in another variant. Only those apply that Keep changes would pass on to this one. */
-  edited?: { variant: string; shared: boolean };
   variant: string;
   set: Record<string, string>;
   acts: Fault[];
@@ -101,7 +99,7 @@ export interface Gesture {
   /** Changes in the syntax of `--set`. */
   overrides?: string[];
   rename?: [section: string, old: string, name: string];
-  /** Whether the other variants inherit the change. */
+  /** Whether the change is made in all variants. */
   shared?: boolean;
   /** Whether the text derives from the opened file, and so may keep its includes, data files and plugins. */
   own?: boolean;
@@ -124,9 +122,16 @@ export interface DraftVersion {
   machines?: MachinePicture;
   needs_files?: boolean;
   is_writable?: boolean;
-  /** A shared change was written into the selected variant alone. */
-  is_confined?: boolean;
+  /** Names the variants that a change for all of them has left as they were. */
+  remark?: string;
+  /** The file from which this text was read. */
+  on_disk?: FileVersion;
+  /** Whether the file has since become invalid. */
+  is_outdated?: boolean;
 }
+
+/** The `stamp` tells a file's text from all others. */
+export type FileVersion = Record<"path" | "text" | "stamp", string>;
 
 export interface ScenarioInfo {
   /** `x-canvas.view`, as URL parameters. */

@@ -40,7 +40,7 @@ export interface DataSource {
   visit?(file: ScenarioFile): RouteReply<"link">;
   /** Apply a gesture to a text; without one, describe the page's own scenario. */
   draw?(variant: string, gesture: Gesture, file?: ScenarioFile): RouteReply<"draw">;
-  saveText?(file: ScenarioFile, savedId: string): RouteReply<"save-text">;
+  saveText?(file: ScenarioFile, stamp: string): RouteReply<"save-text">;
   isLinked?(): boolean;
   edit?(file: ScenarioFile, beforeId: string): RouteReply<"edit">;
   isEdited?(): boolean;

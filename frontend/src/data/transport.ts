@@ -2,6 +2,7 @@
 
 import type {
   DraftVersion,
+  FileVersion,
   Gesture,
   NumericSetting,
   Period,
@@ -22,7 +23,7 @@ export interface Routes {
   edit: ScenarioInfo;
   check: { problems?: Problem[] };
   draw: DraftVersion;
-  "save-text": object;
+  "save-text": { is_saved: boolean; on_disk: FileVersion };
   structure: Structure;
   numbers: { numbers: NumericSetting[] };
   journey: Trace;

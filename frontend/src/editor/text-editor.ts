@@ -3,9 +3,11 @@
 import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
 import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
 import { type Diagnostic, lintGutter, setDiagnostics } from "@codemirror/lint";
-import type { Extension } from "@codemirror/state";
+import { type Extension, Transaction } from "@codemirror/state";
 import { EditorView, keymap, lineNumbers } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
+import { diffIndices } from "node-diff3";
+import { lines } from "../common/lines";
 import type { Problem } from "../data/protocol";
 
 const THEME = EditorView.theme({
@@ -38,6 +40,15 @@ const REPLACE_SELECTION = EditorView.domEventHandlers({
     return true;
   },
 });
+
+/** Return the shortest replacement that turns `old`, which begins at `start`, into `text`. */
+function replacement(start: number, old: string, text: string) {
+  const shorter = Math.min(old.length, text.length);
+  let [head, tail] = [0, 0];
+  while (head < shorter && old[head] === text[head]) head++;
+  while (head + tail < shorter && old.at(-1 - tail) === text.at(-1 - tail)) tail++;
+  return { from: start + head, to: start + old.length - tail, insert: text.slice(head, text.length - tail) };
+}
 
 export type EditorActions = Record<"change" | "run" | "close", () => void>;
 
@@ -84,18 +95,18 @@ export class TextEditor {
     return this.#view.state.doc.toString();
   }
 
-  // Only the part that differs is replaced and scrolled to. This does not count as typing.
+  // Only the parts that differ are replaced, so the cursor stays. This is not typing, and Ctrl+Z does not undo it.
   set value(text: string) {
-    const old = this.value;
-    if (text === old) return;
-    const shorter = Math.min(old.length, text.length);
-    let [from, tail] = [0, 0];
-    while (from < shorter && old[from] === text[from]) from++;
-    while (from + tail < shorter && old.at(-1 - tail) === text.at(-1 - tail)) tail++;
+    if (text === this.value) return;
+    const old = lines(this.value);
+    const changes = diffIndices(old, lines(text)).map(({ buffer1: [line], buffer1Content, buffer2Content }) =>
+      replacement(old.slice(0, line).join("").length, buffer1Content.join(""), buffer2Content.join("")),
+    );
     this.#view.dispatch({
-      changes: { from, to: old.length - tail, insert: text.slice(from, text.length - tail) },
-      effects: EditorView.scrollIntoView(from, { yMargin: 60 }),
+      changes,
+      effects: this.#view.hasFocus ? [] : EditorView.scrollIntoView(changes[0].from, { yMargin: 60 }),
       userEvent: "canvas",
+      annotations: Transaction.addToHistory.of(false),
     });
   }
 

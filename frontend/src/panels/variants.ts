@@ -22,10 +22,10 @@ export function variantChoice(page: Page) {
   return group;
 }
 
-const choose = (variant: string, page: Page) => page.change(`variant ${variant}`, (state) => (state.variant = variant));
-
 function buttons(variants: string[], page: Page) {
-  const elements = variants.map((variant) => make("button", { onclick: () => choose(variant, page) }, plain(variant)));
+  const elements = variants.map((variant) =>
+    make("button", { onclick: () => page.selectVariant(variant) }, plain(variant)),
+  );
   const show = () =>
     elements.forEach((button, index) => {
       button.setAttribute("aria-pressed", String(variants[index] === page.state.variant));
@@ -37,7 +37,7 @@ function menu(variants: string[], page: Page) {
   const options = variants.map((variant) => make("option", { value: variant }, plain(variant)));
   const select: HTMLSelectElement = make(
     "select",
-    { "aria-label": "Variant", onchange: () => choose(select.value, page) },
+    { "aria-label": "Variant", onchange: () => page.selectVariant(select.value) },
     ...options,
   );
   return { elements: [select], show: () => (select.value = page.state.variant) };

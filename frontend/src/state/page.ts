@@ -21,10 +21,31 @@ import { Inside } from "./inside";
 import { QueryScheduler } from "./query-scheduler";
 import { partsOfColumn, rememberCopies } from "./view";
 
-/** An earlier state, or a function that swaps the text with its other version. */
-type UndoStep = State | (() => void);
+/** The selected variant with its sliders, and the variant that it is compared with. */
+export interface Comparison {
+  state: State;
+  reference: string | null;
+}
+
+export interface UndoStep {
+  shown: Comparison;
+  /** Whether the step changes the scenario's text too, which the editor does. */
+  isOfText?: boolean;
+}
+
+interface Editor {
+  isShared: boolean;
+  isBusy: boolean;
+  hasOwnSliders: boolean;
+  keepShown(): Promise<string>;
+  restore(step: UndoStep): void;
+}
+
+/** Whether a key holds for all variants, which are comparable only under the same load and faults. As in _canvas.py. */
+export const isCondition = (key: string) => key === "run.load" || key.split(".")[0] === "failures";
 
 export type PageEvent =
+  | "file"
   | "history"
   | "opened"
   | "state"
@@ -67,7 +88,7 @@ export class Page {
   before: Result | null = null; // the result before the last change, drawn as a ghost curve
   view: number | null = null; // the run that the user selected
   reference: string | null = null; // the variant to compare with, instead of the state before the last change
-  editor: { isShared: boolean } | null = null; // without one, sliders change all variants
+  editor: Editor | null = null; // without one, sliders change all variants
   trace: Trace | null = null;
   period: Period | null = null; // the time that the charts zoom in on
   part: SelectedPart | null = null; // the part whose charts are shown
@@ -85,7 +106,9 @@ export class Page {
   #gesture: string | null = null;
   #from: State | null = null; // the state before the last change
   #lastState: State | null = null; // the state of `last`
-  #adopted: State | null = null; // the state that remains after saving
+  #adopted: Comparison | null = null; // what remains after saving
+  #undone: UndoStep[] = []; // what could be redone before the last step was recorded
+  #played = "FILE"; // the argument of `dsim play`
   #runs = 0; // number of runs made to reach a conclusive comparison
   #openings = 0; // only the reply to the latest one counts
   #wasGone = false;
@@ -133,7 +156,9 @@ export class Page {
     if (this.trace) this.closeTrace(); // that request belongs to the old file
     this.info = info;
     const known = (variant: string) => info.variants.includes(variant);
-    if (this.#adopted && known(this.#adopted.variant)) this.state = this.#adopted;
+    if (info.can.save) this.#played = info.path;
+    if (this.#adopted && known(this.#adopted.state.variant))
+      [this.state, this.reference] = [this.#adopted.state, this.#adopted.reference];
     else if (!known(this.state?.variant)) this.state = ownState(info.baseline);
     this.#adopted = null;
     [this.#from, this.#gesture, this.before] = [null, null, this.last];
@@ -145,8 +170,8 @@ export class Page {
   }
 
   // After all or part of the state was saved, continue with the new file and the unsaved rest of the state.
-  adopt(left: Partial<State>) {
-    this.#adopted = { ...this.state, ...left };
+  adopt(left: Partial<State>, reference = this.reference) {
+    this.#adopted = { state: { ...this.state, ...left }, reference };
     return this.open();
   }
 
@@ -180,26 +205,44 @@ export class Page {
 
   // Return the state in which another variant is shown beside the selected one.
   stateOfOther(variant: string): State {
-    const { state, editor } = this;
-    return { ...state, variant, ...(editor && { edited: { variant: state.variant, shared: editor.isShared } }) };
+    const isShared = this.editor?.isShared ?? true;
+    const set = Object.entries(this.state.set).filter(([key]) => isShared || isCondition(key));
+    return { ...this.state, variant, set: Object.fromEntries(set) };
   }
 
-  compareWith(variant: string | null) {
-    [this.reference, this.before] = [variant, null];
-    this.#show({ ...this.state }, null);
+  get comparison(): Comparison {
+    return { state: this.state, reference: this.reference };
   }
 
-  // Add an edit of the text to the undo history. Return a function that takes it out again.
-  record(swap: () => void) {
-    const future = this.#future;
-    this.#past.push(swap);
-    [this.#future, this.#gesture] = [[], null];
+  showComparison({ state, reference }: Comparison) {
+    const isSame = state === this.state;
+    this.reference = reference;
+    if (isSame) this.before = null;
+    this.#show(isSame ? { ...state } : state, isSame ? null : this.state);
+  }
+
+  compareWith(reference: string | null) {
+    this.record({ shown: this.comparison });
+    this.showComparison({ state: this.state, reference });
+  }
+
+  // Sliders that belong to the selected variant alone are written into it, so that they do not move to the next one.
+  async selectVariant(variant: string) {
+    if (variant !== this.state.variant && this.editor?.hasOwnSliders && (await this.editor.keepShown())) return;
+    this.change(`variant ${variant}`, (state) => (state.variant = variant));
+  }
+
+  record(step: UndoStep) {
+    this.#past.push(step);
+    [this.#undone, this.#future, this.#gesture] = [this.#future, [], null];
     this.emit("history");
-    return () => {
-      if (this.#past.at(-1) === swap) this.#future = future;
-      this.#past = this.#past.filter((step) => step !== swap);
-      this.emit("history");
-    };
+  }
+
+  // Take a step out of the undo history, because it has changed nothing or cannot be taken back.
+  forget(step: UndoStep) {
+    if (this.#past.at(-1) === step && !this.#future.length) this.#future = this.#undone;
+    [this.#past, this.#future] = [this.#past, this.#future].map((steps) => steps.filter((one) => one !== step));
+    this.emit("history");
   }
 
   // Start or stop adding runs until the comparison is conclusive. Completed runs are kept.
@@ -237,8 +280,7 @@ export class Page {
     edit(next);
     if (same(next, this.state)) return;
     const goesOn = what === this.#gesture;
-    if (!goesOn) this.#past.push(this.state);
-    this.#future = [];
+    if (!goesOn) this.record({ shown: this.comparison });
     this.#gesture = what;
     this.#show(next, goesOn ? this.#from : this.state);
   }
@@ -281,10 +323,14 @@ export class Page {
   #step(here: UndoStep[], there: UndoStep[]) {
     const step = here.pop();
     if (!step) return;
-    there.push(typeof step === "function" ? step : this.state);
-    this.#gesture = null;
-    if (typeof step === "function") step();
-    else this.#show(step, this.state);
+    there.push(step);
+    [this.#gesture, this.#undone] = [null, []];
+    if (this.editor && (step.isOfText || this.editor.isBusy)) this.editor.restore(step);
+    else {
+      const wanted = step.shown;
+      step.shown = this.comparison;
+      this.showComparison(wanted);
+    }
     this.emit("history");
   }
 
@@ -418,15 +464,14 @@ export class Page {
   async handleServerEvent(news: ServerEvent) {
     const isBack = news === "back" && this.#wasGone; // restarted, perhaps with another file
     if (news === "gone" || isBack) this.#wasGone = !isBack;
-    if (news === "file" || isBack) this.open();
-    else if (news !== "knobs") this.setDisconnected(news === "gone");
+    if (news === "file" || isBack) {
+      if (isBack || !this.source.isEdited?.()) await this.open();
+      this.emit("file");
+    } else if (news !== "knobs") this.setDisconnected(news === "gone");
     else if (this.isAnswered) this.setStructure(await this.request(this.source.structure(this.state)));
   }
 
   setDisconnected(isGone: boolean) {
-    this.notice(
-      isGone && `dsim play has stopped. Start it again: dsim play ${this.can.save ? this.info.path : "FILE"}`,
-      "gone",
-    );
+    this.notice(isGone && `dsim play has stopped. Start it again: dsim play ${this.#played}`, "gone");
   }
 }

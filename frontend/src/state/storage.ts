@@ -1,20 +1,20 @@
 // Persists the user's changes to a live page in browser storage. Each tab has its own changes, which survive a reload.
-// A new tab starts with the latest changes from any tab, even after a browser restart.
+// A new tab starts without any, since Save would write them.
 
 import type { Link, State } from "../data/protocol";
 import type { Page } from "./page";
 // Return whether changes were restored. A tab that follows a link has saved changes only if it opened that link before.
 export async function keepChanges(page: Page, link: Link | null) {
   const isOwn = page.can.save;
-  const key = `changes of ${isOwn ? page.info.path : location.hash}`;
+  const name = isOwn ? page.info.path : location.hash;
+  const [stateKey, referenceKey] = [`changes of ${name}`, `reference of ${name}`];
   const isBack = !isOwn && history.state === "followed";
-  const kept: State | null = loadStored("sessionStorage", key) ?? (isOwn ? loadStored("localStorage", key) : null);
-  const wasKept = (!link || isBack) && (await restore(page, kept));
+  const kept = loadStored<State>("sessionStorage", stateKey);
+  const wasKept = (!link || isBack) && (await restore(page, kept, loadStored("sessionStorage", referenceKey)));
   if (link && !isOwn) history.replaceState("followed", "");
-  let known = page.state;
   const keep = () => {
-    store("sessionStorage", key, page.state);
-    if (isOwn && page.state !== known) store("localStorage", key, (known = page.state));
+    store("sessionStorage", stateKey, page.state);
+    store("sessionStorage", referenceKey, page.reference);
   };
   keep();
   page.on("state", keep);
@@ -22,17 +22,18 @@ export async function keepChanges(page: Page, link: Link | null) {
   return wasKept;
 }
 
-// Restore as a single undo step. The file may have changed so much that the saved state is no longer valid.
-async function restore(page: Page, kept: State | null) {
+// The file may have changed so much that the saved state is no longer valid.
+async function restore(page: Page, kept: State | null, reference: string | null) {
   if (!kept || !page.info.variants.includes(kept.variant)) return false;
   const structure = await page.request(page.source.structure(kept));
   if (!structure || structure.error) return false;
-  page.change("what was kept", (state) => Object.assign(state, kept));
+  const shown = { state: kept, reference: page.info.variants.includes(reference ?? "") ? reference : null };
+  if (JSON.stringify(shown) !== JSON.stringify(page.comparison)) page.showComparison(shown);
   return true;
 }
 
-/** The key of the unsaved edits of a scenario. */
-export const draftKey = (fileId: string) => `draft of ${location.hash === "#new" ? "a new drawing" : fileId}`;
+/** The key of the unsaved edits of a file, or of a scenario without one. */
+export const draftKey = (path: string) => `draft of ${location.hash === "#new" ? "a new drawing" : path}`;
 
 export type KeyValueStore = Pick<Storage, "getItem" | "setItem">;
 

@@ -27,7 +27,7 @@ export async function showView(page: Page, { variant, at, speed, show, open, hid
   if (!page.info) await page.answered();
   if (variant && !page.info.variants.includes(variant))
     page.notice(`There is no variant ${variant}. This scenario has ${page.info.variants.join(", ")}.`, "view");
-  else if (variant) page.change(`variant ${variant}`, (state) => (state.variant = variant));
+  else if (variant) await page.selectVariant(variant);
   await page.answered();
   const parts = [...page.structure.sources, ...page.structure.columns].flatMap(({ name }) => partsOfColumn(name));
   const unknown = open?.filter((name) => !parts.includes(name)) ?? [];

@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
 from sim.core.errors import DsimError
 from sim.scenario._editing.references import with_renamed_part
-from sim.scenario._editing.rewriting import LAYOUT, UNWRITABLE, plain_copy, plain_document, rewrite
+from sim.scenario._editing.rewriting import UNWRITABLE, plain_copy, plain_document, rewrite
+from sim.scenario._editing.transfer import PART_SECTIONS, MissingPartError, transferred
 from sim.scenario._sections.document import EVIDENCE, FILE_ONLY
 from sim.scenario._variants.entries import is_replaced, merged_entry_path
 from sim.scenario._variants.kinds import SchemaNode, scenario_node
 from sim.scenario._variants.patch import (
     FIXED,
-    NAMED_SECTIONS,
     apply_override,
     apply_variant,
     canonicalize_keys,
@@ -30,6 +31,8 @@ from sim.scenario._yaml.tree import YamlMapping, copy_tree, without_keys
 MERGE_ROUNDS = 4
 """Removing a key from a patch may uncover an inherited one, which the next round then deletes."""
 KeyPath = tuple[Any, ...]
+Design = dict[str, Any]
+"""A variant's document after merging."""
 Edit = tuple[KeyPath, Any]
 """A path of keys and list indexes, and its new value; None removes the entry."""
 
@@ -87,44 +90,64 @@ class Draft:
             raise DsimError(f"{old} is defined in an included file; rename it there.")
         return draft
 
-    def edited(self, variant: str, edits: Sequence[Edit], overrides: Sequence[str] = (), *, shared: bool) -> Draft:
-        """Return the draft with edits and `key=value` overrides applied to a variant.
+    def design(self, variant: str, edits: Sequence[Edit] = (), overrides: Sequence[str] = ()) -> Design:
+        """Return a variant's document with edits and `key=value` overrides applied. Raises: DsimError."""
+        target = self.merged(variant)
+        for override in read_overrides(overrides):
+            if problems := apply_override(target, *override):
+                raise DsimError(problems[0][1])
+        wanted: Design = plain_copy(target)
+        for path, value in edits:
+            _put(wanted, path, value)
+        return wanted
 
-        With `shared`, the other variants inherit each change, unless this variant has its own value there.
-        Raises: DsimError.
-        """
-        of_file = [edit for edit in edits if edit[0][0] in (*FILE_ONLY, LAYOUT)]
-        draft = self
-        if overrides or len(of_file) < len(edits):
-            target = self.merged(variant)
-            for override in read_overrides(overrides):
-                if problems := apply_override(target, *override):
-                    raise DsimError(problems[0][1])
-            wanted = plain_copy(target)
-            for path, value in (edit for edit in edits if edit not in of_file):
-                _put(wanted, path, value)
-            draft = self._matching(variant, wanted, shared or "variants" not in self.tree)
+    def edited(self, variant: str, edits: Sequence[Edit], overrides: Sequence[str] = (), *, shared: bool) -> Draft:
+        """Return the draft with one variant changed. With `shared`, a change is written into the file's shared part,
+        unless this variant has its own value there. Raises: DsimError."""
+        wanted = {variant: self.design(variant, edits, overrides)}
+        return self._matching(wanted, shared=shared or "variants" not in self.tree)
+
+    def designs_like(self, variant: str, wanted: Design) -> dict[str, Design]:
+        """Return the documents of the variants after the change that makes `variant` into `wanted`. A variant is left
+        out if it lacks the changed part."""
+        designs, old = {variant: wanted}, self.design(variant)
+        for other in self.patches:
+            with suppress(MissingPartError):
+                if other != variant and isinstance(found := transferred(old, wanted, self.design(other)), dict):
+                    designs[other] = found
+        return designs
+
+    def with_designs(self, designs: Mapping[str, Design]) -> Draft:
+        """Return the draft in which these variants have these documents, and the others stay. What all of them
+        get is written into the file's shared part. Raises: DsimError."""
+        is_for_all = len(designs) == len(self.patches)
+        draft = self._matching(dict([next(iter(designs.items()))]), shared=True) if is_for_all else self
+        return draft._matching(designs, shared=False)
+
+    def with_file_edits(self, of_file: Sequence[Edit]) -> Draft:
+        """Return the draft with edits of the sections that belong to no variant."""
         if not of_file:
-            return draft
-        document = draft.written()
+            return self
+        document = self.written()
         for path, value in of_file:
             _put(document, path, value)
             _prune(document, path[:1])
-        return draft._holding(document)
+        return self._holding(document)
 
-    def _matching(self, variant: str, wanted: dict[str, Any], shared: bool) -> Draft:
+    def _matching(self, designs: Mapping[str, Design], *, shared: bool) -> Draft:
         draft = self
         for _ in range(MERGE_ROUNDS):
-            changes = list(_differences(draft.merged(variant), wanted))
+            changes = [(name, *one) for name in designs for one in _differences(draft.merged(name), designs[name])]
             if not changes:
                 return draft
             document, base = draft.written(), draft.merged(None)
-            for path, value in changes:
+            for variant, path, value in changes:
                 is_fixed = path[:1] in FIXED or path[:2] in FIXED
                 if is_fixed or (shared and not _is_own(draft.patches[variant], base, path)):
                     _write(document, path, value)
                     if value is None:
                         _drop_annotations(document, path)
+                        _drop_from_variants(document, base, path)
                 else:
                     _write_to_variant(document.setdefault("variants", {}).setdefault(variant, {}), base, path, value)
             draft = draft._holding(document)
@@ -244,9 +267,20 @@ def _write_to_nested(patch: dict[str, Any], base: YamlMapping, path: KeyPath, va
     return _write(patch, path, value)
 
 
+def _drop_from_variants(document: dict[str, Any], base: YamlMapping, path: KeyPath) -> None:
+    """Remove what the variants say about a key that all of them lose."""
+    for patch in (document.get("variants") or {}).values():
+        if isinstance(patch, dict) and not is_replaced(base, patch, path):
+            for key in [key for key in patch if f"{key}.".startswith(".".join(path) + ".") and "." in key]:
+                del patch[key]
+            written = _as_written(patch, path)
+            _put(patch, written, None)
+            _prune(patch, written[:-1])
+
+
 def _drop_annotations(document: dict[str, Any], path: KeyPath) -> None:
     """Remove the uncertainties and origins of a deleted key, and the sliders of a deleted part."""
-    is_part = len(path) <= 2 and path[0] in (*NAMED_SECTIONS, "stores", "registry")
+    is_part = len(path) <= 2 and path[0] in PART_SECTIONS
     for section in (*EVIDENCE, "play") if is_part else EVIDENCE:
         if isinstance(entries := document.get(section), dict):
             for key in [key for key in entries if f"{key}.".startswith(".".join(path) + ".")]:

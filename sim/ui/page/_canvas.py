@@ -4,27 +4,28 @@ from __future__ import annotations
 
 import json
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from hashlib import sha256
 from typing import Any
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.plugins import loaded_plugins
+from sim.core.words import listed
 from sim.experiment._storage.folder import write_atomically
 from sim.model.forms.named_files import restrict_files
-from sim.model.forms.scalar import to_inline_yaml
-from sim.scenario._editing.drafts import Draft, Edit
+from sim.scenario._editing.drafts import Design, Draft, Edit
 from sim.scenario._editing.rewriting import LAYOUT
 from sim.scenario._sections.document import FILE_ONLY
 from sim.scenario._variants.includes import read_document
 from sim.scenario._variants.kinds import scenario_node
-from sim.scenario._variants.patch import value_at_dotted_key
 from sim.scenario._yaml.reader import parse_yaml_value, read_tree
 from sim.scenario._yaml.tree import YamlMapping
 from sim.scenario.loader import Scenario, load_text, load_untrusted_text
 from sim.ui.page._unfinished_picture import unfinished_picture
 from sim.ui.page.injected_faults import state_overrides
 from sim.ui.page.link import MAX_BYTES, LinkContent
-from sim.ui.page.patch import _read_unchanged_file
+from sim.ui.page.patch import read_bom_and_text
+from sim.ui.page.source_file import WatchedFile
 
 MOST_PROBLEMS = 20
 CONDITIONS = ("run.load=", "failures.", "failures=")
@@ -55,11 +56,38 @@ class Gesture:
             raise ValueError("not a section with two names")
         return cls(edits, overrides, rename, bool(given.get("shared", True)), bool(given.get("own")))
 
-    def apply(self, draft: Draft, variant: str, *, shared: bool) -> Draft:
+    def apply(self, draft: Draft, reader: DraftReader, variant: str, *, shared: bool) -> tuple[Draft, list[str]]:
+        """Return the changed draft, and the variants that a shared change has left out. Raises: DsimError."""
         if self.rename:
-            return draft.renamed(*self.rename)
+            return draft.renamed(*self.rename), []
         edits: list[Edit] = [(path, value if text is None else _typed_value(text)) for path, value, text in self.edits]
-        return draft.edited(variant, edits, self.overrides, shared=shared)
+        of_file = [edit for edit in edits if edit[0][0] in (*FILE_ONLY, LAYOUT)]
+        if not self.overrides and of_file == edits:
+            return draft.with_file_edits(of_file), []
+        if self.overrides and len(draft.patches) > 1:
+            designs = self._overridden(draft, reader, [variant, *(draft.patches if shared else ())])
+        else:
+            wanted = draft.design(variant, [edit for edit in edits if edit not in of_file], self.overrides)
+            designs = draft.designs_like(variant, wanted) if shared else {variant: wanted}
+        left_out = [name for name in draft.patches if shared and name not in designs]
+        return draft.with_designs(designs).with_file_edits(of_file), left_out
+
+    def _overridden(self, draft: Draft, reader: DraftReader, variants: list[str]) -> dict[str, Design]:
+        """Return the variants with those overrides that the page simulates in each when they are sliders."""
+        scenario, designs = reader.load(draft.text), {}
+        sliders = dict(override.split("=", 1) for override in self.overrides)
+        for variant in dict.fromkeys(variants):
+            if fitting := state_overrides(scenario, {"variant": variant, "set": sliders, "acts": []}):
+                designs[variant] = draft.design(variant, overrides=[f"{key}={fitting[key]}" for key in fitting])
+        return designs
+
+    def split(self) -> tuple[Gesture, Gesture]:
+        """Return the changes of the load and the faults, which all variants get, and the rest. Edits are not split."""
+        if self.edits and all(path[0] == "failures" for path, _, _ in self.edits):
+            return self, Gesture()
+        conditions = tuple(one for one in self.overrides if one.startswith(CONDITIONS))
+        rest = tuple(one for one in self.overrides if one not in conditions)
+        return Gesture(overrides=conditions), replace(self, overrides=rest)
 
 
 def _typed_value(text: str) -> Any:
@@ -123,21 +151,22 @@ def _runnable(scenario: Scenario) -> dict[str, Any]:
 def draw(scenario: Scenario, file: LinkContent | None, variant: str, gesture: Gesture) -> dict[str, Any]:
     """Return the text after a gesture, with its variants and errors. Without `file`, describe `scenario` itself.
 
-    A shared change that would make another variant invalid is written into the selected variant alone.
+    Raises: DsimError if the gesture is not possible.
     """
     if file is None:
         reader = DraftReader(LinkContent.from_scenario(scenario), scenario)
         return _describe(Draft(scenario.text, reader.tree)) | _runnable(scenario)
     reader = DraftReader(file, scenario if gesture.own else None)
-    before = Draft(file.text, reader.tree)
-    conditions = () if gesture.shared else tuple(one for one in gesture.overrides if one.startswith(CONDITIONS))
-    draft = gesture.apply(before.edited(variant, [], conditions, shared=True), variant, shared=gesture.shared)
-    checked = reader.check(draft.text)
-    if checked["problems"] and (gesture.shared or conditions) and draft is not before and len(before.patches) > 1:
-        alone = gesture.apply(before, variant, shared=False)
-        if alone.text != draft.text and not (again := reader.check(alone.text))["problems"]:
-            draft, checked = alone, again | {"is_confined": True}
+    draft, checked, left_out = Draft(file.text, reader.tree), None, set[str]()
+    conditions, rest = gesture.split()
+    for part, shared in ((rest, gesture.shared), (conditions, True)):
+        if part.edits or part.overrides or part.rename:
+            draft, checked, unchanged = _apply(part, draft, reader, variant, shared=shared, may_stay=part is conditions)
+            left_out.update(unchanged)
+    checked = checked or reader.check(draft.text)
     described = _describe(draft) | checked
+    if names := [name for name in draft.patches if name in left_out] if left_out else []:
+        described["remark"] = f"This does not apply to {listed(names)}, so only the other variants were changed."
     if checked["problems"] and "content" in described:
         designs = dict(described["content"]["variants"])
         if picture := unfinished_picture(designs.get(variant) or next(iter(designs.values()), {})):
@@ -145,22 +174,27 @@ def draw(scenario: Scenario, file: LinkContent | None, variant: str, gesture: Ge
     return described
 
 
-def with_inherited_sliders(scenario: Scenario, state: dict[str, Any]) -> dict[str, Any]:
-    """Return the state of a variant beside the `edited` one, with the values that Keep changes would give it."""
-    variant, edited = state["variant"], state["edited"]
-    changes = state_overrides(scenario, {"variant": edited["variant"], "set": state["set"], "acts": []})
-    overrides = tuple(f"{key}={value}" for key, value in changes.items())
-    file = LinkContent.from_scenario(scenario)
-    kept = draw(scenario, file, edited["variant"], Gesture(overrides=overrides, shared=edited["shared"], own=True))
-    before, after = (
-        Draft(text, DraftReader(file, scenario).tree).merged(variant) for text in (file.text, kept["text"])
-    )
-    inherited = {
-        key: to_inline_yaml(value)
-        for key in changes
-        if (value := value_at_dotted_key(after, key)) != value_at_dotted_key(before, key)
-    }
-    return {"variant": variant, "set": inherited, "acts": state["acts"]}
+def _apply(
+    gesture: Gesture, before: Draft, reader: DraftReader, variant: str, *, shared: bool, may_stay: bool
+) -> tuple[Draft, dict[str, Any], list[str]]:
+    """Return the changed draft, its check, and the variants left out. A shared change that is valid only in the
+    selected variant is refused, unless it `may_stay` there, as the crash of an instance that only this one has."""
+    if not shared or len(before.patches) == 1:
+        draft, _ = gesture.apply(before, reader, variant, shared=shared)
+        return draft, reader.check(draft.text), []
+    try:
+        draft, left_out = gesture.apply(before, reader, variant, shared=True)
+        if not (checked := reader.check(draft.text))["problems"]:
+            return draft, checked, left_out
+        reason = checked["problems"][0]["text"]
+    except DsimError as error:
+        draft, reason = None, str(error)
+    alone, checked_alone, _ = _apply(gesture, before, reader, variant, shared=False, may_stay=may_stay)
+    if checked_alone["problems"] and draft:
+        return draft, checked, left_out
+    if checked_alone["problems"] or may_stay:
+        return alone, checked_alone, [name for name in before.patches if name != variant]
+    raise DsimError(f"this does not fit all variants; choose “Edit this variant” to change only {variant}. {reason}")
 
 
 def drawing_of(scenario: Scenario) -> Any:
@@ -181,12 +215,21 @@ def _describe(draft: Draft) -> dict[str, Any]:
     return {"text": draft.text, "content": json.loads(json.dumps(content), parse_constant=constants.get)}
 
 
-def save_text(scenario: Scenario, text: str, file_id: str) -> None:
-    """Replace the scenario's file, if it is still the version `file_id` and the text is valid. Raises: DsimError."""
-    file = LinkContent.from_scenario(scenario)
-    if file.to_dict()["id"] != file_id:
-        raise DsimError("Nothing was saved: another program has changed the file. Download your version instead.")
-    if problems := DraftReader(file, scenario).check(text)["problems"]:
-        raise DsimError(f"Nothing was saved, since the file would be invalid. {problems[0]['text']}")
-    path, byte_order_mark, _ = _read_unchanged_file(scenario)
-    write_atomically(path, byte_order_mark + text.encode())
+def file_version(path: str, text: str) -> dict[str, str]:
+    """Return a `FileVersion` of `protocol.ts`."""
+    return {"path": path, "text": text, "stamp": sha256(json.dumps([path, text]).encode()).hexdigest()}
+
+
+def save_text(opened: WatchedFile, text: str, stamp: str) -> dict[str, Any]:
+    """Replace the file if it is still the version `stamp`. Return whether it was, and the version that it is now.
+
+    Raises: DsimError if the text is invalid, or the file cannot be read or written.
+    """
+    problems = DraftReader(LinkContent.from_scenario(opened.scenario), opened.scenario).check(text)["problems"]
+    byte_order_mark, present = read_bom_and_text(opened.path)
+    if (on_disk := file_version(opened.name, present))["stamp"] != stamp:
+        return {"is_saved": False, "on_disk": on_disk}
+    if problems:
+        raise DsimError(f"The file would be invalid. {problems[0]['text']}")
+    write_atomically(opened.path, byte_order_mark + text.encode())
+    return {"is_saved": True, "on_disk": file_version(opened.name, text)}

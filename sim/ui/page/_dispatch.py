@@ -11,9 +11,9 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from sim.core.errors import DsimError
-from sim.ui.page._canvas import DraftReader, Gesture, draw, save_text
+from sim.ui.page._canvas import DraftReader, Gesture, draw, file_version, save_text
 from sim.ui.page._in_memory import MemorySource
-from sim.ui.page.injected_faults import state_overrides
+from sim.ui.page.injected_faults import AS_IT_IS, state_overrides
 from sim.ui.page.link import LinkContent
 from sim.ui.page.session import BUG, Line, PageSession, TabQuery
 from sim.ui.page.source_file import WatchedFile
@@ -93,10 +93,7 @@ def _parse_query(given: Any) -> TabQuery:
 
 def _parse_state(given: Any) -> State:
     changes = {str(key): str(value) for key, value in given["set"].items()}
-    state: State = {"variant": str(given["variant"]), "set": changes, "acts": list(map(_parse_fault, given["acts"]))}
-    if changes and (edited := given.get("edited")):
-        state["edited"] = {"variant": str(edited["variant"]), "shared": bool(edited["shared"])}
-    return state
+    return {"variant": str(given["variant"]), "set": changes, "acts": list(map(_parse_fault, given["acts"]))}
 
 
 def _parse_fault(given: Any) -> State:
@@ -173,15 +170,17 @@ async def _draw(own: PageSession, question: PageRequest) -> Line:
     if isinstance(opened, MemorySource) and question.gesture.own and "file" in drawn:
         opened.edits.add(drawn["file"]["text"])
         drawn["needs_files"] = False  # it can be simulated without being saved
+    if isinstance(opened, WatchedFile) and question.file is None:
+        drawn |= {"on_disk": file_version(opened.name, drawn["text"]), "is_outdated": bool(opened.error)}
     return drawn | {"is_writable": isinstance(opened, WatchedFile) and not opened.is_in_gallery}
 
 
 async def _save_text(own: PageSession, question: PageRequest) -> Line:
-    """Save the edited text. The question's `name` is the id of the file's version that was edited."""
+    """Save the edited text. The question's `name` is the stamp of the file's version that was edited."""
     if (file := question.file) is None:
         raise DsimError("There is no text to save.")
-    await own._write(lambda scenario: save_text(scenario, file.text, question.name))
-    return {}
+    async with own.writing() as opened:
+        return await asyncio.to_thread(save_text, opened, file.text, question.name)
 
 
 async def _journey(session: PageSession, question: PageRequest) -> Line:
@@ -189,8 +188,9 @@ async def _journey(session: PageSession, question: PageRequest) -> Line:
 
 
 async def _overrides(session: PageSession, question: PageRequest) -> Line:
-    """Return the sliders and injected faults in the syntax of `--set`."""
+    """Return the sliders and injected faults in the syntax of `--set`, also those that fit only other variants."""
     changes = await asyncio.to_thread(state_overrides, session.opened.scenario, question.state)
+    changes = {key: value for key, value in question.state["set"].items() if value != AS_IT_IS} | changes
     return {"overrides": [f"{key}={value}" for key, value in changes.items()]}
 
 

@@ -93,7 +93,7 @@ def _read_unchanged_file(scenario: Scenario) -> tuple[Path, bytes, str]:
     """Return the file's path, byte order mark and text. Raises: DsimError if it has changed since it was loaded."""
     assert scenario.file is not None
     path = Path(scenario.file.name)
-    mark, text = _read_bom_and_text(path)
+    mark, text = read_bom_and_text(path)
     if text != scenario.text:
         raise DsimError(f"{path} was changed a moment ago. Nothing was saved; try again.")
     return path, mark, text
@@ -108,7 +108,7 @@ def _check_name(scenario: Scenario, name: str) -> None:
         raise DsimError(f"There is a variant {name} already; choose another name.")
 
 
-def _read_bom_and_text(path: Path) -> tuple[bytes, str]:
+def read_bom_and_text(path: Path) -> tuple[bytes, str]:
     """Return a file's byte order mark (empty if it has none) and its text."""
     try:
         data = path.read_bytes()

@@ -12,7 +12,7 @@ import sys
 import time
 import traceback
 from collections.abc import AsyncIterator, Callable, Mapping
-from contextlib import suppress
+from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field
 from itertools import takewhile
 from typing import Any
@@ -244,6 +244,14 @@ class PageSession:
         return {"faults": await self._write(lambda scenario: save_faults(scenario, state))}
 
     async def _write(self, write: Callable[[Scenario], object]) -> object:
+        async with self.writing() as opened:
+            if opened.error:
+                raise DsimError(f"Nothing was saved, because the file is invalid. {opened.error}")
+            return await asyncio.to_thread(write, opened.scenario)
+
+    @asynccontextmanager
+    async def writing(self) -> AsyncIterator[WatchedFile]:
+        """Give the scenario's file to one writer, and read it before and after. Raises: DsimError if there is none."""
         opened = self.opened
         if isinstance(opened, LinkedSource):
             raise DsimError("This scenario came in a link or was edited here. Use Save or Download above the canvas.")
@@ -254,11 +262,8 @@ class PageSession:
             )
         async with self._saving:  # two tabs may save at the same time
             await asyncio.to_thread(opened.read)  # somebody may have edited it a moment ago
-            if opened.error:
-                raise DsimError(f"Nothing was saved, because the file is invalid. {opened.error}")
-            written = await asyncio.to_thread(write, opened.scenario)
+            yield opened
             await asyncio.to_thread(opened.read)
-        return written
 
     # How it is found ------------------------------------------------------------------------------------------------
 

@@ -15,7 +15,6 @@ from sim.experiment._metrics.outlooks import outlook_if_shown
 from sim.experiment._running.warmup import Warmup, final_plan, find_warmup, pilot_plan
 from sim.model import Model
 from sim.scenario import Scenario
-from sim.ui.page._canvas import with_inherited_sliders
 from sim.ui.page.controls import Knob, overlaps_any, variant_controls
 from sim.ui.page.injected_faults import scenario_of_state
 from sim.ui.page.probe import probe
@@ -66,8 +65,6 @@ class StateCache:
     async def find(self, state: State) -> CachedState:
         """Return the cache entry for a combination of page settings, with the runs that it has so far. Raises:
         DsimError if the settings are invalid."""
-        if "edited" in state:
-            state = await self._once(_cache_key(state), partial(with_inherited_sliders, self.scenario, state))
         found: CachedState = await self._once(_cache_key(state), lambda: _new_state(self.scenario, state))
         if found.model.run.warmup_auto:
             found.warmup = await self._find_warmup()

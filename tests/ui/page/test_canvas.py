@@ -17,8 +17,9 @@ from sim.scenario import load, load_text
 from sim.scenario._editing.rewriting import plain_document, rewrite
 from sim.scenario._yaml.reader import parse_yaml_value
 from sim.scenario.gallery import gallery_scenarios
-from sim.ui.page._canvas import Gesture, draw, save_text
+from sim.ui.page._canvas import Gesture, draw, file_version, save_text
 from sim.ui.page.link import LinkContent
+from sim.ui.page.source_file import WatchedFile
 from tests.marks import slow_for
 
 ROOT = Path(__file__).parents[3]
@@ -47,7 +48,7 @@ def changed_lines(old: str, new: str) -> list[str]:
 @pytest.mark.parametrize(
     "variant, key, value, added, removed",
     [
-        ("plain", "services.web.instances", "3", ["instances: 3"], 0),
+        ("plain", "services.web.instances", "3", ["instances: 3", "larger: {services.web.instances: 3}"], 1),
         ("plain", "services.web.cores", None, ["<<: {instances: 2}"], 1),
         ("plain", "services.web.steps.1", None, [], 2),
         ("plain", "services.web.steps.0.cpu", "2ms", ["- cpu: 2ms    # parsing", "cpu: 1ms"], 2),
@@ -112,12 +113,6 @@ def test_carriage_returns_alone_are_kept_as_line_ends() -> None:
     assert rewrite("a: 1\r", {"a": 1, "b": 2}) == "a: 1\rb: 2\r"
 
 
-def test_a_shared_change_that_breaks_another_variant_stays_in_its_own() -> None:
-    text = SMALL + "variants:\n  plain: {services: {extra: {cpu: 1ms}}}\n  other: {}\n"
-    found = drawn(text, edits=edit("traffic.users.to", "extra"))
-    assert found["is_confined"] and found["text"].startswith(SMALL) and found["problems"] == []
-
-
 def test_renaming_follows_references_and_keeps_comments() -> None:
     text = AWKWARD + "failures: {down: {at: 2s, crash: web-1}}\n"
     assert drawn(text, rename=["services", "web", "shop"])["text"] == text.replace("web", "shop")
@@ -140,12 +135,12 @@ def test_edits_keep_an_include_but_cannot_name_another_file(tmp_path: Path) -> N
 def test_saving_keeps_the_encoding_and_refuses_conflicts_and_errors(tmp_path: Path) -> None:
     file, content = tmp_path / "my.yaml", codecs.BOM_UTF8 + AWKWARD.replace("\n", "\r\n").encode()
     file.write_bytes(content)
-    scenario = load(file)
-    found = draw(scenario, None, "", Gesture())
-    for text, file_id in ((SMALL, "an older version"), ("services: [", found["file"]["id"])):
-        with pytest.raises(DsimError, match="Nothing was saved"):
-            save_text(scenario, text, file_id)
-    save_text(scenario, found["text"].replace("20/s", "30/s"), found["file"]["id"])
+    opened = WatchedFile(file)
+    present = file_version(opened.name, opened.scenario.text)
+    assert save_text(opened, SMALL, "an older version") == {"is_saved": False, "on_disk": present}
+    with pytest.raises(DsimError, match="would be invalid"):
+        save_text(opened, "services: [", present["stamp"])
+    assert save_text(opened, present["text"].replace("20/s", "30/s"), present["stamp"])["is_saved"]
     assert file.read_bytes() == content.replace(b"20/s", b"30/s")
 
 
@@ -162,12 +157,13 @@ SLOW_SCENARIOS = [
 def test_a_bundled_scenario_is_saved_unchanged_after_an_edit_and_its_inverse(original: Path, tmp_path: Path) -> None:
     load(original)  # with its plugin
     file = Path(shutil.copytree(original.parent, tmp_path / "copy")) / original.name
-    scenario = load(file)
+    opened = WatchedFile(file)
+    scenario = opened.scenario
     first = found = draw(scenario, None, "", Gesture())
     assert [name for name, _ in first["content"]["variants"]] == list(scenario.variants)
     position = re.search(r"^  registry: (\[.*])$", first["text"], re.MULTILINE)
     for value in ("[1, 2]", position and position[1]):
         before, found = found, drawn(found["text"], scenario.baseline, file, edits=edit("x-canvas.registry", value))
         assert found["text"] != before["text"]
-    save_text(scenario, found["text"], first["file"]["id"])
+    assert save_text(opened, found["text"], file_version(opened.name, first["text"])["stamp"])["is_saved"]
     assert file.read_bytes() == original.read_bytes()

@@ -5,7 +5,7 @@ from itertools import permutations
 import pytest
 
 from sim.scenario import load_text
-from sim.ui.page._canvas import Gesture, draw, with_inherited_sliders
+from sim.ui.page._canvas import Gesture, draw
 from sim.ui.page.injected_faults import scenario_of_state, state_overrides
 from sim.ui.page.link import LinkContent
 
@@ -38,12 +38,6 @@ def test_the_other_design_is_previewed_as_it_is_kept(sliders, faults, shared):
         kept = draw(
             scenario, LinkContent.from_scenario(scenario), selected, Gesture(overrides=overrides, shared=shared)
         )
-        beside = state | {"variant": other, "edited": {"variant": selected, "shared": shared}}
-        previewed = scenario_of_state(scenario, with_inherited_sliders(scenario, beside))
+        reaching = {key: value for key, value in sliders.items() if shared or key == "run.load"}
+        previewed = scenario_of_state(scenario, state | {"variant": other, "set": reaching})
         assert previewed.resolve(other) == load_text(kept["text"], "design.yaml").resolve(other)
-
-
-def test_both_designs_get_the_same_load():
-    sliders, edited = {"services.web.instances": "3", "run.load": "150%"}, {"variant": "copy", "shared": False}
-    state = {"variant": "baseline", "set": sliders, "acts": [], "edited": edited}
-    assert with_inherited_sliders(load_text(SCENARIO, "design.yaml"), state)["set"] == {"run.load": "150%"}

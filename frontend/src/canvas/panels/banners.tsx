@@ -6,6 +6,7 @@ import { usePage } from "../hooks";
 import { graphOf, unconnected } from "../model/graph";
 import { framesOf } from "../model/zones";
 import { IconButton } from "./buttons";
+import { Conflict } from "./conflict";
 
 const HOW_TO_CALL = {
   services: "Drag an arrow to it from the dot of another part.",
@@ -59,6 +60,7 @@ export function Banners({ draft, showText }: { draft: Draft; showText: () => voi
             </p>
           )
         )}
+        {draft.conflict && <Conflict draft={draft} conflict={draft.conflict} />}
       </div>
       {fix && draft.isValid && draft.isRunning && (
         <div className="fix">
@@ -68,7 +70,10 @@ export function Banners({ draft, showText }: { draft: Draft; showText: () => voi
             type="button"
             className="main"
             disabled={draft.isBusy}
-            onClick={async () => draft.say(await draft.perform({ overrides: fix.changes }))}
+            onClick={async () => {
+              const error = await draft.perform({ overrides: fix.changes });
+              if (error) draft.say(error);
+            }}
           >
             Apply fix
           </button>

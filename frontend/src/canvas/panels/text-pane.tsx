@@ -1,12 +1,9 @@
 // The scenario as YAML. Typing updates the canvas, and gestures update the text.
 
 import { useEffect, useRef } from "react";
+import { withLineEndsOf, withoutReturns } from "../../common/lines";
 import { YamlEditor } from "../../editor/yaml-editor";
 import type { Draft } from "../draft";
-
-const PAUSE_MS = 350; // time without typing after which the text is read
-
-const withoutReturns = (text: string) => text.replaceAll("\r\n", "\n");
 
 export function TextPane({ draft, close }: { draft: Draft; close: () => void }) {
   const host = useRef<HTMLDivElement>(null);
@@ -14,25 +11,16 @@ export function TextPane({ draft, close }: { draft: Draft; close: () => void }) 
   const { problems, file } = draft.version;
 
   useEffect(() => {
-    let timer = 0;
     let shown: unknown;
-    const submit = () => {
-      if (!timer) return;
-      clearTimeout(timer);
-      timer = 0;
-      draft.setText(draft.version.text.includes("\r\n") ? view.value.replaceAll("\n", "\r\n") : view.value);
-    };
-    const change = () => {
-      clearTimeout(timer);
-      timer = setTimeout(submit, PAUSE_MS);
-    };
+    const submit = () => draft.endTyping();
+    const change = () => draft.type(withLineEndsOf(draft.text, view.value));
     const follow = () => {
-      if (timer || draft.isBusy || shown === draft.version) return;
+      view.value = withoutReturns(draft.text);
+      if (shown === draft.version || draft.version.text !== draft.text) return;
       shown = draft.version;
-      view.value = withoutReturns(draft.version.text);
       view.showProblems(draft.version.problems);
     };
-    const view = (editor.current = new YamlEditor(host.current!, withoutReturns(draft.version.text), {
+    const view = (editor.current = new YamlEditor(host.current!, withoutReturns(draft.text), {
       change,
       run: submit,
       close,
