@@ -77,10 +77,15 @@ class Setting {
     this.#page = page;
   }
 
+  // It is -1 for a value that has no position here, such as one from another variant or from a link.
   get at() {
     const value = this.#page.state.set[this.key];
-    const at = this.positions.findIndex((position) => position.value === value);
-    return at < 0 ? this.file : at;
+    return value ? this.positions.findIndex((position) => position.value === value) : this.file;
+  }
+
+  get valueLabel() {
+    const value = this.#page.state.set[this.key];
+    return this.positions[this.at]?.label ?? (value === "null" ? "not set" : value);
   }
 
   // The value from the file does not count as a change.
@@ -119,10 +124,10 @@ function slider(knob: Setting) {
   input.onpointerup = () => knob.settle();
   input.ondblclick = () => (knob.at = knob.file);
   const show = () => {
-    const { label } = knob.positions[knob.at];
-    input.value = String(knob.at);
+    const [label, at] = [knob.valueLabel, knob.at < 0 ? knob.file : knob.at];
+    input.value = String(at);
     input.setAttribute("aria-valuetext", label);
-    input.style.setProperty("--value", String(share(knob.at)));
+    input.style.setProperty("--value", String(share(at)));
     setText(value, label);
   };
   const name = make("span", {}, make("span", { title: knob.label }, knob.label), value);
@@ -135,6 +140,12 @@ function choice(knob: Setting) {
   select.onpointerdown = () => knob.begin();
   select.onkeydown = ({ key }) => knob.press(key);
   select.onchange = () => (knob.at = Number(select.value));
-  const show = () => (select.value = String(knob.at));
+  const other = make("option", { value: -1, disabled: true });
+  const show = () => {
+    setText(other, knob.valueLabel);
+    if (knob.at < 0) select.append(other);
+    else other.remove();
+    select.value = String(knob.at);
+  };
   return { element: make("label", {}, make("span", {}, make("span", {}, knob.label)), select), show };
 }

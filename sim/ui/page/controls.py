@@ -7,19 +7,21 @@ They are offered in this order: those declared under `play:`, the load, the keys
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Literal
 
 from sim.core.errors import ScenarioErrors
+from sim.core.parameters import Settings
 from sim.core.traffic import Closed, Diurnal, Spike
 from sim.core.traffic.simple import SteadyArrivals
 from sim.model import Model
+from sim.model.forms.parameters import default_as_yaml
 from sim.model.forms.policy import DEFAULT_BALANCE
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
 from sim.scenario._calls.written_policies import WrittenPolicies
-from sim.scenario._sections.document import TEXTS
+from sim.scenario._sections.document import TEXTS, ScenarioForm
 from sim.scenario._variants.patch import value_at_dotted_key
 from sim.scenario._variants.ranges import KeyRange, amount_in_unit, read_range
 from sim.scenario._yaml.tree import YamlList, YamlMapping, value_at
@@ -36,7 +38,7 @@ Knob = dict[str, Any]
 """A control of the interactive page, as JSON: `key`, `label`, `kind` (slider or choice), `why` it is offered, its
 `positions`, and `at`, the index of the scenario file's own value."""
 DEFAULTS = {"run.load": "100%", "services.instances": "1", "nodes.count": "1", "nodes.cores": "1"}
-"""Default values, by section and last part of the key."""
+"""The usual default values, by section and last part of the key."""
 POLICY = {"balance": DEFAULT_BALANCE, "retry": "none", "timeout": "none"}
 """Default values of call policies, by last part of the key."""
 IGNORED_SECTIONS = (*TEXTS, "scenario", "run", "failures", "rollouts", "chaos", "invariants", "prices")
@@ -89,8 +91,10 @@ def control_for_range(scenario: Scenario, variant: str, range_: KeyRange, why: W
     """Return a page control whose positions are the valid values of a range, or None if the control would change
     nothing."""
     key, own = range_.key, variant_value(scenario, variant, range_.key)
-    values, at = _insert_own_value(range_, own)
     runs = _ValueChecker(scenario, variant, key)
+    if key != LOAD and _written_value(scenario, variant, key) is None and runs.changes_model(own):
+        own = AS_IT_IS  # the usual default does not apply here
+    values, at = _insert_own_value(range_, own)
     is_slider = bool(range_.numbers) and len(values) >= MIN_SLIDER_POSITIONS and why != "variants"
     if key == LOAD:  # any load runs
         values, at = _without_duplicates(scenario.resolve(variant), values, at)
@@ -119,33 +123,48 @@ def control_for_range(scenario: Scenario, variant: str, range_: KeyRange, why: W
 
 def variant_value(scenario: Scenario, variant: str, key: str) -> str:
     """Return a variant's value at a key in `--set` syntax, or `AS_IT_IS` if it cannot be expressed."""
+    if (found := _written_value(scenario, variant, key)) is not None:
+        return to_inline_yaml(found)
+    form, section, last = scenario.forms[variant], key.partition(".")[0], key.rpartition(".")[2]
+    if (inherited := _inherited_value(form, key)) is not None:
+        return inherited
+    return _parameter_value(form, key) or POLICY.get(last) or DEFAULTS.get(f"{section}.{last}", AS_IT_IS)
+
+
+def _written_value(scenario: Scenario, variant: str, key: str) -> Any:
     tree = scenario.forms[variant].given
     assert isinstance(tree, YamlMapping)
-    if (found := value_at_dotted_key(tree, key)) is not None:
-        return to_inline_yaml(found)
-    inherited = _inherited_value(WrittenPolicies(scenario.forms[variant]), key)
-    return _default_value(key) or AS_IT_IS if inherited is None else inherited
+    return value_at_dotted_key(tree, key)
 
 
-def _inherited_value(policies: WrittenPolicies, key: str) -> str | None:
+def _inherited_value(form: ScenarioForm, key: str) -> str | None:
     """Return the value that a key of a call policy has from wider blocks, or `AS_IT_IS` if its calls differ in it.
     Return None for any other key."""
-    parts = key.split(".")
+    parts, policies = key.split("."), WrittenPolicies(form)
     for position in range(2, len(parts)):
         name, inner = parts[position], parts[position + 1 :]
         if values := policies.inherited(".".join(parts[:position]), name):
-            default = AS_IT_IS if inner else POLICY.get(name, AS_IT_IS)
+            default = _parameter_value(form, key) if inner else POLICY.get(name, AS_IT_IS)
             found = (value_at(value, tuple(inner)) for value in values)
             texts = {default if value is None else to_inline_yaml(value) for value in found}
             return texts.pop() if len(texts) == 1 else AS_IT_IS
     return None
 
 
-def _default_value(key: str) -> str | None:
-    """Return the default value of a scenario key in `--set` syntax, or None if the default cannot be written that
-    way."""
-    last = key.rpartition(".")[2]
-    return POLICY.get(last) or DEFAULTS.get(f"{key.partition('.')[0]}.{last}")
+def _parameter_value(form: ScenarioForm, key: str) -> str:
+    """Return a parameter of a store, registry or policy as it was parsed, so with the default of its version. Return
+    `AS_IT_IS` for any other key, and for a value that is not a number or a word."""
+    *parents, last = key.split(".")
+    block: object = form
+    for part in parents:
+        if not isinstance(block, Settings):
+            block = block.get(part) if isinstance(block, Mapping) else getattr(block, part, None)
+        elif part in block.parameters:  # any other part is the name of the product
+            block = getattr(block, block.parameters[part].attribute or part, None)
+    if not (isinstance(block, Settings) and (rule := block.parameters.get(last))):
+        return AS_IT_IS
+    value = getattr(block, rule.attribute or last, None)
+    return default_as_yaml(replace(rule, default=value)) if isinstance(value, str | int | float) else AS_IT_IS
 
 
 class _ValueChecker:

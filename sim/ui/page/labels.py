@@ -52,14 +52,6 @@ BETWEEN = {"same_node": "within a machine", "same_zone": "within a zone", "acros
 BETWEEN |= {"same_rack": "within a rack", "across_racks": "between racks", "across_regions": "between regions"}
 AS_IT_IS = ""
 """A placeholder value meaning "as in the file", for keys whose value cannot be written."""
-ABSENT_LABELS = {
-    "concurrency": "goroutines",
-    "on_timeout": "keeps working",
-    "queue": "no limit",
-    "reserve": "no",
-    "synchronous": "off",
-}
-"""The label for an absent key, by its last part; the default is `none`."""
 _QUANTITY = re.compile(r"([+-]?[0-9][0-9_.]*)\s*([a-zA-Zµ%/][\w/%]*|)")
 
 
@@ -81,7 +73,8 @@ def key_display_label(key: str) -> str:
         label = {"at": "begins", "for": "lasts"}.get(parts[-1], _key_label(parts).lower())
         return f"{parts[0]}: {label}"
     if section == "network":
-        return f"{_key_label(parts)} {BETWEEN.get(parts[0], '')}".strip()
+        noun = "Network" if parts[-1] in BETWEEN else _key_label(parts)
+        return f"{noun} {BETWEEN.get(parts[0], '')}".strip()
     if "calls" in parts[1:-1]:
         callee = parts[parts.index("calls", 1) + 1]
         return f"{_key_label(parts)} of {parts[0]}" if callee == "default" else _call_label(_key_label(parts), callee)
@@ -122,10 +115,10 @@ def _policy_label(key: str) -> tuple[str, str]:
 def value_label(key: str, value: str) -> str:
     """Return the label of a value given in `--set` syntax."""
     text, last = value.strip(), key.rpartition(".")[2]
+    if text in (AS_IT_IS, "null"):
+        return "not set"
     if last in TRIES:
         return _attempts_label(text)
-    if text in (AS_IT_IS, "null"):
-        return ABSENT_LABELS.get(last, "default" if key.startswith("registry.") else "none")
     if match := _SIMPLE_DISTRIBUTION.fullmatch(text):
         if match[1] == "constant" and key.endswith(".mtbf"):  # a plain mtbf is a mean
             return f"exactly {value_label(key, match[2])}"
@@ -193,7 +186,7 @@ def _attempts_label(text: str) -> str:
     given = plain_value(text)
     if isinstance(given, dict) and "attempts" in given:
         return str(given["attempts"])
-    return "1" if given in (None, "none") else text
+    return "1" if given == "none" else text
 
 
 def plain_value(text: str) -> Any:
@@ -205,8 +198,8 @@ def plain_value(text: str) -> Any:
 
 
 def _short_label(value: Any) -> str:
-    """Return a short label: `resilience4j` for `{resilience4j: {open_for: 5s}}`, `a, b` for a list."""
-    if isinstance(value, dict) and len(value) == 1:
+    """Return a short label: `resilience4j` for `{resilience4j: {open_for: 5s}}`, `limit 4` for `{limit: 4}`."""
+    if isinstance(value, dict) and len(value) == 1 and isinstance(next(iter(value.values())), dict | list):
         return str(next(iter(value))).replace("_", " ")
     return _long_label(value)
 

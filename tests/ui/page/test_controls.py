@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
 
+from sim.core.plugins import load_plugin
 from sim.scenario import load, load_text
 from sim.scenario._variants.ranges import read_range
+from sim.scenario.gallery import gallery_scenarios, plugins_of
 from sim.ui.page.controls import control_for_range, variant_controls
-from sim.ui.page.labels import key_display_label, short_labels, value_label, value_labels
+from sim.ui.page.labels import AS_IT_IS, key_display_label, short_labels, value_label, value_labels
 
 SHOP = """\
 scenario: s
@@ -79,6 +82,38 @@ def test_a_knob_without_effect_in_a_variant_is_left_out_there() -> None:
     assert "defaults.calls.balance" in by_variant["microservices"] - by_variant["monolith"]
 
 
+@pytest.mark.parametrize(
+    "name, variant, key, shown",
+    [
+        ("three-nines", "one_zone", "stores.orders.postgres@17.replicas", "1"),
+        ("failover-far-away", "quick", "stores.main.postgres.ttl", "30 s"),
+        ("go-micro", "as_shipped", "registry.go_micro.cache", "1 min"),
+        ("dead-connection", "defaults", "services.client.calls.api.transport.grpc-go.keep_alive", "2 h"),
+    ],
+)
+def test_a_control_of_an_absent_key_shows_its_default(name: str, variant: str, key: str, shown: str) -> None:
+    knob = next(knob for knob in variant_controls(load(name), variant) if knob["key"] == key)
+    assert labels(knob)[knob["at"]] == shown
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", gallery_scenarios())
+def test_every_control_of_the_gallery_shows_the_simulated_value(name: str) -> None:
+    for plugin in plugins_of(gallery_scenarios()[name]):
+        load_plugin(plugin)
+    scenario = load(name)
+    for variant in scenario.variants:
+        model = scenario.resolve(variant)
+        for knob in variant_controls(scenario, variant):
+            shown = knob["positions"][knob["at"]]
+            assert labels(knob).count(shown["label"]) == 1, (variant, knob)
+            if shown["value"] == AS_IT_IS:
+                assert shown["label"] == "not set", (variant, knob)
+            else:
+                written = scenario.changed({knob["key"]: shown["value"]}, [variant]).resolve(variant)
+                assert replace(written, run=replace(written.run, spans=model.run.spans)) == model, (variant, knob)
+
+
 def test_positions_beyond_what_can_run_are_left_out() -> None:
     scenario = load_text(f"{SHOP}failures: {{x: {{at: 4s, crash: db-3}}}}", "f.yaml")
     knob = control_for_range(scenario, "baseline", read_range("services.db.instances", "1..8", fine=True), "matters")
@@ -98,6 +133,7 @@ def test_positions_beyond_what_can_run_are_left_out() -> None:
         ("network.across_zones.latency", "exponential(1ms)", "Latency between zones: 1 ms on average"),
         ("services.db.concurrency.threads.queue", "10k", "Queue limit of db: 10,000"),
         ("traffic.users.retry.backoff.factor", "2", "Backoff factor of users: 2"),
+        ("network.across_regions", "{latency: 35ms}", "Network between regions: latency 35 ms"),
         ("run.load", "150%", "Load: 150 %"),
     ],
 )  # fmt: skip
