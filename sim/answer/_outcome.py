@@ -18,7 +18,7 @@ from sim.experiment._long_run.budget import DISCONNECTED, SHARES, LongRun
 from sim.experiment._long_run.estimates import LongRuns
 from sim.experiment._long_run.questions import is_about_long_run
 from sim.experiment._selection.budgets import has_long_run
-from sim.experiment._verdicts.concerns import NOTABLE_SHARE, objectives
+from sim.experiment._verdicts.concerns import NOTABLE_SHARE, objective_claim, objectives
 from sim.experiment._verdicts.judging import judge_claim
 from sim.experiment._verdicts.scorecard.harm import harm_clauses
 
@@ -86,6 +86,17 @@ def outcome_sentence(results: Results, variant: str) -> str:
     if missed := missed_objectives(results, variant, of_runs_only=results._long_run(variant) is None):
         clauses.append(f"it misses {listed(truncate_names(missed, MOST_CLAUSES))}")
     return "; ".join(clauses)
+
+
+def downtime_sentences(results: Results, variant: str) -> tuple[str, str] | None:
+    """Return the downtime with its largest cause, and the verdict on the objectives, if only rare faults do harm."""
+    long_run = results._long_run(variant)
+    if not (long_run and (downtime := _downtime_clause(long_run))) or has_harm_in_runs(results, variant):
+        return None
+    claims = filter(None, map(objective_claim, results.models[variant].sources))
+    met = [claim.text for claim in claims if judge_claim(results, claim, variant).status == "holds"]
+    verdict = f"it meets {listed(truncate_names(met, MOST_CLAUSES))}" if met else ""
+    return downtime, outcome_sentence(results, variant) or verdict
 
 
 def figures_sentence(results: Results, variant: str) -> str:

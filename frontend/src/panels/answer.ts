@@ -104,7 +104,7 @@ function changed({ changed: change, runs, of: plannedRuns }: Result, page: Page)
         "p",
         {},
         change.text,
-        make("small", {}, change.interval),
+        make("small", {}, change.interval && `; ${change.interval}`),
         make("button", { className: "link", title: "Show where the time went", onclick: showEvidence }, "Breakdown"),
       ),
     ];

@@ -6,13 +6,14 @@ from collections.abc import Iterable, Sequence
 from itertools import islice
 from typing import NamedTuple
 
-from sim.answer._outcome import figures_sentence, outcome_sentence
+from sim.answer._outcome import downtime_sentences, figures_sentence, outcome_sentence
 from sim.answer._overview.blocks import Line, labelled
 from sim.answer._remarks import Remarks
 from sim.answer._tables.over_time import variant_names
 from sim.answer.verdicts import ORDER
 from sim.core.words import listed, truncate_names
 from sim.experiment import Results
+from sim.experiment._long_run.budget import SHARES
 from sim.experiment._verdicts.comparison import Comparison
 from sim.experiment._verdicts.judging import judge_all_claims
 from sim.experiment._verdicts.robustness import overall_verdict
@@ -75,11 +76,17 @@ def baseline_heading(comparison: Comparison, *, with_runs: bool) -> str:
 
 
 def variant_headline(results: Results, remarks: Remarks) -> Headline:
-    """Return the gravest line of a variant: a breakdown, the measure of `judge_by`, its harm, or its main figures."""
+    """Return the gravest line of a variant: a breakdown, the measure of `judge_by`, its harm, or its main figures.
+
+    The downtime from rare faults replaces an availability of the runs, which seldom meet those faults.
+    """
     harm = outcome_sentence(results, remarks.variant)
     if remarks.breakdown_alerts:
         text, _, detail = remarks.breakdown_alerts[0].partition(": ")
         return Headline(text, detail or harm, is_bad=True)
+    is_about_availability = results.judged is None or results.judged.measure.name in SHARES
+    if is_about_availability and (downtime := downtime_sentences(results, remarks.variant)):
+        return Headline(*downtime, is_bad=bool(harm))
     text, *others = filter(None, (remarks.judged, harm, figures_sentence(results, remarks.variant)))
     return Headline(text, next(iter(others), ""), is_bad=bool(harm))
 

@@ -36,7 +36,8 @@ def change_verdict(
     old, new = (read_variant(results, results.variants[0]) for results in sides)
     verdict = judge(old, new, confidence=None if is_first else confidence)
     text = verdict.text if verdict.leading_cells else _obstacle(before, now) or verdict.text
-    further = [*_bad_run_counts(before, now, then), *(one.text for one in (*verdict.losses[1:], *verdict.gains[1:]))]
+    others = (one.text for one in (*verdict.losses[1:], *verdict.gains[1:]) if one.text not in text)
+    further = [*_bad_run_counts(before, now, then), *others]
     return {
         "what": description,
         "verdict": "first look" if is_first else "undecided" if is_waiting else verdict.word,

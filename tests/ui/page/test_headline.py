@@ -50,6 +50,15 @@ def test_what_went_wrong_comes_first() -> None:
     assert answered({"traffic.users.arrivals": "poisson(1/d)"})["text"] == "No request was measured"
 
 
+@pytest.mark.slow
+def test_a_verdict_names_each_change_once() -> None:
+    short = {"run.duration": "75s", "run.warmup": "55s"}
+    before, now = (seen("quickstart", variant, short, 4) for variant in ("monolith", "microservices"))
+    change = state_json(now, before, None, None, 4)["changed"]
+    clauses = f"{change['text']}; {change['interval']}".split("; ")
+    assert len(set(clauses)) == len(clauses) > 2
+
+
 def test_a_much_worse_traffic_class_is_named() -> None:
     robots = "robots: {to: api, arrivals: poisson(20/s), slo: {latency: 2ms}}}"
     found = answered({}, API.replace("100ms}}}", f"100ms}}}}, {robots}"))

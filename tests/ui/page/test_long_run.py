@@ -69,7 +69,10 @@ def test_an_estimate_ends_when_nobody_waits_for_it() -> None:
 def test_a_report_has_the_budgets_of_its_variants_but_not_of_its_sliders() -> None:
     found, html = baked(load_text(RARE, "rare.yaml"), "run.load=[100%,200%]")
     assert "<caption>Error budget</caption>" in html and "less downtime from “dies”" in html
+    assert "largest cause: dies; the long-run unavailability" in html.partition('class="image"')[0]
     assert "never occurred" not in html and "In the simulated runs" in html
     slow, quick, *moved = (state["point"]["answer"] for state in found.states)
-    assert "; it misses" in slow["text"] and "in the long run" in slow["aside"]
-    assert "in the long run" in quick["text"] and {one["aside"] for one in moved} == {NOT_ESTIMATED}
+    assert all(one["text"].endswith("of downtime per 30 d; largest cause: dies") for one in (slow, quick))
+    assert slow["aside"].endswith("; it misses users.availability >= 99.9%")
+    assert quick["aside"] == "it meets users.availability >= 99.9%"
+    assert {one["aside"] for one in moved} == {NOT_ESTIMATED}

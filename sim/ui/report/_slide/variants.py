@@ -9,7 +9,7 @@ from itertools import zip_longest
 from typing import NamedTuple
 from urllib.parse import urlencode
 
-from sim.answer._outcome import figures_sentence, outcome_sentence
+from sim.answer._outcome import downtime_sentences, figures_sentence, outcome_sentence
 from sim.answer._overview.headline import ranked_verdicts
 from sim.answer._overview.overview import Overview
 from sim.experiment._verdicts.comparison import Comparison
@@ -40,7 +40,8 @@ def variant_lines(overview: Overview) -> list[VariantLine]:
             word, text = str(verdict.word), verdict.text
         else:
             word = BASELINE if verdicts else ""
-            text = outcome_sentence(overview.results, variant) or figures_sentence(overview.results, variant)
+            text = "; ".join(filter(None, downtime_sentences(overview.results, variant) or ()))
+            text = text or outcome_sentence(overview.results, variant) or figures_sentence(overview.results, variant)
         lines.append(VariantLine(variant, word, text, changes.get(variant, "")))
     return lines
 
