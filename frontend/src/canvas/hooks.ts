@@ -1,7 +1,7 @@
 // Connects React components to the page's events.
 
 import { useCallback, useEffect, useMemo, useState, useSyncExternalStore } from "react";
-import type { Result, Structure } from "../data/protocol";
+import type { MachinePicture, Result, Structure } from "../data/protocol";
 import type { Page, PageEvent } from "../state/page";
 
 export interface Outcome {
@@ -40,21 +40,22 @@ export function useSize() {
   return [ref, size] as const;
 }
 
-/** Return the results of the variant that the selected one is compared with. */
+/** Return the machines of the variant that the selected one is compared with, and its results once they are known. */
 export function useReference(page: Page, variant: string | null) {
-  const result = usePage(page, () => page.before);
-  const [found, setFound] = useState<Outcome & { variant: string }>();
+  const result = usePage(page, () => (page.isPredicting ? null : page.before));
+  const [found, setFound] = useState<{ variant: string; machines?: MachinePicture; outcome?: Outcome }>();
   useEffect(() => {
-    if (!variant || !result) return setFound(undefined);
+    if (!variant) return setFound(undefined);
     let isCurrent = true;
     page.request(page.source.structure(page.stateOfOther(variant))).then((structure) => {
-      if (isCurrent && structure && !structure.error) setFound({ result, structure, variant });
+      if (!isCurrent || !structure || structure.error) return;
+      setFound({ variant, machines: structure.machines, outcome: result ? { result, structure } : undefined });
     });
     return () => {
       isCurrent = false;
     };
   }, [page, variant, result]);
-  return found?.variant === variant ? found : undefined;
+  return found?.variant === variant ? { machines: found.machines, outcome: result ? found.outcome : undefined } : {};
 }
 
 /** Return the key of the slider that has the pointer or the focus. */

@@ -19,7 +19,7 @@ export function useShortcuts(draft: Draft, selection: string, { select, deleteIt
     if (target.closest("dialog, .menu fieldset")) return;
     const focused = target.matches(".opener")
       ? undefined
-      : target.closest<HTMLElement>("#selected [data-id], .fault-bar")?.dataset.id;
+      : target.closest<HTMLElement>("#selected [data-id], .timeline [data-id]")?.dataset.id;
     const box = target.matches(".machine-picture *") && (target.dataset.part ?? target.dataset.line);
     const isDeleting = event.key === "Delete" || event.key === "Backspace";
     const focus = (selector: string) => document.querySelector<HTMLElement>(selector)?.focus();
@@ -27,7 +27,7 @@ export function useShortcuts(draft: Draft, selection: string, { select, deleteIt
       target.blur(); // commits what was typed
       draft.canSave ? draft.save() : download(draft);
     } else if (event.key === "Escape" && target.closest(".inspector")) {
-      setTimeout(() => focus("#selected .selected, .fault-bar[aria-current=true]"));
+      setTimeout(() => focus("#selected .selected, .timeline [aria-current=true]"));
     } else if (box && isDeleting) deleteBox(box);
     else if (!focused && !target.matches("body, .palette button, .machine-picture *, .react-flow__nodesselection-rect"))
       return;

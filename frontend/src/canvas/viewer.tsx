@@ -1,7 +1,7 @@
 // The picture without the editing tools, for reports and for stored runs.
 
 import { ReactFlowProvider } from "@xyflow/react";
-import { useEffect, useMemo, useState } from "react";
+import { useEffect, useId, useMemo, useState } from "react";
 import type { Drawing, MachinePart } from "../data/protocol";
 import type { Page } from "../state/page";
 import { Board } from "./board/board";
@@ -119,6 +119,29 @@ export function LabViewer({ page, drawing, firstTab }: Props & { firstTab: LabTa
   );
 }
 
+/** The services and calls of each variant, without results. */
+export function Designs({ page, drawing }: Props) {
+  const id = useId();
+  const designs = useMemo(
+    () => drawing.variants.map(([name, own]) => [name, { ...own, ...drawing.common }] as const),
+    [drawing],
+  );
+  return (
+    <section className="drawing" aria-label="The designs">
+      <div className="boards stacked">
+        {designs.map(([name, design], index) => (
+          <div className="board" key={name}>
+            <b className="caption">{name}</b>
+            <ReactFlowProvider>
+              <Board id={`${id}${index}`} page={page} variant={name} design={design} isReference isStill isEmbedded />
+            </ReactFlowProvider>
+          </div>
+        ))}
+      </div>
+    </section>
+  );
+}
+
 export function ReportViewer({ page, drawing }: Props) {
   const [tab, setTab] = useSideTab(page, graphOf(drawing.variants[0][1]).parts.length < MANY_PARTS ? "Charts" : "");
   const part = usePage(page, () => page.part);
@@ -127,6 +150,8 @@ export function ReportViewer({ page, drawing }: Props) {
     const timer = setTimeout(() => page.inside.open.size || setTab("Charts"), DOUBLE_CLICK_MS);
     return () => clearTimeout(timer);
   }, [page, part, setTab]);
+  const isPredicting = usePage(page, () => page.isPredicting);
+  if (isPredicting && drawing.variants.length === 2) return <Designs page={page} drawing={drawing} />;
   return (
     <>
       <Viewer page={page} drawing={drawing} isSelectable />

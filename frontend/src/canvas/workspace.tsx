@@ -63,7 +63,7 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
   const reference = usePage(page, () =>
     page.reference !== variant && draft.variants.includes(page.reference ?? "") ? page.reference : null,
   );
-  const referenceOutcome = useReference(page, reference);
+  const compared = useReference(page, reference);
   const duration_s = outcome?.structure.duration_s || parseSeconds(at(design.run, "duration")) || 60;
   const servers = graph.parts.filter(({ kind }) => kind !== "users");
   const selectedPart = graph.parts.find(({ id }) => id === selection);
@@ -213,7 +213,10 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
   const extent = (axis: "x" | "y") =>
     Math.max(...[...positions.values()].map((one) => one[axis])) -
     Math.min(...[...positions.values()].map((one) => one[axis]));
-  const isFlat = extent("x") + CARD.width > 3 * (extent("y") + CARD.height);
+  const isFlat =
+    showsMachines && picture
+      ? picture.width > 3 * picture.height
+      : extent("x") + CARD.width > 3 * (extent("y") + CARD.height);
   return (
     <>
       <Toolbar draft={draft} reference={reference} />
@@ -224,7 +227,7 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
             .filter((name) => name === variant || name === reference)
             .map((name) => {
               const isSelected = name === variant;
-              const shown = isSelected ? outcome : referenceOutcome;
+              const shown = isSelected ? outcome : compared.outcome;
               const activate = (id: string) => {
                 if (!isSelected) page.selectVariant(name);
                 select(id);
@@ -242,7 +245,7 @@ function Editor({ draft, automatic }: { draft: Draft; automatic: (variant: strin
                       <MachineBoard
                         page={page}
                         variant={name}
-                        picture={isSelected ? picture : shown?.structure.machines}
+                        picture={isSelected ? picture : compared.machines}
                         outcome={shown}
                         zones={isSelected ? framesOf(design).map((frame) => frame.name) : []}
                         isSelected={(box) =>

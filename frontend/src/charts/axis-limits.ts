@@ -59,11 +59,11 @@ export function scales(redraw: () => void) {
 }
 
 // Return axis limits that contain all curves: requests per second from 0, and latency in powers of ten.
-export function need({ now, before, objectives }: ChartData) {
+export function need({ now, before, objectives, overallP99_s }: ChartData) {
   const curves = [now, before].filter((series) => series !== null);
   const most = Math.max(0, ...curves.flatMap((series) => series.ended));
   const by = step(1.04 * most, 5);
-  const delays = [...curves.flatMap(latencyValues), ...objectives].filter(
+  const delays = [...curves.flatMap(latencyValues), ...objectives, overallP99_s].filter(
     (value): value is number => value !== null && value > 0,
   );
   const fast = delays.length ? 10 ** Math.floor(Math.log10(Math.min(...delays)) + 1e-9) : 0.001;
@@ -78,8 +78,8 @@ export function need({ now, before, objectives }: ChartData) {
 }
 
 /** Return the end of a linear latency axis that contains the current curves and the objectives. */
-export function linearLimit({ now, objectives }: ChartData) {
-  const delays = [...(now ? latencyValues(now) : []), ...objectives];
+export function linearLimit({ now, objectives, overallP99_s }: ChartData) {
+  const delays = [...(now ? latencyValues(now) : []), ...objectives, overallP99_s];
   const most = Math.max(1e-3, ...delays.map((value) => value ?? 0));
   const by = step(most, 5);
   return by * Math.ceil(most / by);

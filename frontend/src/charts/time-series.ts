@@ -102,13 +102,17 @@ function chartData(page: Page, horizon_s: number) {
   const visible = visibleTimes(page);
   const events = (!result?.growing && horizon_s === Infinity && result?.events) || []; // some are dated back
   const bands = [...warmup, ...faults.map((one) => ({ ...one, to_s: Math.min(one.to_s ?? duration_s, duration_s) }))];
+  const now = known(result);
+  // If most windows have too few requests for a p99, the chart shows that of the whole runs.
+  const lacksP99 = now && !now.showsMeans && now.p99_s.filter((value) => value === null).length > now.p99_s.length / 2;
   return {
     duration_s,
     warmup_s,
     visible,
     period: page.period,
     nameOfBefore: page.nameOfBefore,
-    now: known(result),
+    now,
+    overallP99_s: (lacksP99 && horizon_s === Infinity && !result?.growing && result?.p99_s) || null,
     before: known(before),
     others: (!result?.growing && result?.others) || [],
     events: events.filter(([at_s]) => at_s >= visible[0] && at_s <= visible[1]),
@@ -240,7 +244,7 @@ function drawRequests(scene: SVGElement, frame: ChartLayout, data: ChartData) {
 }
 
 function drawDelays(scene: SVGElement, frame: ChartLayout, data: ChartData, horizon_s: number) {
-  const { now, before, objectives } = data;
+  const { now, before, objectives, overallP99_s } = data;
   const { x, delay, none, left, right, rem } = frame;
   const room = (right - left) / 2;
   for (const objective_s of objectives)
@@ -256,6 +260,15 @@ function drawDelays(scene: SVGElement, frame: ChartLayout, data: ChartData, hori
   if (now) curves(now, "delay");
   labelPreviousCurve(scene, frame, data, "grey", (series, window) => delay(series.p99_s[window]));
   labelObjectives(scene, frame, objectives);
+  if (overallP99_s) {
+    const y = delay(overallP99_s)!;
+    svg("path", { class: "overall-p99", d: `M${left} ${y}H${right}` }, scene);
+    const place = {
+      x: Math.max(left, x(data.warmup_s)) + 0.3 * rem,
+      y: y < frame.slowest + rem ? y + rem : y - 0.3 * rem,
+    };
+    svg("text", { class: "note", ...place }, scene, `p99 of all runs: ${seconds(overallP99_s)}`);
+  }
   const lacksReply = ({ starts_s, latencies }: Series) =>
     starts_s.some(
       (start_s, window) => start_s < horizon_s && latencies.some(({ values_s }) => (values_s[window] ?? 0) < 0),

@@ -391,6 +391,8 @@ export interface Result {
   against_file: Comparison | null;
   unsure: boolean;
   stopped: string;
+  /** Of all requests in all runs. */
+  p99_s: number | null;
   alerts: string[];
   lines: [string, string][];
   runs: number;

@@ -21,6 +21,6 @@ export function evidence(root: HTMLElement, page: Page) {
 function lines(result: Result, { texts, notes = [] }: ScenarioInfo) {
   const all = [...result.alerts.map((alert) => ["Note", alert]), ...result.lines];
   all.push(...notes.map((note) => ["Note", note]));
-  if (texts.look_at) all.push(["Explained", texts.look_at]);
+  if (texts.look_at) all.push(["Explained", `By the author, for the scenario without your changes: ${texts.look_at}`]);
   return all.map(([name, value]) => make("div", {}, make("dt", {}, name), make("dd", {}, value)));
 }

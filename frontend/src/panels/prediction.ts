@@ -43,10 +43,10 @@ function ask(title: string, texts: ScenarioInfo["texts"]): Promise<string | null
     make("form", { method: "dialog" }, look, make("button", { value: "skip" }, "Skip")),
   );
   document.body.append(dialog);
-  dialog.showModal();
+  dialog.show(); // not modal, so that the drawings can be zoomed and their view switched
   expected.focus();
-  expected.onkeydown = (event) => {
-    if (event.key === "Enter" && !event.shiftKey) {
+  dialog.onkeydown = (event) => {
+    if (event.key === "Escape" || (event.key === "Enter" && !event.shiftKey && event.target === expected)) {
       event.preventDefault();
       dialog.close();
     }

@@ -33,11 +33,7 @@ export function pageImage(page: Page, caption = "") {
   const change = against_file ?? changed;
   if (change) sheet.write(`${change.what}: ${change.verdict}, ${change.text}`, { size: 18, weight: 600, above: 6 });
   for (const alert of last.alerts) sheet.write(alert, { size: 16, colour: "--bad-text", above: 4 });
-  sheet.draw(
-    [drawingCopy(document.getElementById("selected")), standalone(document.getElementById("charts")!)].filter(
-      (drawing) => drawing !== null,
-    ),
-  );
+  sheet.draw([drawingCopy(), standalone(document.getElementById("charts")!)].filter((drawing) => drawing !== null));
   for (const [name, value] of last.lines) if (value !== cause) sheet.figure(name, value);
   sheet.write(origin(page, last), { size: 14, colour: "--soft", above: 12 });
   return sheet.finish();

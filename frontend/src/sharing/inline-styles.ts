@@ -31,10 +31,16 @@ export function standalone(place: Element) {
   return { element, width: edge("right", Math.max) - left, height: edge("bottom", Math.max) - top };
 }
 
-/** Copy the whole canvas, whatever part of it is in view. Its HTML becomes rectangles and text. */
-export function drawingCopy(board: Element | null) {
-  if (!board?.querySelector(".react-flow__node")) return null;
-  const viewport = board.querySelector(".react-flow__viewport")!;
+/** Return the drawing of the selected variant in either view, or null if it is empty. */
+export const shownDrawing = () =>
+  document.querySelector(
+    ":is(#selected, .view-choice ~ .machines) .react-flow__viewport:has(.card, .machine-picture rect)",
+  );
+
+/** Copy the whole drawing, whatever part of it is in view. Its HTML becomes rectangles and text. */
+export function drawingCopy() {
+  const viewport = shownDrawing();
+  if (!viewport) return null;
   const zoom = new DOMMatrix(getComputedStyle(viewport).transform).a;
   const boxes = [...viewport.querySelectorAll(".react-flow__node, :is(path, rect, circle, text):not(defs *)")]
     .map((shape) => shape.getBoundingClientRect())
@@ -105,6 +111,7 @@ function copyStripes(background: string, { x, y }: Frame, parent: SVGElement, zo
 
 function copied(original: Element, above: CSSStyleDeclaration | null, parent: SVGElement) {
   const looks = getComputedStyle(original);
+  if (original.matches(".link-handle")) return null;
   if (looks.display === "none" || (above?.visibility === "visible" && looks.visibility === "hidden")) return null;
   const copy = svg(original.localName, {}, parent);
   for (const { name, value } of original.attributes)

@@ -7,7 +7,7 @@ import { make } from "../common/dom";
 import { svg } from "../common/drawing";
 import type { Page } from "../state/page";
 import { pageImage, slideImage } from "./image";
-import { drawingCopy, standalone } from "./inline-styles";
+import { drawingCopy, shownDrawing, standalone } from "./inline-styles";
 
 type Figure = Size & { element: SVGElement };
 export const WHOLE_PAGE = "Whole page";
@@ -16,10 +16,8 @@ const CHART_REM = { width: 40, height: 20 };
 /** Return the images that can be saved now, by name. Each takes a caption. */
 export function availableImages(page: Page) {
   const figures = new Map<string, () => Figure>();
-  const [board, messages] = ["#selected:has(.card)", ".space-time .rows:has(svg)"].map((one) =>
-    document.querySelector(one),
-  );
-  if (board) figures.set("Drawing", () => drawingCopy(board)!);
+  const messages = document.querySelector(".space-time .rows:has(svg)");
+  if (shownDrawing()) figures.set("Drawing", () => drawingCopy()!);
   if (messages) figures.set("Messages", () => standalone(messages)!);
   figures.set("Requests", () => requestChart(page, false));
   figures.set("Latency", () => requestChart(page, true));

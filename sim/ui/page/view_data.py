@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field, replace
 from functools import cached_property
@@ -166,6 +167,7 @@ def state_json(
     path = cause.chain if cause else harmed_path(found.results, found.variant)
     change = _comparison_json(now, before, len(runs), "before", confidence)
     against_file = _comparison_json(now, file, len(runs), "in the file", confidence)
+    p99_s = found.results._measured(found.variant)["latency_p99_s"].value
     return {
         "runs": len(runs),
         "of": planned,
@@ -181,6 +183,7 @@ def state_json(
         "unsure": any(is_undecided(verdict) for verdict in (change, against_file) if verdict),
         "squares": run_markers(found),
         "lines": _single_run_lines(found, runs[view]) if is_bimodal else _summary_lines(found),
+        "p99_s": p99_s if math.isfinite(p99_s) else None,
         "alerts": further_alerts(found),
         "others": [successes_per_window(other) for other in runs if other is not runs[view]] if is_bimodal else [],
         **run_timeline(now, now.runs[view]),

@@ -42,6 +42,8 @@ const CLOSE_UP = 1.333; // the largest automatic zoom
 
 interface Props extends SceneProps {
   variant: string;
+  /** The id of the element, if the page has further boards. */
+  id?: string;
   comparedWith?: Design;
   control?: string;
   select?: (id: string) => void;
@@ -196,7 +198,7 @@ export function Board(props: Props) {
       <ToggleContext value={toggle}>
         <ReactFlow
           aria-label={`Drawing of ${variant}`}
-          id={props.isReference ? "reference" : "selected"}
+          id={props.id ?? (props.isReference ? "reference" : "selected")}
           nodes={[...zones, ...cards].map(marked)}
           edges={arrows.map((arrow) =>
             [arrow.source, arrow.target].includes(selection)

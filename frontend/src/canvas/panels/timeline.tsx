@@ -28,17 +28,22 @@ interface Props {
 
 export function Timeline({ draft, outcome, duration_s, target, selection, select, add }: Props) {
   const overrides = draft.page.info.file?.changes.filter((change) => change.startsWith("failures")) ?? [];
-  const periods = entries(overrides.includes("failures=null") ? {} : draft.design().failures).map(([name, fault]) => {
+  const faults = entries(overrides.includes("failures=null") ? {} : draft.design().failures).map(([name, fault]) => {
     const at_s = parseSeconds(at(fault, "at"));
     const for_s = parseSeconds(at(fault, "for")) || duration_s - (at_s || 0);
     return { name, at_s, for_s };
   });
-  const others = (outcome?.result.shaded ?? []).filter(({ name }) => !periods.some((bar) => name.startsWith(bar.name)));
+  // A fault without a time in the run has no bar of its own. The run says whether and when it occurred.
+  const periods = faults.filter(({ at_s }) => at_s < duration_s);
+  const untimed = faults.filter((fault) => !periods.includes(fault));
+  const entryOf = (episode: string) =>
+    faults.find(({ name }) => name === episode) ?? faults.find(({ name }) => episode.startsWith(name));
+  const others = (outcome?.result.shaded ?? []).filter(({ name }) => !periods.includes(entryOf(name)!));
   const { chaos, rollouts } = draft.design();
   const fixed =
     chaos || rollouts || overrides.length || draft.page.state.acts.length
       ? others
-      : others.filter(({ kind }) => kind === "job");
+      : others.filter(({ kind, name }) => kind === "job" || entryOf(name));
   const [track, size] = useSize();
   const bars = inLanes(periods, fixed, duration_s, size?.width);
   return (
@@ -87,6 +92,22 @@ export function Timeline({ draft, outcome, duration_s, target, selection, select
             />
           ))}
       </Track>
+      {untimed.length > 0 && (
+        <div className="untimed-faults">
+          {untimed.map(({ name }) => (
+            <button
+              type="button"
+              key={name}
+              data-id={`failures.${name}`}
+              aria-current={selection === `failures.${name}`}
+              onClick={() => select(`failures.${name}`)}
+            >
+              {name}
+              {outcome && !others.some((one) => entryOf(one.name)?.name === name) && <small>not in this run</small>}
+            </button>
+          ))}
+        </div>
+      )}
     </section>
   );
 }
@@ -101,15 +122,14 @@ interface BarProps extends Bar {
 function FaultBar({ draft, name, at_s, for_s, lane, side, duration_s, isSelected, select }: BarProps) {
   const [drag, setDrag] = useState<{ key: "at" | "for"; startX: number; by_s: number } | null>(null);
   const step_s = step(duration_s, 120);
-  const isRandom = Number.isNaN(at_s);
   const shifted = (key: "at" | "for", by_s = drag?.key === key ? drag.by_s : 0) =>
-    key === "at" ? Math.max(0, Math.min((at_s || 0) + by_s, duration_s - step_s)) : Math.max(for_s + by_s, step_s);
+    key === "at" ? Math.max(0, Math.min(at_s + by_s, duration_s - step_s)) : Math.max(for_s + by_s, step_s);
   const shift = (key: "at" | "for", by_s: number) =>
-    by_s && !isRandom && draft.change((next) => reschedule(next, name, key, shifted(key, by_s)));
+    by_s && draft.change((next) => reschedule(next, name, key, shifted(key, by_s)));
 
   function onPointerDown({ target, currentTarget, pointerId, clientX }: PointerEvent) {
     currentTarget.setPointerCapture(pointerId);
-    if (!isRandom) setDrag({ key: (target as Element).matches(".grip") ? "for" : "at", startX: clientX, by_s: 0 });
+    setDrag({ key: (target as Element).matches(".grip") ? "for" : "at", startX: clientX, by_s: 0 });
   }
 
   function onKeyDown(event: KeyboardEvent) {
@@ -122,12 +142,10 @@ function FaultBar({ draft, name, at_s, for_s, lane, side, duration_s, isSelected
   return (
     <button
       type="button"
-      className={`fault-bar ${isRandom ? "random" : ""} ${side}`}
+      className={`fault-bar ${side}`}
       data-id={`failures.${name}`}
       aria-current={isSelected}
-      title={
-        isRandom ? "Strikes at random times" : "Drag to move; drag its end to resize. Keys: ← →, with Shift to resize"
-      }
+      title="Drag to move; drag its end to resize. Keys: ← →, with Shift to resize"
       style={barStyle(shifted("at"), shifted("for"), lane, duration_s)}
       onClick={select}
       onKeyDown={onKeyDown}
@@ -142,7 +160,7 @@ function FaultBar({ draft, name, at_s, for_s, lane, side, duration_s, isSelected
       onPointerUp={() => drag && shift(drag.key, drag.by_s)}
       onLostPointerCapture={() => setDrag(null)}
     >
-      {!isRandom && <span className="grip" />}
+      <span className="grip" />
       <span className="fault-name">{drag?.by_s ? `${drag.key} ${clock(shifted(drag.key), step_s)}` : name}</span>
     </button>
   );

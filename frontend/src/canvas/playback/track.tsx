@@ -13,27 +13,28 @@ const [AXIS_REM, LANE_REM] = [1.25, 1.9];
 
 interface Period {
   name: string;
-  /** NaN for a fault that strikes at random. */
   at_s: number;
   for_s: number;
   kind?: string;
+  episodes?: Interval[];
 }
 
 export type Bar = ReturnType<typeof inLanes>[number];
 
-/** Give each fault a lane in which its name has room. The episodes of a simulated fault share one bar. */
+/** Give each fault a lane in which its name has room. The episodes of a simulated fault share one name. */
 export function inLanes(editable: Period[], simulated: Interval[], duration_s: number, width_px = 500) {
   const rem = parseFloat(getComputedStyle(document.documentElement).fontSize);
   const shareOf = (name: string) => (rem * (textWidth(name, NAME_REM.font) + NAME_REM.padding)) / width_px;
   const fixed = [...groupBy(simulated, ({ name }) => name)].map(([name, episodes]) => ({
     name: episodes.length > 1 ? `${name} (${episodes.length} times)` : name,
     kind: episodes[0].kind,
+    episodes,
     at_s: episodes[0].from_s,
-    for_s: episodes.at(-1)!.to_s - episodes[0].from_s,
+    for_s: Math.max(...episodes.map(({ to_s }) => to_s)) - episodes[0].from_s,
   }));
   const ends: number[] = [];
   return [...editable, ...fixed].map((period, index) => {
-    const [start, label] = [(period.at_s || 0) / duration_s, shareOf(period.name)];
+    const [start, label] = [period.at_s / duration_s, shareOf(period.name)];
     const end = Math.min(start + period.for_s / duration_s, 1);
     const side =
       label <= end - start
@@ -89,12 +90,20 @@ export function Track({ page, outcome, duration_s, bars, children, ref }: Props)
 export function FixedBars({ bars, duration_s }: { bars: Bar[]; duration_s: number }) {
   return bars
     .filter(({ isFixed }) => isFixed)
-    .map(({ name, at_s, for_s, lane, side, kind }) => (
+    .map(({ name, at_s, for_s, lane, side, kind, episodes = [] }) => (
       <span
         key={name}
         className={`fault-bar ${side} ${kind === "job" ? kind : ""}`}
         style={barStyle(at_s, for_s, lane, duration_s)}
       >
+        {episodes.length > 1 &&
+          episodes.map(({ from_s, to_s }) => (
+            <span
+              key={`${from_s} ${to_s}`}
+              className="episode"
+              style={{ left: `${(100 * (from_s - at_s)) / for_s}%`, width: `${(100 * (to_s - from_s)) / for_s}%` }}
+            />
+          ))}
         <span className="fault-name">{name}</span>
       </span>
     ));
