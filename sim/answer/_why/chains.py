@@ -16,7 +16,7 @@ from sim.answer._link import Link
 from sim.answer._why.event_kinds import OF_ROUTING
 from sim.answer._why.event_log import CausalLog
 from sim.answer._why.event_selection import EventSelection
-from sim.answer._why.groups import PHRASES, UNREACHABLE, Group, group_requests, large_groups
+from sim.answer._why.groups import PHRASES, Group, group_requests, large_groups
 from sim.answer._why.violations import first_timeline
 from sim.answer.cause import Observation
 from sim.answer.cause_text import problem_sentence
@@ -111,7 +111,9 @@ class Chains:
         names = [one.resource.name for one in triggers]
         links = selection.of_data(DATA_EVENTS[group.how]) if group.how in DATA_EVENTS else []
         if spans_s and not links:
-            links = selection.of_requests(group.paths, spans_s, names, is_unreachable=group.how in UNREACHABLE)
+            links = selection.of_requests(
+                group.paths, spans_s, names, is_unreachable=group.is_unreachable, instance=group.subject
+            )
             links = [one for one in links if group.how in (*PHRASES, KILLED_JOBS) or one.event == "fault"]
         if isinstance(self.harm, RuleViolations) and (timeline := first_timeline([self.run])):
             links += timeline.links

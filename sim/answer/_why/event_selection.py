@@ -34,10 +34,12 @@ class EventSelection:
         triggers: Collection[str],
         *,
         is_unreachable: bool,
+        instance: str = "",
     ) -> list[Link]:
         """Return the chain of the requests that ended at the end of these paths, and were in flight in these spans.
 
         A fault is on it if it is one of `triggers`. If their service `is_unreachable`, so is any that struck it.
+        If they all failed at one `instance` that a fault struck, faults of its peers alone are not.
         """
         places, callers = {path[-1] for path in paths}, {path[-2] for path in paths}
         last_s = max(end_s for _, end_s in spans_s)
@@ -60,6 +62,8 @@ class EventSelection:
         chosen = [one for one in direct if self._entry(one) in triggers or (is_unreachable and one in met)]
         if is_unreachable and met.intersection(chosen):  # an earlier fault that is over has no part in it
             chosen = [one for one in chosen if one in met or _overlap(one, spans_s)]
+        if is_unreachable and any(instance in one.hosts for one in met.intersection(chosen)):
+            chosen = [one for one in chosen if instance in one.hosts or not self._strikes_only_peers(one, instance)]
         if not (is_unreachable and any(self._entry(one) in triggers for one in chosen)):
             indirect = [one for one in faults if self._entry(one) in triggers]
             near = set().union(*map(self.log.group, self._surroundings(paths)))
@@ -78,6 +82,16 @@ class EventSelection:
         shown += self._routing_states(paths, spans_s)
         shown += [] if is_unreachable else self._evictions(paths, first_s, spans_s[len(spans_s) // 2][1])
         return self._links([*roots, *shown], last_s + slack_s)
+
+    def _strikes_only_peers(self, fault: Event, instance: str) -> bool:
+        """Return whether a fault struck other instances of a service, and had no further effect on that service.
+
+        The loss of a replica can prevent a failover, so this holds for no store.
+        """
+        service = self.log.owner[instance]
+        effects = (one for one in self.log.events if one.ancestry[-1] is fault and one.service == service)
+        is_local = all(_is_instant(one) for one in effects)
+        return service in self.form.services and is_local and not fault.hosts.isdisjoint(self.log.members[service])
 
     def _routing_states(self, paths: Collection[Sequence[str]], spans_s: Sequence[tuple[float, float]]) -> list[Event]:
         """Return the states of the registries, balancers and lock stores at the end of some paths, in these spans."""

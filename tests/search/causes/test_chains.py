@@ -35,6 +35,38 @@ failures: {dies: {at: 5s, crash: api-1, for: 25s}}
 """
 
 
+OVERLAP = """
+run: {duration: 30s, warmup: 0s, replications: 1}
+nodes: {front: {count: 2, zones: [a, b]}, back: {count: 2, zones: [c]}}
+services:
+  web: {nodes: front, instances: 2, steps: [{call: api}]}
+  api: {nodes: back, instances: 2, io: 1ms}
+traffic: {users: {to: web, from: {zone: a}, arrivals: poisson(100/s), timeout: 1s}}
+failures:
+  zone b goes down: {at: 10s, for: 10s, outage: {zone: b}}
+  second: {at: 10s, for: 10s, crash: TARGET}
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("target, instance, share", [("back-2", "api-2", 1 / 3), ("web-1", "web-1", 1 / 2)])
+def test_each_of_two_overlapping_faults_explains_only_its_own_failures(
+    target: str, instance: str, share: float
+) -> None:
+    results = sim.run(sim.load_text(OVERLAP.replace("TARGET", target), "overlap.yaml"), workers=1)
+    (cause,) = sim.why(results).values()
+    of_zone, of_crash = (
+        next(one for one in cause.observations if name in one.sentence) for name in ("web-2", instance)
+    )
+    assert "zone b goes down" in of_zone.text and "crashes" not in of_zone.text
+    assert "crashes" in of_crash.text and "zone b" not in of_crash.text
+    assert of_crash.share == pytest.approx(share, abs=3 * math.sqrt(share * (1 - share) / traced_failures(results)))
+
+
+def traced_failures(results: sim.Results) -> int:
+    return sum(blame.followed for blame in results.runs[0].blame if blame.harm == "failed")
+
+
 @cache
 def explained(name: str) -> tuple[sim.Results, RootCause]:
     ((variant, cause),) = sim.why(results := run(name)).items()
