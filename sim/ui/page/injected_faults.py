@@ -175,7 +175,7 @@ def _drawn_link_fault(model: Model, do: str, target: str) -> tuple[str, FaultEnt
     kinds |= {source.zone: "zone" for source in model.sources if source.zone}
     ends = target.removeprefix(_DRAWN_LINK).split(_LINK)
     if len(ends) != 2 or not all(end in kinds for end in ends):
-        raise DsimError("Only a link between two zones or regions can fail here. Write this fault under YAML.")
+        raise DsimError("Here, only a link between two zones or regions with machines can fail. Use the YAML tab.")
     groups = [{kinds[end]: end} for end in ends]
     if do == "loss":
         return f"{target} {_NETWORK[do]}", {"loss": _LOSS, "between": groups}

@@ -133,7 +133,7 @@ def test_a_fault_or_link_that_is_in_the_way_is_named(drawing: Drawing) -> None:
     drawing.open(DRAWING.replace("nodes: right", "zone: c").replace("  right: {count: 1, cores: 2, zones: [c]}\n", ""))
     drawing.click(drawing.box("instance api-1"))
     drawing.click("Zone c")
-    assert drawing.message() == "Zone c has a link, and would have no machine left. Delete that link first."
+    assert drawing.message() == "A link needs zone c, which would have no machine left. Delete that link first."
 
 
 @pytest.mark.parametrize(
@@ -180,6 +180,17 @@ def test_more_machines_give_a_service_more_instances(drawing: Drawing) -> None:
     drawing.click(drawing.box("instance api-1"))
     drawing.click("Zone a")
     assert drawing.zones_of("api") == {"right-1": "c", "api_hosts-1": "a"}
+
+
+def test_a_placement_that_cannot_be_made_is_explained(drawing: Drawing) -> None:
+    text = DRAWING.replace("right", "api_hosts").replace("network:\n", "network:\n  regions: {east: [a, b, c]}\n")
+    drawing.open(text + "  zones.d: [1180, 80, 240, 300]\n")
+    drawing.click(drawing.box("machine api_hosts-1"))
+    drawing.click("Run api here")
+    assert drawing.message().startswith("These are the only machines of api")
+    drawing.click(drawing.box("instance api-1"))
+    drawing.click("Zone d")
+    assert drawing.message() == "Zone d is in no region. Add it to one under Network first."
 
 
 def test_the_delete_key_deletes_a_link_and_a_machine_but_not_a_whole_service(drawing: Drawing) -> None:

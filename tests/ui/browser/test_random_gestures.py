@@ -192,7 +192,7 @@ def check_count(step: Step) -> None:
         return bool(len(machines) == design["services"][name].get("instances", 1))
 
     old, new = step.designs(step.variant)
-    for name in old["services"]:
+    for name in old.get("services", ()):
         assert has_one_each(new, step.models[1], name) or not has_one_each(old, step.models[0], name), name
 
 

@@ -81,7 +81,7 @@ def test_every_offered_fault_can_be_injected() -> None:
         (state(("crash", "zone c")), "Nothing runs in zone c"),
         (state(("slow", "c"), nodes__spare="{zones: [c]}"), "Nothing runs in zone c"),
         (state(("crash", "link a ↔ b")), "A link does not crash"),
-        (state(("cut", "link a ↔ switch")), "Only a link between two zones or regions"),
+        (state(("cut", "link a ↔ switch")), "only a link between two zones or regions"),
         (state(("crash", "app-9")), "got the unknown machine or zone app-9"),
         (state(services__db__instances="0"), "Instances of db: got 0; must be an integer from 1"),
         (state(("pause", "app-1"), variant="nobody"), "unknown variant nobody"),

@@ -68,6 +68,8 @@ export function toggleHost(design: Design, part: Part, group: string) {
   const old = groupsOf(design, part);
   const kept = part.kind === "service" ? old : keptGroups(design, part);
   const groups = isAdded ? [...kept, group] : old.filter((one) => one !== group);
+  if (!groups.length && group === hostsOf(part))
+    throw new Refusal(`These are the only machines of ${part.name}. Choose it on another machine first.`);
   setGroups(design, part, groups);
   remove(design, [...part.settings, "zone"], part.settings.length);
   followMachines(before, design, [part]);
