@@ -46,7 +46,7 @@ def mark_faults(panels: Sequence[Axes], results: Results, span: tuple[float, flo
     from_s, until_s = span or (min(run.warmup_s for run in results.runs), max(run.duration_s for run in results.runs))
     faults = [fault for fault in (*episodes(results), *_load_spikes(results)) if fault.start_s < until_s]
     for axes in panels:
-        shade_warmup_and_faults(axes, 0.0, until_s, faults)
+        shade_warmup_and_faults(axes, from_s, until_s, faults)
         axes.set_xlim(from_s, until_s)
     starts_s = {
         fault_of_episode(fault.name) + variants_suffix_text(fault, results): max(fault.start_s, from_s)

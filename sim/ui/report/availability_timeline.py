@@ -17,8 +17,10 @@ from sim.experiment import Results
 from sim.experiment._metrics.availability import failure_lag_s
 from sim.experiment._metrics.downtime import DOWN_BELOW, uptime_history
 from sim.ui.report import style
-from sim.ui.report.groups import chosen_sources
+from sim.ui.report.faults import episodes
+from sim.ui.report.groups import PlotGroup, chosen_sources
 from sim.ui.report.lanes import draw_spans, name_rows
+from sim.ui.report.time_series import shade_warmup_and_faults
 
 UP, DOWN, STALLED, IMPAIRED = "#CFE6DC", style.VERMILLION, style.ORANGE, style.SKY
 KINDS = {"down": DOWN, "paused": STALLED, "impaired": IMPAIRED}
@@ -61,6 +63,8 @@ def availability(
     figure = style._new_figure(figsize=(style.WIDTH_IN, AROUND_IN + height_in), layout="constrained")
     shares, rows = figure.subplots(2, 1, sharex=True, height_ratios=[SHARES_IN, max(ROW_IN * len(bars), 0.4)])
     _draw_shares(shares, run, sources, run.end_s)
+    faults = episodes(PlotGroup(variant, variant, [run]).own_results(results))
+    shade_warmup_and_faults(shares, run.warmup_s, run.end_s, faults)
     _draw_rows(rows, bars, run.end_s)
     colours = {"up": UP} | {kind: KINDS[kind] for kind in KINDS if any(bar.spans.get(kind) for bar in bars)}
     title = style.plot_title(results, variant, "what was up, and who was served")
@@ -127,10 +131,6 @@ def _draw_shares(axes: Axes, run: Run, sources: Sequence[str], until_s: float) -
     axes.set_ylim(max(100 * min(lowest, DOWN_BELOW) - margin, -margin), 100 + margin)
     axes.set_ylabel("in time, in %")
     axes.set_xlim(0, until_s)
-    axes.axvspan(0, run.warmup_s, color=style.PALE, zorder=0.5)
-    struck = [(start_s, min(end_s, until_s)) for _, start_s, end_s in run.faults if start_s < until_s]
-    for start_s, end_s in merge_spans(struck, until_s / CLOSE):
-        axes.axvspan(start_s, end_s, color=style.FAULT, zorder=0.6)
 
 
 def _draw_rows(axes: Axes, bars: Sequence[TimelineRow], until_s: float) -> None:

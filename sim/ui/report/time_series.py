@@ -37,6 +37,8 @@ ROW_IN, AROUND_IN = 1.55, 1.3
 LINE_POINTS = 1.2 * style.FONT
 FAILURE_HEIGHT = 4.0
 """Height at which failed requests are drawn in the latency plot, as a multiple of the longest latency."""
+PERMANENT_SHARE, TOP_BAND = 0.9, (0.975, 0.025)
+"""The share of the time from which a fault is drawn as a band, and the bottom and height of that band in its axes."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -192,14 +194,16 @@ def _round_ticks_s(shortest_s: float, longest_s: float) -> list[float]:
 
 
 def shade_warmup_and_faults(axes: Axes, warmup_s: float, until_s: float, fault_episodes: Sequence[Episode]) -> None:
-    """Shade the warm-up and the faults behind the data; an instantaneous fault is a thin line."""
-    least_s = until_s / 400
-    faults = merge_spans(
-        [(episode.start_s, max(episode.end_s, episode.start_s + least_s)) for episode in fault_episodes], least_s
-    )
-    for colour, spans in ((style.PALE, [(0.0, warmup_s)]), (style.FAULT, faults)):
-        lengths = [(start_s, end_s - start_s) for start_s, end_s in spans]
-        axes.broken_barh(lengths, (0, 1), color=colour, transform=axes.get_xaxis_transform(), zorder=0.5, linewidth=0)
+    """Shade the warm-up and the faults behind the data. An instantaneous fault is a thin line. One that lasts for
+    nearly all of the measured time is a band along the top, because its shading would hide those of the others."""
+    least_s, permanent_s = until_s / 400, PERMANENT_SHARE * (until_s - warmup_s)
+    faults = [(episode.start_s, max(episode.end_s, episode.start_s + least_s)) for episode in fault_episodes]
+    permanent = [span for span in faults if min(span[1], until_s) - max(span[0], warmup_s) >= permanent_s]
+    passing = [span for span in faults if span not in permanent]
+    layers = (style.PALE, [(0.0, warmup_s)], (0, 1)), (style.FAULT, passing, (0, 1)), (style.GREY, permanent, TOP_BAND)
+    for colour, spans, heights in layers:
+        bars = [(start_s, end_s - start_s) for start_s, end_s in merge_spans(spans, least_s)]
+        axes.broken_barh(bars, heights, color=colour, transform=axes.get_xaxis_transform(), zorder=0.5, linewidth=0)
 
 
 def label_faults(

@@ -8,7 +8,6 @@ import re
 
 import pytest
 from matplotlib.colors import to_hex
-from matplotlib.patches import Rectangle
 from rich.console import Console
 
 from sim.core.errors import DsimError
@@ -124,7 +123,8 @@ def test_the_timeline_shows_what_was_up(results: Results) -> None:
     downs = [(round(start), round(end)) for start, end in found["users"][DOWN.upper()]]
     assert [start for start, _ in downs] == [20, 30]
     assert all(5 <= end - start <= 6 for start, end in downs)
-    bands = sorted({(patch.get_x(), patch.get_width()) for patch in shares.patches if isinstance(patch, Rectangle)})
+    boxes = [path.get_extents() for collection in shares.collections for path in collection.get_paths()]
+    bands = [(box.x0, box.width) for box in boxes]
     assert bands == [(0.0, 10.0), (20.0, 5.0), (30.0, 5.0), (40.0, 5.0)]
 
 

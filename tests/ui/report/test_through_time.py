@@ -135,6 +135,17 @@ def test_a_fault_of_one_variant_stands_with_that_variant() -> None:
     assert [text.get_text() for text in other.texts] == ["db dies"]
 
 
+def test_a_permanent_fault_is_named_but_does_not_shade_the_whole_plot() -> None:
+    found = results()
+    for replication in found.runs:
+        replication.faults = [("slow node", 0.0, math.inf), ("db dies", 4.0, 6.0)]
+    axes = time_series(found, "users").axes[1]
+    assert shaded(axes) == [(0.0, 2.0), (4.0, 6.0)]
+    assert {text.get_text() for text in axes.texts} == {"slow node", "db dies"}
+    (band,) = axes.collections[-1].get_paths()
+    assert (*band.vertices.min(axis=0), *band.vertices.max(axis=0)) == pytest.approx((0.0, 0.975, 12.0, 1.0))
+
+
 def test_random_faults_are_shown_with_the_run_they_affected() -> None:
     found = results()
     found.of("base")[1].faults = [("db dies", 8.0, 9.0)]
