@@ -230,6 +230,8 @@ export interface MachinePicture {
   height: number;
   parts: MachinePart[];
   captions: string[];
+  /** Other arrangements of the same parts, in the same order. */
+  alternatives: { width: number; height: number; parts: Pick<MachinePart, "title" | "box" | "path">[] }[];
 }
 
 /** A fault, a saturated resource or a stale list of servers, with its periods at each subject. */

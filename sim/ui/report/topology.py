@@ -93,7 +93,7 @@ def _declared_machines(model: Model, found: Explanation) -> tuple[MachinePicture
     plain = describe_model(model)
     utilizations = {Subject(station.kind, station.name): station.utilization for station in found.stations}
     notes = declared_notes(plain)
-    return machine_picture(plain), StillReadings(utilizations, {}, notes, [note.text for note in notes])
+    return machine_picture(plain, utilizations), StillReadings(utilizations, {}, notes, [note.text for note in notes])
 
 
 class ArchitectureDiagram:

@@ -64,3 +64,11 @@ def is_within(tab: Page, selector: str, frame: str = "#selected") -> bool:
         at.left >= left - 1 && at.right <= right + 1 && at.top >= top - 1 && at.bottom <= bottom + 1);
     }"""
     return bool(as_painted(tab, f"({check})(...{json.dumps([selector, frame])})"))
+
+
+def illegible(tab: Page) -> list[str]:
+    """Return what is too small, cut off or covered on the boards, once they have been fitted."""
+    for _ in range(3):
+        tab.evaluate(TWO_FRAMES)
+    found: list[str] = tab.evaluate(Path(__file__).with_name("illegible.js").read_text("utf-8"))
+    return found

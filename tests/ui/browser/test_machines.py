@@ -16,12 +16,13 @@ pytest.importorskip("playwright", reason="needs Playwright: pip install playwrig
 
 from playwright.sync_api import Browser, Page
 
+import sim
 from sim.scenario import Scenario
 from sim.scenario.gallery import gallery_scenarios
 from sim.ui._site.lesson import View
 from sim.ui._site.recording import record
 from tests.ui.browser.canvas import Canvas
-from tests.ui.browser.picture import SCREEN, TWO_FRAMES, UNREADABLE
+from tests.ui.browser.picture import SCREEN, TWO_FRAMES, UNREADABLE, illegible
 from tests.ui.browser.tab import Server, check_access, chromium, opened, wait_for_runs, wait_until, write_report
 
 pytestmark = [
@@ -81,6 +82,31 @@ def test_the_opening_picture_shows_each_fault_and_saturated_resource(
     with opened(server.address, SCREEN, motion=False, browser=browser) as (tab, _):
         found = tab.evaluate(f"(runs) => ({HIDDEN_TROUBLE})(runs, {UNREADABLE}, () => {TWO_FRAMES})", runs)
     assert found["problems"] == [] and found["labels"] > 3 * len(views)
+
+
+def test_two_regions_are_legible_on_a_laptop(browser: Browser, server: Server) -> None:
+    server.show(gallery_scenarios()["three-nines"].read_text("utf-8"))
+    address = f"{server.address}#variant=two_regions"
+    with opened(address, (1366, 768), motion=False, browser=browser, show="machines") as (tab, _):
+        part(tab, "region west").wait_for()
+        assert illegible(tab) == []
+
+
+def test_notes_are_whole_on_a_narrow_board(browser: Browser, server: Server) -> None:
+    server.show(SHOP)
+    with opened(f"{server.address}#at=15", (900, 768), motion=False, browser=browser, show="machines") as (tab, _):
+        tab.wait_for_selector(".picture-notes .stale")
+        assert illegible(tab) == []
+
+
+def test_a_slide_shows_the_whole_name_of_each_variant(browser: Browser) -> None:
+    names = "round_robin", "least_outstanding", "least_outstanding_with_a_long_name"
+    variants = {name: {"traffic.users.balance": name.removesuffix("_with_a_long_name")} for name in names}
+    results = sim.run(sim.load_text(SHOP + yaml.safe_dump({"variants": variants}), "shop"), workers=1)
+    with opened("about:blank", (820, 768), browser=browser) as (tab, _):
+        tab.set_content(results._repr_html_())
+        labels = tab.locator(".verdicts .label")
+        assert labels.evaluate_all("(all) => all.map((one) => one.scrollWidth <= one.clientWidth)") == [True] * 3
 
 
 def test_a_card_shows_its_policy_its_shares_and_a_stale_list(browser: Browser, server: Server) -> None:

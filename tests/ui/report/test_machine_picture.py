@@ -6,6 +6,7 @@ from collections import Counter
 from functools import cache
 from itertools import combinations
 
+import networkx as nx
 import numpy as np
 import pytest
 from matplotlib.backends.backend_agg import FigureCanvasAgg
@@ -21,6 +22,7 @@ from sim.ui.report._picture.faults import declared_faults, targets_of
 from sim.ui.report._picture.notes import notes_of
 from sim.ui.report._picture.readings import readings_json
 from sim.ui.report.pictures import write_pictures
+from sim.ui.report.topology import topology
 
 PHOTOS = """
 scenario: photos
@@ -120,6 +122,43 @@ def test_the_target_of_a_fault_stays_outside_its_group():
         "api-7",
         "299 × api",
     }
+
+
+def test_each_arrangement_has_the_same_parts_without_overlaps():
+    picture = machine_picture(describe_model(sim.load("three-nines").resolve("two_regions")))
+    assert len(picture.alternatives) >= 2
+    for other in picture.alternatives:
+        assert [part.name for part in other.parts] == [part.name for part in picture.parts]
+        cards = [part.box for part in other.parts if part.kind in ("machine", "clients", "link")]
+        assert not any(a.overlaps(b) for a, b in combinations(cards, 2))
+
+
+def crowded_graph(seed: int) -> sim.Scenario:
+    """Return 10 vertices with 15 links, most of which are idle."""
+    graph = nx.random_regular_graph(3, 10, seed=seed)
+    text = ONE_ZONE.replace("to: api,", "to: api, from: {vertex: '0'},")
+    text += "services: {api: {instances: 3, io: 1ms, response: 500kB}}"
+    network = sim.network.from_graph(graph, latency="2ms", bandwidth="100Mbps")
+    return sim.load_text(text, "s.yaml", {"network.topology": network})
+
+
+@pytest.mark.parametrize("seed, has_room", [(1, True), (2, False), (3, True)])
+def test_idle_links_of_a_crowded_graph_have_no_label(seed, has_room):
+    """In the second graph, the links in use are too short for a label."""
+    scenario = crowded_graph(seed)
+    for figure in topology(scenario.resolve("baseline")), sim.run(scenario, workers=1).plot.system(show="machines"):
+        written = texts(figure)
+        loads = [written[index + 3] for index, text in enumerate(written) if text == "link, 2 ms"]
+        assert bool(loads) == has_room and "0 %" not in loads and "Links: 2 ms, 100Mbps" in written
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_without_loads_no_label_of_a_crowded_graph_hides_another_link(seed):
+    picture = machine_picture(describe_model(crowded_graph(seed).resolve("baseline")))
+    links = [part for part in picture.parts if part.path]
+    for label in (link for link in links if link.box):
+        points = np.array([np.linspace(*link.path, 1000) for link in links if link is not label])
+        assert not (np.abs(points - label.box.centre) < np.array(label.box[2:]) / 2 - 5).all(axis=-1).any()
 
 
 def test_the_figures_are_those_of_select():

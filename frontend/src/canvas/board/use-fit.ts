@@ -7,6 +7,8 @@ import { centreOf, contains, padded } from "./geometry";
 import { MARGIN, type Scene } from "./scene";
 
 export const MIN_ZOOM = 0.05;
+/** The pixels at the top of a board that the buttons of the views cover. */
+export const VIEW_CHOICE_HEIGHT = 30;
 /** At this zoom, names still have 13 pixels. A larger drawing is shown in part, around `focus`. */
 const LEGIBLE_ZOOM = 0.545;
 const COMPARED_ZOOM = 0.2;
@@ -24,7 +26,8 @@ export function useFit(scene: Scene, focus: Frame | undefined, maxZoom: number, 
   function fit(minZoom = MIN_ZOOM, around = focus ?? cards[0] ?? bounds) {
     state.isPanned = minZoom === MIN_ZOOM;
     if (!cards.length && !scene.frames.length) return;
-    const fitting = (frame: Frame) => Math.min(width / frame.width, height / frame.height, maxZoom);
+    const freeHeight = height - VIEW_CHOICE_HEIGHT;
+    const fitting = (frame: Frame) => Math.min(width / frame.width, freeHeight / frame.height, maxZoom);
     const isCloseUp = opened && minZoom > MIN_ZOOM && fitting(bounds) < minZoom;
     const zoom = Math.max(isCloseUp ? Math.min(fitting(padded(around, MARGIN)), TILE_ZOOM) : fitting(bounds), minZoom);
     const offset = (axis: "x" | "y", extent: number, room: number) => {
@@ -33,7 +36,8 @@ export function useFit(scene: Scene, focus: Frame | undefined, maxZoom: number, 
       const wanted = Math.min(centreOf(around)[axis], around[axis] - MARGIN / 2 + room / zoom / 2);
       return room / 2 - zoom * Math.max(middle - slack, Math.min(wanted, middle + slack));
     };
-    flow.setViewport({ x: offset("x", bounds.width, width), y: offset("y", bounds.height, height), zoom });
+    const y = VIEW_CHOICE_HEIGHT + offset("y", bounds.height, freeHeight);
+    flow.setViewport({ x: offset("x", bounds.width, width), y, zoom });
   }
 
   // An edit leaves the viewport alone while everything stays in sight.

@@ -1,26 +1,29 @@
 // The view of regions, zones, machines and links. Python lays it out; the run supplies the loads.
 
 import { Background, Panel, ReactFlow, useReactFlow, useViewportStore, ViewportPortal } from "@xyflow/react";
-import { type DragEvent, useCallback, useLayoutEffect, useMemo, useRef } from "react";
+import { type DragEvent, useCallback, useLayoutEffect, useMemo, useRef, useState } from "react";
 import type { MachinePart, MachinePicture } from "../../data/protocol";
 import type { Page } from "../../state/page";
-import { contains, padded } from "../board/geometry";
+import { contains, padded, type Size } from "../board/geometry";
 import { readingsAt } from "../board/readings";
-import { MIN_ZOOM } from "../board/use-fit";
+import { MIN_ZOOM, VIEW_CHOICE_HEIGHT } from "../board/use-fit";
 import { ZoomButtons } from "../board/zoom-buttons";
-import { type Outcome, usePage } from "../hooks";
+import { type Outcome, usePage, useSize } from "../hooks";
 import type { Point } from "../model/zones";
 import { DRAGGED } from "../panels/buttons";
 import { LinkHandles } from "./link-handles";
 import { LinkLine, PartBox } from "./parts";
 import { activeNotes, meterSeries, namesIn, noteOn, sharesOf, shareText } from "./readings";
 
-const NO_PICTURE: MachinePicture = { width: 0, height: 0, parts: [], captions: [] };
+const NO_PICTURE: MachinePicture = { width: 0, height: 0, parts: [], captions: [], alternatives: [] };
 const EMPTY_ZONE = { width: 190, height: 110, gap: 40 };
-/** The room around the picture, in pixels of the screen: for the choice of view above, and for the notes below. */
-const ROOM = { side: 16, top: 46, bottom: 66 };
+/** The room around the picture, in pixels of the screen: for the choice of view above, and for two lines of notes. */
+const ROOM = { side: 8, top: VIEW_CHOICE_HEIGHT + 6, bottom: 46 };
 const MAX_ZOOM = 1.5;
-const MOST_NOTES = 3;
+/** Among the arrangements that fit at this zoom, the one that Python prefers is drawn. */
+const LARGE_ENOUGH = 1.1;
+const HANDLE_REACH = 16; // a link may be dropped this far outside a zone
+const [MOST_NOTES, NOTES_MARGIN] = [3, 10];
 
 interface Props {
   page: Page;
@@ -51,28 +54,47 @@ function withEmptyZones(picture: MachinePicture, zones: string[]): MachinePictur
   return { ...picture, ...size, parts: [...picture.parts, ...parts] };
 }
 
+const zoomToFit = (size: Size, room: Size) => Math.min(room.width / size.width, room.height / size.height);
+
+/** Return the picture in the arrangement that is largest in a room. */
+function arranged(picture: MachinePicture, room: Size): MachinePicture {
+  const score = (size: Size) => Math.min(zoomToFit(size, room), LARGE_ENOUGH);
+  const [best] = [picture, ...picture.alternatives].toSorted((one, other) => score(other) - score(one));
+  return { ...picture, ...best, parts: picture.parts.map((part, index) => ({ ...part, ...best.parts[index] })) };
+}
+
 export function MachineBoard(props: Props) {
   const { page, variant, outcome, link, drop, isStill } = props;
   const flow = useReactFlow();
   const drawnZones = JSON.stringify(props.zones ?? []);
-  const picture = useMemo(
-    () => withEmptyZones(props.picture ?? NO_PICTURE, JSON.parse(drawnZones)),
-    [props.picture, drawnZones],
-  );
   const [width, height] = [useViewportStore((state) => state.width), useViewportStore((state) => state.height)];
+  // The room for the notes only grows, so that the picture does not jump whenever one comes or goes.
+  const [bottom, setBottom] = useState(ROOM.bottom);
+  const isPanned = useRef(false);
+  const makeRoom = useCallback((needed: number) => isPanned.current || setBottom((old) => Math.max(old, needed)), []);
+  const room = useMemo(
+    () => ({ width: width - 2 * ROOM.side, height: Math.max(height - ROOM.top - bottom, height / 3) }),
+    [width, height, bottom],
+  );
+  const picture = useMemo(
+    () => withEmptyZones(arranged(props.picture ?? NO_PICTURE, room), JSON.parse(drawnZones)),
+    [props.picture, room, drawnZones],
+  );
   const fit = useCallback(() => {
-    const room = { width: width - 2 * ROOM.side, height: height - ROOM.top - ROOM.bottom };
-    const zoom = Math.max(Math.min(room.width / picture.width, room.height / picture.height, MAX_ZOOM), MIN_ZOOM);
-    const [x, y] = [(width - zoom * picture.width) / 2, ROOM.top + (room.height - zoom * picture.height) / 2];
-    if (width && height && flow.viewportInitialized) flow.setViewport({ x, y, zoom });
-  }, [flow, width, height, picture.width, picture.height]);
+    const size = { width: picture.width, height: picture.height };
+    const zoom = Math.max(Math.min(zoomToFit(size, room), MAX_ZOOM), MIN_ZOOM);
+    const x = ROOM.side + (room.width - zoom * size.width) / 2;
+    const y = ROOM.top + (room.height - zoom * size.height) / 2;
+    isPanned.current = false;
+    if (room.width > 0 && room.height > 0 && flow.viewportInitialized) flow.setViewport({ x, y, zoom });
+  }, [flow, room, picture.width, picture.height]);
   useLayoutEffect(fit, [fit]);
 
   const partsAt = (point: Point, margin = 0) =>
     picture.parts.filter(
       ({ box }) => box && contains(padded({ x: box[0], y: box[1], width: box[2], height: box[3] }, margin), point),
     );
-  const zoneAt = (point: Point) => partsAt(point, ROOM.side).find(({ kind }) => kind === "zone")?.zones[0];
+  const zoneAt = (point: Point) => partsAt(point, HANDLE_REACH).find(({ kind }) => kind === "zone")?.zones[0];
   function onDrop(event: DragEvent) {
     event.preventDefault();
     const point = flow.screenToFlowPosition({ x: event.clientX, y: event.clientY });
@@ -95,6 +117,7 @@ export function MachineBoard(props: Props) {
       panOnDrag={!isStill}
       onDragOver={(event) => drop && event.dataTransfer.types.includes(DRAGGED) && event.preventDefault()}
       onDrop={onDrop}
+      onMove={(event) => (isPanned.current ||= Boolean(event))}
       panActivationKeyCode={null}
       minZoom={MIN_ZOOM}
     >
@@ -106,7 +129,7 @@ export function MachineBoard(props: Props) {
           {link && zones.length > 1 && <LinkHandles zones={zones} zoneAt={zoneAt} link={link} />}
         </svg>
       </ViewportPortal>
-      <Notes page={page} outcome={outcome} captions={picture.captions} />
+      <Notes page={page} outcome={outcome} captions={picture.captions} makeRoom={makeRoom} />
       <Panel position="bottom-left" className="zoom" hidden={isStill}>
         <ZoomButtons fit={fit} />
       </Panel>
@@ -155,18 +178,26 @@ function Parts({ page, picture, outcome, isSelected, select }: Props & { picture
   );
 }
 
+interface NotesProps extends Pick<Props, "page" | "outcome"> {
+  captions: string[];
+  /** Gets the height that the notes need, in pixels. */
+  makeRoom: (height: number) => void;
+}
+
 /** The sentences that apply at the clock's time, and the picture's captions if they leave room. */
-function Notes({ page, outcome, captions }: { page: Page; outcome?: Outcome; captions: string[] }) {
+function Notes({ page, outcome, captions, makeRoom }: NotesProps) {
   const time_s = usePage(page, () => page.clock.reading_s);
   const notes = activeNotes(outcome?.result, time_s).map(({ note }) => note);
   const lines = [...notes, ...captions.map((text) => ({ text, tone: "" }))].slice(0, MOST_NOTES);
+  const [measure, size] = useSize();
+  useLayoutEffect(() => void (size && makeRoom(size.height + NOTES_MARGIN)), [size, makeRoom]);
   return (
-    <Panel position="bottom-center" className="picture-notes">
+    <div ref={measure} className="picture-notes">
       {lines.map(({ text, tone }) => (
-        <p key={text} className={tone} title={text}>
+        <p key={text} className={tone}>
           {text}
         </p>
       ))}
-    </Panel>
+    </div>
   );
 }

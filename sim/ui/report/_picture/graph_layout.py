@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 import numpy as np
 
@@ -26,14 +26,14 @@ from sim.ui.report._picture.parts import (
 )
 
 MOST_LABELLED = 12
-"""A topology with more links gets labels only where they happen to fit."""
+"""A topology with more links gets labels only where they happen to fit; with known loads, from twice as many."""
 MOST_KINDS_OF_LINKS = 4
 LABEL_PLACES = (0.5, 0.35, 0.65, 0.25, 0.75)
 STRETCHES = np.geomspace(1 / 6, 6.0, 13)
-VERTEX_WIDTH = 140.0
+VERTEX_WIDTH, POINTS_PER_LINE, IDLE_BELOW = 140.0, 100, 0.005
 
 
-def graph_picture(model: Plain) -> MachinePicture:
+def graph_picture(model: Plain, utilizations: Mapping[Subject, float]) -> MachinePicture:
     content, inventory = load_content(declared_network(model)), Inventory(model)
     vertices = {name: _vertex(one, inventory) for name, one in content.vertices.items()}
     vertex_of = {site: name for name, one in content.vertices.items() for site in one.sites}
@@ -41,10 +41,10 @@ def graph_picture(model: Plain) -> MachinePicture:
     by_ends = grouped(directions, lambda one: frozenset((vertex_of[one.sender], vertex_of[one.receiver])))
     between = [group for group in by_ends if vertex_of[group[0].sender] != vertex_of[group[0].receiver]]
     points = np.array([content.positions[name] for name in vertices]) * (1.0, -1.0)
-    gap = LABEL_WIDTH + 4 * GAP if len(between) <= MOST_LABELLED else 8 * GAP
+    gap = LABEL_WIDTH + 4 * GAP if len(between) <= (2 if utilizations else 1) * MOST_LABELLED else 8 * GAP
     _spread(list(vertices.values()), points, gap, may_turn=content.on_map is None)
     links = [_link(group, *(vertices[vertex_of[site]] for site in group[0][:2])) for group in between]
-    _place_labels(sorted(links, key=lambda link: not link.meters), list(vertices.values()))
+    _place_labels(links, list(vertices.values()), utilizations)
     for group in (group for group in by_ends if group not in between):  # a group of vertices has links within it
         vertex = vertices[vertex_of[group[0].sender]]
         vertex.subjects += link_part("", "", group, ()).subjects
@@ -94,13 +94,22 @@ def _link(directions: Sequence[Direction], start: Part, end: Part) -> Part:
     return link
 
 
-def _place_labels(links: Sequence[Part], vertices: Sequence[Part]) -> None:
-    taken = [_box(vertex) for vertex in vertices]
-    for link in links[: 2 * MOST_LABELLED]:
-        start, end = np.array(link.path)
-        size = np.array([LABEL_WIDTH, link.content_top])
+def _place_labels(links: Sequence[Part], vertices: Sequence[Part], utilizations: Mapping[Subject, float]) -> None:
+    """Label the busiest links first. A label hides another link only if it has no better place, and its own link is in
+    use or one of few. Among many links, those that are known to be idle get no label."""
+    loads = {link: max((utilizations.get(gauge, 0.0) for gauge in link.subjects), default=0.0) for link in links}
+    taken, are_few = [_box(vertex) for vertex in vertices], len(links) <= MOST_LABELLED
+    lines = np.array([np.linspace(*link.path, POINTS_PER_LINE) for link in links])
+    for link in sorted(links, key=lambda link: (-loads[link], not link.meters))[: 2 * MOST_LABELLED]:
+        is_used = loads[link] >= IDLE_BELOW
+        if utilizations and link.meters and not (is_used or are_few):
+            continue
+        (start, end), size = np.array(link.path), np.array([LABEL_WIDTH, link.content_top])
         boxes = (Box(*(start + share * (end - start) - size / 2.0).tolist(), *size.tolist()) for share in LABEL_PLACES)
-        link.box = next((box for box in boxes if not any(map(box.overlaps, taken))), None)
+        free = [box for box in boxes if not any(map(box.overlaps, taken))]
+        others = np.delete(lines, links.index(link), axis=0)
+        clear = [box for box in free if not (np.abs(others - box.centre) < size / 2.0).all(axis=-1).any()]
+        link.box = next(iter(clear or (free if is_used or are_few else [])), None)
         taken += filter(None, [link.box])
 
 

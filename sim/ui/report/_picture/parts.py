@@ -5,7 +5,7 @@ Coordinates are in pixels from the top left corner; 100 pixels are one inch.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal, NamedTuple
 
@@ -103,23 +103,30 @@ class MachinePicture:
     width: float
     height: float
     captions: tuple[str, ...] = ()
+    alternatives: tuple[MachinePicture, ...] = ()
+    """Other arrangements of the same parts. The page draws the one that fits its room best."""
 
     def to_dict(self) -> dict[str, Any]:
         """Return `MachinePicture` of `protocol.ts`."""
-        parts = [_part_json(part) for part in self.parts]
-        return {"width": round(self.width), "height": round(self.height), "captions": self.captions, "parts": parts}
+        alternatives = [picture._layout_json(_place_json) for picture in self.alternatives]
+        return self._layout_json(_part_json) | {"captions": self.captions, "alternatives": alternatives}
+
+    def _layout_json(self, part_json: Callable[[Part], dict[str, Any]]) -> dict[str, Any]:
+        return {"width": round(self.width), "height": round(self.height), "parts": list(map(part_json, self.parts))}
+
+
+def _place_json(part: Part) -> dict[str, Any]:
+    box, path = part.box and [round(value) for value in part.box], [[round(x), round(y)] for x, y in part.path]
+    return {"title": part.title, "box": box, "path": path}
 
 
 def _part_json(part: Part) -> dict[str, Any]:
-    return {
+    return _place_json(part) | {
         "kind": part.kind,
         "name": part.name,
-        "title": part.title,
         "aside": part.aside,
         "subjects": list(map(str, part.subjects)),
         "meters": [{"label": meter.label, "title": meter.title} for meter in part.meters],
-        "box": part.box and [round(value) for value in part.box],
-        "path": [[round(x), round(y)] for x, y in part.path],
         "zones": part.zones,
     }
 

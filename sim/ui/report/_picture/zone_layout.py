@@ -5,8 +5,9 @@ No two labels overlap: links that span the same columns get different lanes, and
 
 from __future__ import annotations
 
-import math
+from collections import Counter
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 from sim.model import clients_site
@@ -29,7 +30,8 @@ from sim.ui.report._picture.parts import (
 COLUMN_GAP, PORT_GAP = 40.0, 11.0
 MOST_LANE_LINKS = 10
 """Further links are drawn as one. Those with a fault or a low bandwidth come first."""
-MOST_CARD_COLUMNS = 6
+MOST_CARD_COLUMNS, FLATTEST = 6, 3.0
+"""No arrangement has more cards side by side in a zone, or follows one with a higher ratio of width to height."""
 LARGE_ENOUGH = 1.6
 """Among the arrangements that fit at this zoom, the narrowest is taken."""
 
@@ -43,15 +45,27 @@ class Column(NamedTuple):
 
 
 def zone_picture(model: Plain) -> MachinePicture:
-    inventory, directions = Inventory(model), directions_of(model)
-    most = max((len(inventory.cards(place.sites)) for place in _places(model)), default=1)
-    rows = dict.fromkeys(math.ceil(most / columns) for columns in range(1, MOST_CARD_COLUMNS + 1))
-    pictures = (_with_rows_of_cards(inventory, directions, max(count, 1)) for count in rows)
-    return max(pictures, key=lambda picture: min(fit_on_screen(picture.width, picture.height), LARGE_ENOUGH))
+    """Return the arrangement that fits a usual screen best, with the others as its alternatives."""
+    by_height = grouped(_arrangements(Inventory(model), directions_of(model)), lambda picture: picture.height)
+    pictures = [narrowest for narrowest, *_ in by_height]
+    best = max(pictures, key=lambda picture: min(fit_on_screen(picture.width, picture.height), LARGE_ENOUGH))
+    return replace(best, alternatives=tuple(picture for picture in pictures if picture is not best))
 
 
-def _with_rows_of_cards(inventory: Inventory, directions: Sequence[Direction], rows: int) -> MachinePicture:
-    columns, left = list(_columns(inventory, directions, rows)), 0.0
+def _arrangements(inventory: Inventory, directions: Sequence[Direction]) -> Iterator[MachinePicture]:
+    """Yield ever wider pictures of the same parts. In each, the highest columns have one more card side by side."""
+    widenings: Counter[str] = Counter()
+    while max(widenings.values(), default=0) < MOST_CARD_COLUMNS:
+        columns = list(_columns(inventory, directions, widenings))
+        heights = {column.title: _box(column.part).height for column in columns}
+        yield (picture := _side_by_side(columns, inventory, directions))
+        if not columns or picture.width > FLATTEST * picture.height:
+            return
+        widenings.update(title for title, height in heights.items() if height == max(heights.values()))
+
+
+def _side_by_side(columns: Sequence[Column], inventory: Inventory, directions: Sequence[Direction]) -> MachinePicture:
+    left = 0.0
     height = max((_box(column.part).height for column in columns), default=0.0)
     for part in (column.part for column in columns):
         part.move(left, 0.0)
@@ -66,16 +80,15 @@ def _box(part: Part) -> Box:
     return part.box
 
 
-def _columns(inventory: Inventory, directions: Sequence[Direction], rows: int) -> Iterator[Column]:
+def _columns(inventory: Inventory, directions: Sequence[Direction], widenings: Counter[str]) -> Iterator[Column]:
     places = list(_places(inventory.model))
     has_regions = len({place.region for place in places if place.region}) > 1
     for group in grouped(places, lambda place: (has_regions and place.region) or (place.name,)):
-        zones = [_zone(place, inventory, directions, rows, is_only=not places[1:]) for place in group]
+        region = group[0].region if has_regions else ""
+        title = region or group[0].name
+        zones = [_zone(place, inventory, directions, 1 + widenings[title], is_only=not places[1:]) for place in group]
         sites = frozenset(site for place in group for site in place.sites)
-        if has_regions and group[0].region:
-            yield Column(_region(group, zones, directions), sites, group[0].region)
-        else:
-            yield Column(zones[0], sites, group[0].name)
+        yield Column(_region(group, zones, directions) if region else zones[0], sites, title)
 
 
 class Place(NamedTuple):
@@ -101,7 +114,7 @@ def _zone_order(nodes: Sequence[Plain]) -> tuple[bool, str]:
     return nodes[0]["zone"] == DEFAULT_ZONE, nodes[0]["zone"]
 
 
-def _zone(place: Place, inventory: Inventory, directions: Sequence[Direction], rows: int, is_only: bool) -> Part:
+def _zone(place: Place, inventory: Inventory, directions: Sequence[Direction], across: int, is_only: bool) -> Part:
     title = place.name if place.name.startswith(clients_site("")) else f"zone {place.name}"
     if place.name == DEFAULT_ZONE:
         title = "machines" if is_only else "no zone"
@@ -112,7 +125,7 @@ def _zone(place: Place, inventory: Inventory, directions: Sequence[Direction], r
     if within := [one for one in within if one.resources or one.is_target]:
         cards.append(_inner_link(f"links within {title}", "inner links,", within, inventory.card_width))
     zone = Part("zone", title, title, subjects=(Subject("zone", place.name),), children=cards, zones=(place.name,))
-    stack(zone, math.ceil(len(cards) / rows), inventory.card_width)
+    stack(zone, across, inventory.card_width)
     zone.title = shortened(title, _box(zone).width - 80.0)
     return zone
 

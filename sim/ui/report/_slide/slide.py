@@ -19,7 +19,7 @@ from sim.ui.report._slide.variants import MOST_LINES, by_interest, lines_html, v
 from sim.ui.report.answer import answer
 
 MOST_REMARKS = 2
-FEW_VARIANTS = 4
+FEW_VARIANTS = 6
 """With more variants, the text of each is cut to one line."""
 
 
