@@ -17,7 +17,7 @@ traffic:
 variants:
   quiet: {traffic.viewers.arrivals: constant(20/s)}
   full: {}
-  more_servers: {nodes.store.count: 6, services.photos.instances: 6}
+  more_servers: {nodes.store.count: 4, services.photos.instances: 4}
   small_photos: {services.photos.endpoints.get.response: 250kB}
   wide_link: {network.across_zones.bandwidth: 200Mbps}
   both_ways:

@@ -88,6 +88,15 @@ def test_the_plain_worker_runs_no_code(route: str, tmp_path: Path) -> None:
     assert not (tmp_path / "ran").exists()
 
 
+@pytest.mark.slow
+def test_a_grade_has_the_score_of_an_error_budget() -> None:
+    challenge = sim.challenge("spend-the-budget")
+    grade = challenges.grade(challenge, challenge.starting_text, lambda: True)
+    availability, median = grade["scores"]
+    assert (availability["is_met"], median["is_met"]) == (False, True)
+    assert availability["value"].startswith("99.") and availability["value"] in grade["tests"][-1]["measured"]
+
+
 def test_the_preview_does_not_judge_an_error_budget_by_its_short_runs() -> None:
     challenge = sim.challenge("spend-the-budget")
     scores = challenges.scores(challenge, sim.run(challenge.load_scenario(), replications=2, workers=1))

@@ -6,12 +6,20 @@ import { mountPicture, showView } from "../picture";
 import { fileFragment } from "../sharing/link";
 import { fetchAsset } from "./assets";
 import { conceal, place, showCharts, showTitle } from "./guided";
-import { saveProgress } from "./progress";
+import { loadProgress, saveProgress } from "./progress";
 import { followingList, render, unitButtons } from "./prose";
 import type { Lesson, Slider, Step } from "./protocol";
 
 const parameters = new URLSearchParams(location.search);
 const name = parameters.get("open") ?? "";
+
+/** Where a student stopped. `answers` has the text of each chosen answer by `keyOf` its step. */
+interface Bookmark {
+  step: number;
+  answers: Record<string, string>;
+}
+
+const keyOf = ({ title }: Step, index: number) => `${index + 1} ${title}`;
 
 function sliderControl({ label, positions }: Slider, variant: string, move: (to: Slider["positions"][0]) => void) {
   const value = positions.findIndex(({ view }) => view.variant === variant);
@@ -55,8 +63,12 @@ class Player {
   #picture?: Awaited<ReturnType<typeof mountPicture>>;
   #explore = make("a", { className: "button", title: "Change this system in the simulator" }, "Explore");
 
-  constructor(lesson: Lesson) {
+  constructor(lesson: Lesson, answers: Bookmark["answers"] = {}) {
     this.#lesson = lesson;
+    for (const [index, step] of lesson.steps.entries()) {
+      const chosen = step.answers.findIndex(({ text }) => text === answers[keyOf(step, index)]);
+      if (chosen >= 0) this.#chosen.set(step, chosen);
+    }
     this.#view = lesson.steps[0].view;
     showTitle(lesson.title, ...unitButtons(lesson), this.#explore);
   }
@@ -108,7 +120,6 @@ class Player {
       this.#chosen.set(step, answer);
       this.#show();
     };
-    const position = `step ${this.#index + 1} of ${steps.length}`;
     const heading = make("h2", { tabIndex: -1 }, step.title);
     const text = make("article", { tabIndex: 0 }, heading, ...render(step.text));
     if (step.answers.length) text.append(answerButtons(step, chosen, choose));
@@ -127,8 +138,13 @@ class Player {
       const parent = chosen === undefined ? text : focused;
       parent.append(sliderControl(step.slider, this.#view.variant, move));
     }
-    const isDone = this.#index === steps.length - 1 && !isWaiting;
-    if (isDone && following?.length) text.append(followingList(following));
+    const isAtEnd = this.#index === steps.length - 1 && !isWaiting;
+    const skipped = steps.findIndex(this.#isWaiting);
+    if (isAtEnd && skipped >= 0) {
+      const back = make("button", { onclick: () => this.open(skipped) }, `Go to step ${skipped + 1}`);
+      text.append(make("p", { id: "skipped" }, "The lesson is done when you have answered each question. ", back));
+    }
+    if (isAtEnd && following?.length) text.append(followingList(following));
     place("guide").replaceChildren(this.#stepButtons(), text, this.#navigation(isWaiting));
     focused.focus({ preventScroll: true });
     // A long explanation must not push the chosen answer out of sight, nor the picture above it on a phone.
@@ -139,7 +155,16 @@ class Player {
     place("stage").classList.toggle("averages", !step.view.messages);
     conceal(isWaiting ? "Predict first, then watch." : "");
     if (!isWaiting) this.#play();
-    saveProgress("lesson", name, isDone ? { isDone } : { label: position });
+    this.#saveBookmark();
+    if (isAtEnd && skipped < 0) saveProgress("lesson", name, { isDone: true });
+  }
+
+  #saveBookmark() {
+    const [{ steps }, step] = [this.#lesson, this.#index + 1];
+    const answers = Object.fromEntries(
+      [...this.#chosen].map(([asked, chosen]) => [keyOf(asked, steps.indexOf(asked)), asked.answers[chosen].text]),
+    );
+    saveProgress<Bookmark>("lesson", name, { step, answers, label: `step ${step} of ${steps.length}` });
   }
 
   #play = () => this.#picture && showView(this.#picture.page, this.#view);
@@ -175,8 +200,11 @@ fetchAsset(`lessons/${encodeURIComponent(name)}.json`)
   .then((response) => response.json())
   .then(
     (lesson: Lesson) => {
-      const index = Number(parameters.get("step")) - 1;
-      new Player(lesson).open(index in lesson.steps ? index : 0);
+      const kept = loadProgress<Bookmark>("lesson", name);
+      // A finished lesson starts again, unless the address names a step, as it does after a reload.
+      const bookmark: Partial<Bookmark> = kept.isDone && !parameters.has("step") ? {} : kept;
+      const index = Number(parameters.get("step") ?? bookmark.step) - 1;
+      new Player(lesson, bookmark.answers).open(index in lesson.steps ? index : 0);
     },
     () => setText(place("loading"), `This site has no lesson called ${name}.`),
   );

@@ -62,6 +62,8 @@ export interface Grade {
   tests: GradedTest[];
   /** Why the intended solution works, once the challenge is solved. */
   explanation: string;
+  /** For each goal, its score if only the grading measures it. */
+  scores: (Score | null)[];
 }
 
 export interface CourseLink {

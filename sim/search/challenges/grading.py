@@ -71,6 +71,7 @@ class GradedTest:
     """The faults and operations of a shrunk counterexample, in the order of time."""
     _tables: tuple[TextTable, ...] = field(default=(), compare=False, repr=False)
     """The tables When and Resources, and the breakdown, if the test failed."""
+    _over_months: tuple[ClaimJudgement, ...] = field(default=(), compare=False, repr=False)
 
 
 _OnTest = Callable[[GradedTest], None]
@@ -229,10 +230,9 @@ def _test_over_months(challenge: ChallengeDefinition, trials: FaultTrials, calm:
     claims = claims_over_months(challenge)
     long_run = trials.budget.long_run(trial_model(system.scenario, system.variant, faults, seed=trials.seed), claims)
     judged = _judge_claims(with_long_run(trials.results_of(calm), long_run), claims)
-    if all(map(claim_holds, judged)):
-        return GradedTest(TEST_NAME, True, _measured_text(judged), long_run.simulations)
-    command = join_command(_run_command(trials))
-    return GradedTest(TEST_NAME, False, _measured_text(judged), long_run.simulations, causes_text(long_run), command)
+    is_passed = all(map(claim_holds, judged))
+    test = GradedTest(TEST_NAME, is_passed, _measured_text(judged), long_run.simulations, _over_months=tuple(judged))
+    return test if is_passed else replace(test, cause=causes_text(long_run), command=join_command(_run_command(trials)))
 
 
 def _run_command(trials: FaultTrials) -> list[str]:

@@ -11,7 +11,7 @@ from sim.engine.measures import CLAIMED
 from sim.engine.measures._workloads import guarantees
 from sim.experiment import Results
 from sim.experiment._running.pool import JobCancelled
-from sim.experiment._verdicts.judging import judge_claim
+from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim
 from sim.model import Model
 from sim.model.claims import Claim
 from sim.scenario._yaml.reader import read_tree
@@ -87,20 +87,21 @@ def scores(challenge: Challenge, results: Results) -> list[Line]:
     model = results.scenario.resolve(results.variants[0]) if results.scenario else None
     is_counterexample = model is not None and _scripts(model) != _scripts(challenge.definition.start.model)
     guaranteed = {measure.claim for measure in guarantees().values()}
-    claims = *challenge.definition.goal, *challenge.definition.budget
-    found: list[Line] = []
-    for claim in claims:
+
+    def score(claim: Claim) -> Line:
         if is_counterexample and claim.metric not in guaranteed:
-            found.append({"value": "–", "detail": "not judged in a counterexample", "is_met": None})
-            continue
+            return {"value": "–", "detail": "not judged in a counterexample", "is_met": None}
         if claim in claims_over_months(challenge.definition):
-            found.append({"value": "–", "detail": "Grade estimates it over months of faults", "is_met": None})
-            continue
-        judged = judge_claim(runs_only(results), claim, results.variants[0])  # as the grading does
-        value, text = judged.value.value, _measured_text(judged)
-        is_met = None if math.isnan(value) and judged.status == "undecided" else claim_holds(judged)
-        found.append({"value": "∞" if math.isinf(value) else text, "detail": judged.reason or text, "is_met": is_met})
-    return found
+            return {"value": "press Grade", "detail": "Grade estimates it over months of faults", "is_met": None}
+        return _score(judge_claim(runs_only(results), claim, results.variants[0]))  # as the grading does
+
+    return list(map(score, (*challenge.definition.goal, *challenge.definition.budget)))
+
+
+def _score(judged: ClaimJudgement) -> Line:
+    value, text = judged.value.value, _measured_text(judged)
+    is_met = None if math.isnan(value) and judged.status == "undecided" else claim_holds(judged)
+    return {"value": "∞" if math.isinf(value) else text, "detail": judged.reason or text, "is_met": is_met}
 
 
 def _scripts(model: Model) -> list[object]:
@@ -121,8 +122,10 @@ def grade(
 
     given = challenge.definition, text, challenge._solution_file, grading_seed(challenge.definition, None)
     result = grade_code(*given, pause, report) if challenge.definition.code else grade_text(*given, 1, pause, report)
-    tests = list(map(_test_line, result.tests))
-    return {"status": result.status, "problems": result.problems, "tests": tests, "explanation": result.explanation}
+    over_months = {one.claim: _score(one) for test in result.tests for one in test._over_months}
+    goals = [over_months.get(claim) for claim in challenge.definition.goal]
+    details = {"tests": list(map(_test_line, result.tests)), "scores": goals}
+    return {"status": result.status, "problems": result.problems, "explanation": result.explanation, **details}
 
 
 def _test_line(test: GradedTest) -> Line:

@@ -93,6 +93,12 @@ def test_a_lesson_waits_for_each_prediction(address: str, browser: Browser) -> N
         press(tab, "No, writes stop")
         check_layout(tab)
         press(tab, "8")
+        tab.wait_for_selector("#skipped")
+        while tab.locator("#skipped").count():
+            tab.click("#skipped button")
+            tab.click(".answers button:enabled")
+            press(tab, "8")
+            tab.wait_for_selector("text=Finish")
         tab.click("text=Finish")
         assert "1 of 1 done" in tab.inner_text("#lessons header .progress")
 

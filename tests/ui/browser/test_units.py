@@ -15,7 +15,8 @@ pytest.importorskip("playwright", reason="needs Playwright: pip install playwrig
 from playwright.sync_api import Browser, expect
 
 from sim.search.challenges._course_folder import COURSE_FOLDER, NOTEBOOK_FOLDER
-from tests.ui.browser.site import CLIPPED, press, served
+from tests.ui.browser.picture import illegible
+from tests.ui.browser.site import CLIPPED, NO_WORKER, press, served
 from tests.ui.browser.tab import check_access, chromium, opened, wait_until
 
 pytestmark = [
@@ -27,7 +28,7 @@ Size = tuple[int, int]
 NOTEBOOK = "02-queues-and-the-knee"
 UNITS = f"""units:
   - {{title: Queues, goal: Wait <less>., lessons: [queueing], exercises: [slow-server], notebooks: [{NOTEBOOK}]}}
-  - {{title: Quorums, goal: Agree., lessons: [quorums]}}
+  - {{title: Quorums, goal: Agree., lessons: [quorums, links], exercises: [thin-link, spend-the-budget]}}
 """
 COUNT_ENDED_TESTS = """window.counts = new Set();
 new MutationObserver(() => counts.add(document.querySelectorAll(".so-far li").length))
@@ -77,6 +78,50 @@ def test_a_wrong_answer_stays_in_sight_with_its_own_reply(address: str, browser:
         assert "constant(" not in tab.inner_text("#stage")
 
 
+def test_a_lesson_resumes_and_is_done_only_with_all_answers(address: str, browser: Browser) -> None:
+    with opened(f"{address}lesson.html?open=links&step=3", motion=False, browser=browser) as (tab, _):
+        press(tab, "Back to normal")
+        tab.goto(f"{address}unit.html?open=2")
+        tab.click("li:has-text('step 3 of 8') a")
+        assert tab.inner_text("article h2") == "More servers" and "Back to normal" in tab.inner_text(".answers .failed")
+        press(tab, "8")
+        assert tab.inner_text("#skipped button") == "Go to step 2"
+        tab.goto(f"{address}unit.html?open=2")
+        assert tab.inner_text("[data-name=links] .progress") == "step 8 of 8"
+
+
+def test_the_machines_of_a_lesson_are_legible_on_a_phone(address: str, browser: Browser) -> None:
+    with opened(f"{address}lesson.html?open=links&step=3", (390, 844), motion=False, browser=browser) as (tab, _):
+        press(tab, "The same")
+        tab.wait_for_selector(".picture-notes .saturated")
+        assert illegible(tab) == []
+
+
+def test_both_views_of_a_challenge_are_legible_on_a_laptop(address: str, browser: Browser) -> None:
+    with opened(f"{address}challenge.html?open=thin-link", (1366, 768), motion=False, browser=browser) as (tab, _):
+        tab.fill("#predicted", "2")
+        press(tab, "Show the result")
+        tab.wait_for_selector("#prediction summary")
+        tab.fill("[id='services.inspect.instances']", "2")  # the third option
+        wait_until(tab, "page.isAnswered && page.structure.machines.parts.some(({ title }) => title === 'inspect-3')")
+        for view in "Machines and links", "Services and calls":
+            press(tab, view)
+            assert illegible(tab) == []
+
+
+def test_the_card_of_an_error_budget_shows_its_grade(address: str, browser: Browser) -> None:
+    with opened(f"{address}challenge.html?open=spend-the-budget", motion=False, browser=browser) as (tab, _):
+        tab.fill("#predicted", "2")
+        press(tab, "Show the result")
+        press(tab, "Grade")
+        tab.wait_for_selector("#grade h2")
+        assert "✗ 99." in (card := tab.inner_text("#goals li"))
+        tab.add_init_script(NO_WORKER)
+        tab.reload()
+        tab.wait_for_selector("#grade h2")
+        assert tab.inner_text("#goals li") == card
+
+
 def test_steady_growth_is_drawn_as_a_straight_line(address: str, browser: Browser) -> None:
     with opened(f"{address}lesson.html?open=queueing&step=4", motion=False, browser=browser) as (tab, _):
         press(tab, "It keeps growing")
@@ -111,5 +156,12 @@ def test_a_lesson_ends_with_a_challenge_that_explains_its_grade(address: str, br
         tab.select_option("#choices select", "least_outstanding")
         press(tab, "Grade")
         assert "outstanding" in tab.inner_text("#grade .note")
+        grade, link = tab.inner_text("#grade"), tab.input_value("#grade input")
+        tab.reload()
+        tab.wait_for_selector("#grade:not(.outdated) h2.passed")
+        wait_until(tab, "document.querySelector('#choices select').value === 'least_outstanding'")
+        assert (tab.inner_text("#grade"), tab.input_value("#grade input")) == (grade, link)
+        press(tab, "Reset")
+        tab.wait_for_selector("#grade.outdated")
         tab.click("#header >> text=Unit 1")
         assert "1 of 1 done" in tab.inner_text("#practise header .progress")

@@ -22,9 +22,17 @@ import {
   testItem,
 } from "./sections";
 
+/** A solution that was handed to the grading. It has no grade until the grading ends. */
+interface Submission {
+  text: string;
+  grade?: Grade;
+}
+
 interface Work {
   text: string;
   predicted: string;
+  /** The last grade. It holds only for `task`, the text of the challenge at that time. */
+  graded: Submission & { task: string };
 }
 
 export class Exercise {
@@ -34,6 +42,8 @@ export class Exercise {
   #preview;
   #text;
   #editor?: PythonEditor;
+  #submission?: Submission;
+  #scores?: Score[];
   /** A solution from a link may be someone else's, so it does not replace the visitor's own. */
   #isLinked = false;
   #queue: Promise<unknown> = Promise.resolve();
@@ -57,7 +67,10 @@ export class Exercise {
     this.#challenge = challenge;
     this.#worker = worker;
     this.#text = challenge.start.text;
-    const showScores = (scores?: Score[]) => this.#goals.replaceChildren(...goalCards(challenge, scores));
+    const showScores = (scores?: Score[]) => {
+      this.#scores = scores;
+      this.#showGoals();
+    };
     this.#preview = new Preview(start, challenge.is_lab, () => this.#worker.simulator, showScores);
     const { page } = this.#preview;
     page.on("notice", () => page.notices.has("answer") && this.#showProblem(page.notices.get("answer")!));
@@ -81,6 +94,8 @@ export class Exercise {
     const kept = loadProgress<Work>("challenge", name);
     const text = link?.file?.text ?? kept.text ?? this.#text;
     this.#isLinked = Boolean(link);
+    this.#text = text;
+    if (!link && kept.graded?.task === this.#file.text) this.#showSubmission(kept.graded);
     if (is_lab) return this.#openEditor(text);
     if (!prediction || link || kept.predicted) return this.#openForm(text, link);
     conceal("Predict first, then watch.");
@@ -127,7 +142,6 @@ export class Exercise {
     this.#work.append(host, labReference());
     const change = () => this.#setText(this.#editor!.value);
     this.#editor = new PythonEditor(host, text, { change, run: () => run.click(), close: () => run.focus() });
-    this.#text = text;
     conceal("Press Run to watch your code.");
   }
 
@@ -156,7 +170,24 @@ export class Exercise {
     if (text === this.#text) return;
     this.#text = text;
     this.#save({ text });
-    this.#report.classList.add("outdated");
+    this.#showGoals();
+  }
+
+  /** A grade counts only while the solution is the one that was graded. */
+  #showGoals() {
+    const current = this.#submission?.text === this.#text ? this.#submission : undefined;
+    this.#report.classList.toggle("outdated", !current);
+    this.#goals.replaceChildren(...goalCards(this.#challenge, this.#scores, current?.grade?.scores));
+  }
+
+  async #showSubmission(submission: Submission) {
+    const [{ text, grade }, name] = [submission, this.#challenge.file_name];
+    const fragment = await solutionFragment(this.#file, { name, text, changes: [] });
+    const report = grade ? gradeReport(grade, (test) => this.#run(test)) : [];
+    this.#submission = submission;
+    this.#report.replaceChildren(...report, handIn(name, text, fragment));
+    this.#showGoals();
+    if (grade) this.#report.scrollIntoView({ block: "nearest" });
   }
 
   #run(test?: GradedTest) {
@@ -177,19 +208,16 @@ export class Exercise {
   async #grade() {
     this.#gradeButton.disabled = true;
     await this.#enqueue("Grading on fresh runs, under each fault…", async () => {
-      const [text, name] = [this.#text, this.#challenge.file_name];
+      const text = this.#text;
       // The hand-in comes first, so that it does not depend on how the grading ends.
-      const fragment = await solutionFragment(this.#file, { name, text, changes: [] });
-      this.#report.replaceChildren(handIn(name, text, fragment));
-      this.#report.classList.toggle("outdated", text !== this.#text);
+      await this.#showSubmission({ text });
       if (this.#editor) await this.#show(text); // the picture must belong to the code that is loaded
       if (this.#problem.textContent) return;
       const grade = await this.#followGrading(text);
       if (grade.error || grade.problems.length) return this.#showProblem(grade.error ?? grade.problems.join("\n"));
       this.#save(grade.status === "passed" ? { isDone: true } : { label: passedCount(grade) });
-      this.#report.prepend(...gradeReport(grade, (test) => this.#run(test)));
-      this.#report.classList.toggle("outdated", text !== this.#text);
-      this.#report.scrollIntoView({ block: "nearest" });
+      this.#save({ graded: { text, grade, task: this.#file.text } });
+      await this.#showSubmission({ text, grade });
     });
     this.#gradeButton.disabled = false;
   }
@@ -218,7 +246,8 @@ export class Exercise {
     this.#editor?.showProblems([...lines].slice(-1).map(([, line]) => ({ line: Number(line), text })));
     if (!text) return;
     this.#preview.page.play(false);
-    this.#goals.replaceChildren(...goalCards(this.#challenge));
+    this.#scores = undefined;
+    this.#showGoals();
     this.#problem.scrollIntoView({ block: "nearest" });
   }
 

@@ -9,9 +9,9 @@ import type { Challenge, Grade, GradedTest, Score } from "../protocol";
 const keepUnits = (text: string) => text.replace(/(?<=\d) (?=%|(m?s|min)\b)/g, "\u00a0");
 export const sentence = (text: string) => make("p", {}, keepUnits(text.trim().replace(/[^.?!]$/, "$&.")));
 
-export const goalCards = ({ goals }: Challenge, scores: Score[] = []) =>
+export const goalCards = ({ goals }: Challenge, scores: Score[] = [], graded: Grade["scores"] = []) =>
   goals.map(({ label, limit }, index) => {
-    const { value = "?", detail = "", is_met = null } = scores[index] ?? {};
+    const { value = "?", detail = "", is_met = null } = graded[index] ?? scores[index] ?? {};
     const [className, mark] = is_met === null ? ["", ""] : is_met ? ["passed", "✓ "] : ["failed", "✗ "];
     const parts = [make("span", {}, label), make("b", {}, mark + value), make("small", {}, `goal ${limit}`)];
     return make("li", { className, title: detail }, ...parts);
