@@ -26,7 +26,10 @@ export function useFit(scene: Scene, focus: Frame | undefined, maxZoom: number, 
   function fit(minZoom = MIN_ZOOM, around = focus ?? cards[0] ?? bounds) {
     state.isPanned = minZoom === MIN_ZOOM;
     if (!cards.length && !scene.frames.length) return;
-    const freeHeight = height - VIEW_CHOICE_HEIGHT;
+    // A drawing that has no room to spare at a legible size may reach under the buttons.
+    const spareHeight = height - minZoom * bounds.height;
+    const top = Math.max(Math.min(spareHeight, VIEW_CHOICE_HEIGHT), 0);
+    const freeHeight = height - top;
     const fitting = (frame: Frame) => Math.min(width / frame.width, freeHeight / frame.height, maxZoom);
     const isCloseUp = opened && minZoom > MIN_ZOOM && fitting(bounds) < minZoom;
     const zoom = Math.max(isCloseUp ? Math.min(fitting(padded(around, MARGIN)), TILE_ZOOM) : fitting(bounds), minZoom);
@@ -36,7 +39,7 @@ export function useFit(scene: Scene, focus: Frame | undefined, maxZoom: number, 
       const wanted = Math.min(centreOf(around)[axis], around[axis] - MARGIN / 2 + room / zoom / 2);
       return room / 2 - zoom * Math.max(middle - slack, Math.min(wanted, middle + slack));
     };
-    const y = VIEW_CHOICE_HEIGHT + offset("y", bounds.height, freeHeight);
+    const y = top + offset("y", bounds.height, freeHeight);
     flow.setViewport({ x: offset("x", bounds.width, width), y, zoom });
   }
 

@@ -99,7 +99,7 @@ def _place_labels(links: Sequence[Part], vertices: Sequence[Part], utilizations:
     use or one of few. Among many links, those that are known to be idle get no label."""
     loads = {link: max((utilizations.get(gauge, 0.0) for gauge in link.subjects), default=0.0) for link in links}
     taken, are_few = [_box(vertex) for vertex in vertices], len(links) <= MOST_LABELLED
-    lines = np.array([np.linspace(*link.path, POINTS_PER_LINE) for link in links])
+    lines = np.array([np.linspace(link.path[0], link.path[-1], POINTS_PER_LINE) for link in links])
     for link in sorted(links, key=lambda link: (-loads[link], not link.meters))[: 2 * MOST_LABELLED]:
         is_used = loads[link] >= IDLE_BELOW
         if utilizations and link.meters and not (is_used or are_few):
