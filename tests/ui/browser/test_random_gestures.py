@@ -147,14 +147,16 @@ def check_keys(step: Step) -> None:
     keys = list(changed_keys(old, new))
     assert [key for key in keys if not re.fullmatch("|".join(step.own_keys()), ".".join(key))] == []
     is_common = all(key[0] in ("failures", LAYOUT) for key in keys)
-    is_shared = (step.is_shared or is_common) and not step.message.startswith("Changed only")
+    remark = re.match(r"This does not apply to (.*), so", step.message)
+    left_out = re.split(", | and ", remark[1]) if remark else []
     for variant in loaded(step.drafts[0]["text"]).variants:
         before, after = step.designs(variant)
-        others = [key for key in changed_keys(before, after) if key[0] != LAYOUT]
-        if variant != step.variant:
-            assert set(others) <= set(keys if is_shared else ()), variant
-        for key in keys if is_shared else ():
-            if value_at(before, key[:2]) and value_at(before, key) == value_at(old, key):
+        is_in_scope = variant == step.variant or step.is_shared or is_common
+        others = {key for key in changed_keys(before, after) if key[0] != LAYOUT}
+        assert others <= set(keys if is_in_scope else ()), variant
+        for key in keys if is_in_scope and variant not in left_out else ():
+            has_own_list = isinstance(value_at(before, key), list) and value_at(before, key) != value_at(old, key)
+            if not has_own_list:  # such a list keeps its own items
                 assert value_at(after, key) == value_at(new, key), (variant, key)
 
 

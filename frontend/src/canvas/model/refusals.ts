@@ -5,10 +5,13 @@ import type { Design } from "./tree";
 
 const DANGLING =
   /^(?:Not changed: )?(?:variants\.[^.]+\.)?(\w+)\.(.+?)(?:\.\w+(?:\[\d+\])*)*: got the unknown (zone \S+|.*?(\S+));/;
+const OTHER_VARIANTS = /this (does not fit all variants; .*?\.) .*got the unknown/;
 const WITHOUT_REGION = /network\.regions: zone (\S+) is in no region/;
 
 /** Reword an error about a name that a gesture would leave dangling. Other errors stay as they are. */
 export function inPlainWords(error: string) {
+  const [, advice] = error.match(OTHER_VARIANTS) ?? [];
+  if (advice) return `This ${advice}`;
   const [, zone] = error.match(WITHOUT_REGION) ?? [];
   if (zone) return `Zone ${zone} is in no region. Add it to one under Network first.`;
   const [, section, entry, described, name = described] = error.match(DANGLING) ?? [];
