@@ -245,12 +245,16 @@ export class Draft {
     return this.setText(text, Date.now());
   }
 
-  /** Discard all edits, or settle a conflict in favour of one side. */
-  revert(side?: "mine" | "theirs") {
-    return this.#undoable(async () => {
-      const base = this.#edited.onDisk.text;
-      return { text: side ? (this.conflict?.[side] ?? this.text) : base, base };
-    });
+  revert() {
+    return this.#undoable(async () => ({ text: this.#edited.onDisk.text, base: this.#edited.onDisk.text }));
+  }
+
+  /** Settle the conflict that the user sees. If the file changes again first, the new conflict is shown instead. */
+  choose(side: "mine" | "theirs") {
+    const seen = this.conflict!;
+    return this.#undoable(async () =>
+      equal(this.conflict, seen) ? { text: seen[side], base: this.#edited.onDisk.text } : {},
+    );
   }
 
   /** Undo or redo a step. It then holds what it replaced. */

@@ -88,6 +88,7 @@ class Edits:
         if "save again" in self.page.banner:
             self.page.save()
         if self.page.button(KEEP_MINE).count():
+            self.page.pause()  # the user reads the lines
             shown = words(self.page.banner)
             keeps_mine = self.random.random() < 0.5
             self.page.press(KEEP_MINE if keeps_mine else TAKE_THEIRS)

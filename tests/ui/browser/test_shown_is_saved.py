@@ -59,7 +59,7 @@ def test_a_slider_keeps_its_scope_when_another_variant_is_selected(
     with tab.expect_download() as download:
         canvas.click("Download")
     models = load_text(download.value.path().read_text("utf-8"), "design.yaml").models.values()
-    assert [len(model.instances) for model in models] == shown == instances
+    assert [len(model.services[0].instances) for model in models] == shown == instances
 
 
 @pytest.mark.parametrize("text", [ONE], ids=["one"])

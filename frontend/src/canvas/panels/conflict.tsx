@@ -27,12 +27,12 @@ export function Conflict({ draft, conflict }: { draft: Draft; conflict: Merged }
           ))}
           <tr>
             <td>
-              <button type="button" onClick={() => draft.revert("mine")}>
+              <button type="button" onClick={() => draft.choose("mine")}>
                 Keep the page’s lines
               </button>
             </td>
             <td>
-              <button type="button" onClick={() => draft.revert("theirs")}>
+              <button type="button" onClick={() => draft.choose("theirs")}>
                 Take the file’s lines
               </button>
             </td>
