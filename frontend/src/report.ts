@@ -8,7 +8,7 @@ import { Designs, ReportViewer } from "./canvas/viewer";
 import { make } from "./common/dom";
 import type { ReportData } from "./data/protocol";
 import { reportSource, unpack } from "./data/report-source";
-import type { Page } from "./state/page";
+import { Page } from "./state/page";
 import { showView } from "./state/view";
 
 const MOST_PARTS = 12; // the names of more would be too small beside the plot
@@ -16,20 +16,21 @@ const MOST_PARTS = 12; // the names of more would be too small beside the plot
 const data: ReportData = await unpack(document.getElementById("baked")!);
 start(reportSource(data), (page) => {
   linkSummary(page);
-  drawDesigns(page);
+  drawDesigns();
   const root = createRoot(document.getElementById("canvas")!);
   page.on("opened", () => root.render(createElement(ReportViewer, { page, drawing: data.drawing })));
   return [];
 });
 
 // A question about two variants compares them, so both are drawn beside the summary's plot.
-function drawDesigns(page: Page) {
+function drawDesigns() {
   const [first, second, ...others] = data.drawing.variants.map(([, design]) =>
     graphOf({ ...design, ...data.drawing.common }),
   );
   if (!second || others.length || Math.max(first.parts.length, second.parts.length) > MOST_PARTS) return;
   const place = make("div", { id: "designs" });
   document.querySelector("#summary .image")!.append(place);
+  const page = new Page(reportSource(data)); // its own, so that the parts opened in the picture stay closed here
   createRoot(place).render(createElement(Designs, { page, drawing: data.drawing }));
 }
 

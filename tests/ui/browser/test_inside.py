@@ -234,7 +234,8 @@ def test_a_report_shows_a_users_process_offline(browser: Browser, tmp_path: Path
         wait_until(tab, "page.inside.shownLog")
         settle(tab)
         assert all("leader kv-" in tile_text(tab, f"kv-{number}") for number in (1, 2, 3))
-        assert is_within(tab, ".card") and unreadable(tab) == []
+        assert is_within(tab, "#picture .card") and unreadable(tab) == []
+        assert is_within(tab, "#designs .card", "#designs") and not tab.locator("#designs .tile").count()
         assert any(label.startswith("append(") for *_, label in tab.evaluate(STEPS, [1, 20]))
         seek(tab, 9.9)
         assert "Messages are stored from" in tab.inner_text(".narration")

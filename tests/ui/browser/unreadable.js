@@ -22,8 +22,8 @@
     }
     return at.right > innerWidth;
   }
-  const zoom = new DOMMatrix(root.querySelector(".react-flow__viewport").style.transform).a;
-  const isSmall = ({ element }) => element.matches(".card > b") && zoom * parseFloat(getComputedStyle(element).fontSize) < least_px;
+  const zoom = (element) => new DOMMatrix(element.closest(".react-flow__viewport").style.transform).a;
+  const isSmall = ({ element }) => element.matches(".card > b") && zoom(element) * parseFloat(getComputedStyle(element).fontSize) < least_px;
   const drawn = texts.filter(({ element }) => element.closest(".card, .tile, .inner-zone, .arrow"));
   const covers = ({ at: one }, { at: other }) =>
     Math.min(one.right, other.right) - Math.max(one.left, other.left) > 1 &&
