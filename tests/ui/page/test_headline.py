@@ -52,8 +52,8 @@ def test_what_went_wrong_comes_first() -> None:
 
 @pytest.mark.slow
 def test_a_verdict_names_each_change_once() -> None:
-    short = {"run.duration": "75s", "run.warmup": "55s"}
-    before, now = (seen("quickstart", variant, short, 4) for variant in ("monolith", "microservices"))
+    before, now = (seen("quickstart", variant, {}, 4) for variant in ("monolith", "microservices"))
+    before.scenario = now.scenario = sim.load("quickstart")  # its claims put p99 before the errors
     change = state_json(now, before, None, None, 4)["changed"]
     clauses = f"{change['text']}; {change['interval']}".split("; ")
     assert len(set(clauses)) == len(clauses) > 2
