@@ -37,6 +37,15 @@ _USES = (
 _REFERRING_KEYS = {
     "services": (*_CALLEES, *_TARGETS, *_USES),
     "stores": (*_CALLEES, *_TARGETS, *_USES),
+    "nodes": (
+        "nodes",
+        "controller_nodes",
+        "coordinator_nodes",
+        "dcs_nodes",
+        "gossip_nodes",
+        "sentinel_nodes",
+        *_TARGETS,
+    ),
     "traffic": ("traffic", "source", "over"),
     "variants": ("variants", "variant", "baseline"),
 }
@@ -67,6 +76,8 @@ def with_renamed_part(document: dict[str, Any], section: str, old: str, new: str
         if parent in referring:
             names_instance = parent == "instance" or (parent in _TARGETS and not is_node_group)
             suffix = r"(-host)?-\d+$" if names_instance else r"\."
+            if section == "nodes":
+                suffix = r"-(\d+|\*)$"
             if any(re.match(rf"{re.escape(other)}($|{suffix})", text) for other in others):
                 return text
             return re.sub(rf"^{name}(?=(-s\d+)?($|{suffix}))", lambda _: new, text)

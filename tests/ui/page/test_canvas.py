@@ -167,3 +167,10 @@ def test_a_bundled_scenario_is_saved_unchanged_after_an_edit_and_its_inverse(ori
         assert found["text"] != before["text"]
     assert save_text(opened, found["text"], file_version(opened.name, first["text"])["stamp"])["is_saved"]
     assert file.read_bytes() == original.read_bytes()
+
+
+def test_renaming_machines_follows_their_services_and_faults() -> None:
+    text = SMALL.replace("cpu:", "nodes: rack, cpu:") + "nodes: {rack: {count: 2}}\n"
+    text += "failures: {one: {at: 2s, crash: rack-2}, all: {at: 4s, pause: rack, for: 1s}}\n"
+    found = drawn(text, "baseline", rename=["nodes", "rack", "hosts"])
+    assert found["text"] == text.replace("rack", "hosts") and found["problems"] == []
