@@ -184,14 +184,13 @@ def _apply(
         return draft, reader.check(draft.text), []
     try:
         draft, left_out = gesture.apply(before, reader, variant, shared=True)
-        if not (checked := reader.check(draft.text))["problems"]:
+        checked = reader.check(draft.text)
+        if not checked["problems"] or reader.check(before.text)["problems"]:  # an unfinished drawing takes any change
             return draft, checked, left_out
         reason = checked["problems"][0]["text"]
     except DsimError as error:
-        draft, reason = None, str(error)
+        reason = str(error)
     alone, checked_alone, _ = _apply(gesture, before, reader, variant, shared=False, may_stay=may_stay)
-    if checked_alone["problems"] and draft:
-        return draft, checked, left_out
     if checked_alone["problems"] or may_stay:
         return alone, checked_alone, [name for name in before.patches if name != variant]
     raise DsimError(f"this does not fit all variants; choose “Edit this variant” to change only {variant}. {reason}")

@@ -13,7 +13,8 @@ from typing import TYPE_CHECKING, Any
 from sim.core.errors import DsimError
 from sim.ui.page._canvas import DraftReader, Gesture, draw, file_version, save_text
 from sim.ui.page._in_memory import MemorySource
-from sim.ui.page.injected_faults import AS_IT_IS, state_overrides
+from sim.ui.page.injected_faults import state_overrides
+from sim.ui.page.labels import AS_IT_IS
 from sim.ui.page.link import LinkContent
 from sim.ui.page.session import BUG, Line, PageSession, TabQuery
 from sim.ui.page.source_file import WatchedFile
