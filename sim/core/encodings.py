@@ -1,47 +1,33 @@
-"""Detect and preserve the encodings of text files saved by Windows, spreadsheets and editors."""
+"""Read and rewrite text files in the encodings that Windows, spreadsheets and editors use."""
 
-from __future__ import annotations
+from sim.core.errors import DsimError
 
-import codecs
-
-_WIDE_BOMS = (
-    (codecs.BOM_UTF32_LE, "utf-32"),  # before UTF-16, whose mark it begins with
-    (codecs.BOM_UTF32_BE, "utf-32"),
-    (codecs.BOM_UTF16_LE, "utf-16"),
-    (codecs.BOM_UTF16_BE, "utf-16"),
-)
-
-_ALL_BOMS = (*(mark for mark, _ in _WIDE_BOMS), codecs.BOM_UTF8)
+ENCODINGS = (
+    "ascii", "utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32", "utf-32-le", "utf-32-be", "cp1252"
+)  # fmt: skip
+"""With more candidates, `250µs` and `Genève` would be garbled."""
+BYTE_ORDER_MARK = "\ufeff"
 
 
 def encoding_of(data: bytes) -> str:
-    """Detect a file's encoding from its first bytes: UTF-16 or UTF-32, with or without a BOM, and otherwise UTF-8."""
-    marked = next((name for mark, name in _WIDE_BOMS if data.startswith(mark)), None)
-    if marked:
-        return marked
-    first = data[:4]
-    if len(first) == 4 and first[1::2] == b"\0\0" and b"\0" not in first[::2]:
-        return "utf-16-le"
-    if len(first) == 4 and first[::2] == b"\0\0" and b"\0" not in first[1::2]:
-        return "utf-16-be"
-    return "utf-8-sig"
+    """Return the encoding of a file, or of its beginning. ASCII may continue as UTF-8, and binary data has no other."""
+    import chardet
+
+    found = chardet.detect(data, max_bytes=len(data) + 1, include_encodings=ENCODINGS, compat_names=False)["encoding"]
+    return "utf-8" if found is None or found == "ascii" else found
 
 
-def _decode(data: bytes) -> tuple[str, str]:
-    """Return a file's text and its encoding. What is not valid UTF-8 is taken for the Western Windows code page."""
-    encoding = encoding_of(data)
-    try:
-        return data.decode(encoding), encoding
-    except UnicodeDecodeError:
-        encoding = "cp1252" if encoding == "utf-8-sig" else encoding
-        return data.decode(encoding, "replace"), encoding
+def decode_text(data: bytes) -> str:
+    """Return the text of a file, without its byte order mark."""
+    return data.decode(encoding_of(data), "replace")
 
 
 def encode_like(data: bytes, text: str) -> bytes:
-    """Encode `text` like the file contents `data`, including their byte order mark if they have one."""
-    encoding, mark = encoding_of(data), next((mark for mark in _ALL_BOMS if data.startswith(mark)), b"")
-    if encoding == "utf-8-sig":
-        return mark + text.encode()
-    if not mark:
+    """Encode `text` like the file contents `data`. Raises: DsimError for a character that this encoding lacks."""
+    encoding = encoding_of(data)
+    if encoding in ("utf-16", "utf-32") and data.startswith(BYTE_ORDER_MARK.encode(f"{encoding}-be")):
+        encoding, text = f"{encoding}-be", BYTE_ORDER_MARK + text
+    try:
         return text.encode(encoding)
-    return mark + text.encode(f"{encoding}-{'le' if mark in (codecs.BOM_UTF32_LE, codecs.BOM_UTF16_LE) else 'be'}")
+    except UnicodeEncodeError as error:
+        raise DsimError(f"The file's encoding {encoding} has no {text[error.start]!r}; save it as UTF-8.") from None

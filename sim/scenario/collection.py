@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
+from sim.core.encodings import decode_text
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.scenario._yaml.files import SUFFIXES
 from sim.scenario.loader import Overrides, Scenario, load
@@ -15,7 +16,7 @@ _EXPECTS = re.compile(r"^expect\s*:", re.MULTILINE)
 
 def has_expectations(file: Path) -> bool:
     """Return whether a file is YAML with an `expect` section."""
-    return file.suffix in SUFFIXES and bool(_EXPECTS.search(file.read_text(encoding="utf-8", errors="replace")))
+    return file.suffix in SUFFIXES and bool(_EXPECTS.search(decode_text(file.read_bytes())))
 
 
 def load_scenarios_with_expectations(

@@ -1,22 +1,60 @@
-"""Read a JSON file with a list of objects as a table, with one row for each object."""
+"""Read JSON Lines, or a JSON file with a list of objects, as a table, with one row for each object."""
 
 from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sim.core.distributions._json_lines import INDEX_IS_LINE, flatten
-from sim.core.encodings import _decode
+from sim.core.encodings import decode_text
 from sim.core.errors import DsimError
 
 if TYPE_CHECKING:
     import pandas as pd
 
+SUFFIXES = (".jsonl", ".ndjson")
+INDEX_IS_LINE = "index_is_line"
+"""The key in a frame's `attrs` which says that its index holds line numbers."""
+_EXAMPLE = '{"at": 0.25, "tokens": 512}'
 _SHAPE = "must be a list of objects, or an object with one such list"
 _SEPARATORS = re.compile(r"[\s,:]*")
+
+
+def read_json_lines(path: Path, as_written: bool) -> pd.DataFrame:
+    """Return the objects of a file, indexed by line number. Nested keys become columns such as `usage.tokens`.
+
+    With `as_written`, each value keeps its own type.
+    Raises: DsimError for a line that is neither empty nor one object.
+    """
+    import pandas as pd
+
+    lines = re.split(r"\r\n|\r|\n", decode_text(path.read_bytes()))  # splitlines would also split inside strings
+    rows = {number: _read_row(line, f"line {number}") for number, line in enumerate(lines, 1) if line.strip()}
+    frame = pd.DataFrame(list(rows.values()), index=list(rows), dtype=object if as_written else None)
+    frame.attrs[INDEX_IS_LINE] = True
+    return frame
+
+
+def _read_row(line: str, where: str) -> dict[str, object]:
+    allowed = f"each line must be one object, such as {_EXAMPLE}"
+    try:
+        value = json.loads(line.strip())
+        if isinstance(value, dict):
+            return dict(_flatten(value))
+    except ValueError, RecursionError:
+        raise DsimError(f"{where} is not valid JSON; {allowed}") from None
+    raise DsimError(f"{where} is not an object; {allowed}")
+
+
+def _flatten(members: Mapping[str, object], prefix: str = "") -> Iterator[tuple[str, object]]:
+    """Yield the members of an object, with names such as `usage.tokens` for those of nested objects."""
+    for key, value in members.items():
+        if isinstance(value, dict):
+            yield from _flatten(value, f"{prefix}{key}.")
+        else:
+            yield prefix + key, value
 
 
 def load_json_rows(path: Path) -> pd.DataFrame:
@@ -28,7 +66,7 @@ def load_json_rows(path: Path) -> pd.DataFrame:
     import pandas as pd
 
     try:
-        text = re.sub(r"\r\n?", "\n", _decode(path.read_bytes())[0])
+        text = re.sub(r"\r\n?", "\n", decode_text(path.read_bytes()))
         numbered = list(_numbered_objects(text))
     except json.JSONDecodeError as error:
         advice = "; give a file with one object a line a name ending in .jsonl" if error.msg == "Extra data" else ""
@@ -50,7 +88,7 @@ def _numbered_objects(text: str) -> Iterator[tuple[int, dict[str, object]]]:
         line, counted_to = line + text.count("\n", counted_to, position), position
         if not isinstance(item, dict):
             raise DsimError(f"line {line} is not an object; {_SHAPE}")
-        yield line, dict(flatten(item))
+        yield line, dict(_flatten(item))
 
 
 def _list_position(text: str) -> int:

@@ -5,14 +5,16 @@ from __future__ import annotations
 import os
 import re
 import warnings
+from io import BytesIO
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.core.distributions import _json_lines
+from sim.core.distributions import _json_rows
 from sim.core.distributions.cells import CellError, header_unit, read_cells
 from sim.core.distributions.layouts import TableLayout, detect_layout, row_line_numbers
+from sim.core.encodings import decode_text
 from sim.core.errors import DsimError
 
 if TYPE_CHECKING:
@@ -22,8 +24,6 @@ PARQUET_SUFFIXES = (".parquet", ".pq")
 TEXT_SUFFIXES = (".csv", ".txt", ".tsv", ".tab", ".dat")
 _TOTAL_LABELS = frozenset(("total", "totals", "grand total", "sum", "average", "mean", "gesamt", "summe", "mittelwert"))
 _UNIT = re.compile(r"\s*[(\[].*|[_\s](?:[nuµm]?s|sec|seconds)\s*$", re.IGNORECASE)
-_WINDOWS = "cp1252"
-"""The Western Windows code page, in which Excel saves plain CSV files."""
 
 
 def load_column(path: str | Path, column: str | None = None, unit_scale: float | None = None) -> np.ndarray:
@@ -45,10 +45,10 @@ def load_table(path: Path, *, as_written: bool = False) -> pd.DataFrame:
     if not os.path.isfile(path):  # False for a name that is too long, too
         raise DsimError(f"{path}: there is no such file; give the path of a CSV, JSON Lines or Parquet file")
     suffix = path.suffix.lower()
-    if suffix not in PARQUET_SUFFIXES + TEXT_SUFFIXES + _json_lines.SUFFIXES:
+    if suffix not in PARQUET_SUFFIXES + TEXT_SUFFIXES + _json_rows.SUFFIXES:
         raise DsimError(f"{path}: got a name ending in {path.suffix!r}; must be .csv, .txt, .jsonl or .parquet")
-    is_json = suffix in _json_lines.SUFFIXES
-    read = _json_lines.read_json_lines if is_json else _read_parquet if suffix in PARQUET_SUFFIXES else _read_text
+    is_json = suffix in _json_rows.SUFFIXES
+    read = _json_rows.read_json_lines if is_json else _read_parquet if suffix in PARQUET_SUFFIXES else _read_text
     try:
         frame = read(path, as_written)
     except (ValueError, OSError) as error:
@@ -144,7 +144,7 @@ def cell_error(frame: pd.DataFrame, path: Path, column: str, at: int, text: str)
 
 def line_hint(frame: pd.DataFrame, path: Path, at: int) -> str:
     """Return `; see line 7` for a row of a text file, or an empty string if the line is unknown."""
-    if frame.attrs.get(_json_lines.INDEX_IS_LINE):
+    if frame.attrs.get(_json_rows.INDEX_IS_LINE):
         return f"; see line {frame.index[at]}"
     layout: TableLayout | None = frame.attrs.get("layout")
     lines = row_line_numbers(path, layout) if layout else []
@@ -178,29 +178,24 @@ def _read_parquet(path: Path, as_written: bool) -> pd.DataFrame:
 
 
 def _read_text(path: Path, as_written: bool) -> pd.DataFrame:
-    layout = detect_layout(path)
-    try:
-        frame = _read_csv(path, layout, as_written)
-    except UnicodeDecodeError:
-        layout = TableLayout(_WINDOWS, layout.separator, layout.header)
-        frame = _read_csv(path, layout, as_written)
-    frame = frame.dropna(how="all")
+    text = decode_text(path.read_bytes())
+    layout = detect_layout(text)
+    frame = _read_csv(text, path, layout, as_written).dropna(how="all")
     frame.columns = [str(name).strip() for name in frame.columns]
     frame.attrs["layout"] = layout
     return frame
 
 
-def _read_csv(path: Path, layout: TableLayout, as_written: bool) -> pd.DataFrame:
+def _read_csv(text: str, path: Path, layout: TableLayout, as_written: bool) -> pd.DataFrame:
     import pandas as pd
 
     with warnings.catch_warnings():
         warnings.simplefilter("error", pd.errors.ParserWarning)
         try:
             frame = pd.read_csv(
-                path,
+                BytesIO(text.encode()),
                 sep=layout.separator,
                 header=layout.header,
-                encoding=layout.encoding,
                 skipinitialspace=True,
                 index_col=False,
                 keep_default_na=False,

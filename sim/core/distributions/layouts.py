@@ -1,7 +1,6 @@
-"""Detect the layout of a text table: its encoding, cell separator and header row.
+"""Detect the layout of a text table from its first lines: its cell separator and its header row.
 
-Spreadsheets use `;` in locales with a decimal comma, put titles above the header, and write UTF-16 or a Windows code
-page. All of this is detected from the first lines of the file.
+Spreadsheets use `;` in locales with a decimal comma, and put titles above the header.
 """
 
 from __future__ import annotations
@@ -14,7 +13,7 @@ from pathlib import Path
 
 from sim.core._time_texts import is_formatted_duration
 from sim.core.distributions.cells import header_unit
-from sim.core.encodings import encoding_of
+from sim.core.encodings import decode_text
 
 SEPARATORS = (",", ";", "\t", "|")
 NONE = "\x1f"
@@ -36,30 +35,27 @@ _QUANTITY = re.compile(
 
 @dataclass(frozen=True)
 class TableLayout:
-    encoding: str
     separator: str
     header: int | None
     """Index of the header among the non-empty lines, or None if the first of them holds values."""
 
 
-def detect_layout(path: Path) -> TableLayout:
+def detect_layout(text: str) -> TableLayout:
     """Detect a table's layout from its first lines."""
-    with path.open("rb") as file:
-        head = file.read(_HEAD_BYTES)
-    encoding = encoding_of(head)
-    lines = [line for line in _split_lines(head.decode(encoding, "replace")) if line.strip()]
+    head = text[:_HEAD_BYTES]
+    lines = [line for line in _split_lines(head) if line.strip()]
     lines = lines[: -1 if len(head) == _HEAD_BYTES and len(lines) > 1 else None][:_MOST_LINES]
     hint = _EXCEL_HINT.fullmatch(lines[0]) if lines else None
     if hint:
         header = _find_header(_split_cells(lines[1:], hint.group(1)))
-        return TableLayout(encoding, hint.group(1), 1 if header is None else header + 1)
+        return TableLayout(hint.group(1), 1 if header is None else header + 1)
     separator = next((sign for sign in _rank_separators(lines) if _is_multi_column(_split_cells(lines, sign))), NONE)
-    return TableLayout(encoding, separator, _find_header(_split_cells(lines, separator)))
+    return TableLayout(separator, _find_header(_split_cells(lines, separator)))
 
 
 def row_line_numbers(path: Path, layout: TableLayout) -> list[int]:
     """Return the line number, from 1, of each data row."""
-    lines = _split_lines(path.read_bytes().decode(layout.encoding, "replace"))
+    lines = _split_lines(decode_text(path.read_bytes()))
     filled = [number for number, line in enumerate(lines, 1) if line.strip()]
     return filled[0 if layout.header is None else layout.header + 1 :]
 

@@ -10,10 +10,11 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from sim.core.distributions import Distribution
-from sim.core.distributions._json_lines import INDEX_IS_LINE
+from sim.core.distributions._json_rows import INDEX_IS_LINE
 from sim.core.distributions.cells import CellError, read_cells
 from sim.core.distributions.files import _find_column, cell_error
 from sim.core.distributions.layouts import TableLayout
+from sim.core.encodings import decode_text
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -83,7 +84,7 @@ def _are_quoted_decimals(texts: list[str], path: Path, layout: TableLayout) -> b
     """Return whether quotes mark cells such as "1.10" as text. They do not in a file that quotes every cell."""
     if not any(text.endswith("0") and _DECIMAL.fullmatch(text) for text in texts):
         return False
-    source = path.read_bytes().decode(layout.encoding, "replace")
+    source = decode_text(path.read_bytes())
     last_row = source.rstrip().rpartition("\n")[2]
     has_bare_number = any(map(str.isdigit, _QUOTED.sub("", last_row)))
     return has_bare_number and set(texts) <= set(_QUOTED.findall(source))

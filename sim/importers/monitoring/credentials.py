@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import SplitResult, unquote
 
-from sim.core.encodings import encoding_of
+from sim.core.encodings import decode_text
 from sim.core.errors import DsimError
 
 TOKEN, TENANT, TENANT_HEADER = "DSIM_PROMETHEUS_TOKEN", "DSIM_PROMETHEUS_TENANT", "DSIM_PROMETHEUS_TENANT_HEADER"
@@ -82,7 +82,7 @@ def _read_setting(variable: str) -> str:
                 data = stream.read(4 * MAX_LENGTH)
         except OSError as error:
             raise DsimError(f"{variable}: the file that it names cannot be read ({error.strerror})") from None
-        if not (value := data.decode(encoding_of(data), "replace").strip("\ufeff \t\r\n")):
+        if not (value := decode_text(data).strip(" \t\r\n")):
             raise DsimError(f"{variable}: the file that it names is empty")
     if len(value) > MAX_LENGTH or not (value.isascii() and value.isprintable()):
         raise DsimError(f"{variable}: must be one line of at most {MAX_LENGTH:,} ASCII characters")

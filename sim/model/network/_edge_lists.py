@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sim.core.distributions.cells import header_unit
-from sim.core.encodings import _decode
+from sim.core.encodings import decode_text
 from sim.model.network._other_tools import has_time_unit
 
 if TYPE_CHECKING:
@@ -27,7 +27,7 @@ def read_edge_list(path: Path) -> nx.Graph:
     """Return the undirected graph of an edge list. Raises: ValueError, which names the line."""
     import networkx as nx
 
-    stripped = (_COMMENT.sub("", line).strip() for line in _decode(path.read_bytes())[0].splitlines())
+    stripped = (_COMMENT.sub("", line).strip() for line in decode_text(path.read_bytes()).splitlines())
     lines = {number: line for number, line in enumerate(stripped, 1) if line.strip(",;|\t ")}
     separator = _find_separator(list(lines.values()))
     rows = {number: _split(line, separator) for number, line in lines.items()}

@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sim.core.encodings import _decode
+from sim.core.encodings import decode_text
 from sim.model.network._maps import distinct_names
 
 if TYPE_CHECKING:
@@ -20,7 +20,7 @@ def read_gml(path: Path) -> nx.Graph:
     """Return the graph with its vertices named by their labels. Raises: NetworkXError."""
     import networkx as nx
 
-    text, _ = _decode(path.read_bytes())
+    text = decode_text(path.read_bytes())
     try:
         graph = nx.parse_gml(text, label=None)
     except nx.NetworkXError as error:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from sim.core.distributions.files import TEXT_SUFFIXES, load_table
 from sim.core.distributions.layouts import _HEAD_BYTES, TableLayout, _split_lines
-from sim.core.encodings import _decode
+from sim.core.encodings import decode_text
 from sim.core.errors import DsimError
 
 if TYPE_CHECKING:
@@ -42,18 +42,17 @@ def _is_markdown(path: Path) -> bool:
     if path.suffix.lower() not in TEXT_SUFFIXES:
         return path.suffix.lower() in MARKDOWN_SUFFIXES
     with path.open("rb") as file:
-        text, _ = _decode(file.read(_HEAD_BYTES))
+        text = decode_text(file.read(_HEAD_BYTES))
     return "|" in text and bool(_header_positions(_split_lines(text)))
 
 
 def _read_page(path: Path) -> list[pd.DataFrame]:
     """Return the tables of a page with their cells as plain text. Raises: ValueError."""
-    text, encoding = _decode(path.read_bytes())
-    lines = _split_lines(text)
+    lines = _split_lines(decode_text(path.read_bytes()))
     if not (headers := _header_positions(lines)):
         raise ValueError("it has no Markdown table; a row such as |---|---| must follow the header")
     ends = [*headers[1:], len(lines)]
-    return [_read_table(lines[:end], header, encoding) for header, end in zip(headers, ends, strict=True)]
+    return [_read_table(lines[:end], header) for header, end in zip(headers, ends, strict=True)]
 
 
 def _header_positions(lines: list[str]) -> list[int]:
@@ -66,7 +65,7 @@ def _header_positions(lines: list[str]) -> list[int]:
     ]
 
 
-def _read_table(lines: list[str], header: int, encoding: str) -> pd.DataFrame:
+def _read_table(lines: list[str], header: int) -> pd.DataFrame:
     import pandas as pd
 
     names = [name or f"Unnamed: {at}" for at, name in enumerate(_cells(lines[header]))]
@@ -83,7 +82,7 @@ def _read_table(lines: list[str], header: int, encoding: str) -> pd.DataFrame:
             raise ValueError(f"line {header + 3 + number} has more cells than the header")
         rows.append([cell or None for cell in [*cells, *[""] * len(names)][: len(names)]])
     frame = pd.DataFrame(rows, columns=names, dtype=object).dropna(how="all")
-    frame.attrs["layout"] = TableLayout(encoding, "|", sum(bool(line.strip()) for line in lines[: header + 1]))
+    frame.attrs["layout"] = TableLayout("|", sum(bool(line.strip()) for line in lines[: header + 1]))
     return frame
 
 

@@ -57,14 +57,13 @@ def manifest_kind(text: str) -> str:
 
 
 def decode_scenario_text(data: bytes, name: str) -> str:
-    """Decode UTF-8, or UTF-16 as Windows writes it, with or without a byte order mark. Raises: ScenarioErrors."""
+    """Return the text of a file. Raises: ScenarioErrors if it is binary or damaged."""
     encoding = encoding_of(data)
     try:
         text = data.decode(encoding)
     except UnicodeDecodeError as error:
         line = data[: error.start].count(b"\n") + 1
-        kind = "UTF-8" if encoding == "utf-8-sig" else encoding.upper()
-        problem = f"{name}:{line}: byte {error.start + 1} is not {kind}"
+        problem = f"{name}:{line}: byte {error.start + 1} is not {encoding.removesuffix('-sig').upper()}"
         raise ScenarioErrors([f"{problem}; must be a text file in UTF-8; save it in that encoding"]) from None
     if "\0" in text:
         line = text[: text.index("\0")].count("\n") + 1

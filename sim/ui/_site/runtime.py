@@ -28,8 +28,15 @@ PYODIDE = "314.0.8"
 PLATFORM = ("--platform=pyemscripten_2026_0_wasm32", "--python-version=3.14", "--only-binary=:all:")
 WHEELS = ("numpy==2.6.0", "pydantic==2.14.4")
 """The packages with compiled code."""
-PURE_PACKAGES = ("networkx", "pyyaml", "rich", "simpy", *(name for kind in STORES.values() for name in kind._packages))
-"""These are copied from this installation. PyYAML works without its extension module."""
+PURE_PACKAGES = (
+    "chardet",
+    "networkx",
+    "pyyaml",
+    "rich",
+    "simpy",
+    *(name for kind in STORES.values() for name in kind._packages),
+)
+"""These are copied from this installation. chardet and PyYAML work without their extension modules."""
 UNUSED_FOLDERS = frozenset({"tests", "__pycache__", "f2py", "_examples", "v1", ".."})
 UNUSED_PARTS_OF_DSIM = (
     "importers/",
@@ -140,7 +147,7 @@ def _is_licence(name: str) -> bool:
 def _pure_files() -> Iterator[tuple[str, bytes]]:
     for package in PURE_PACKAGES:
         for file in installed_files(package) or ():
-            if _is_needed(file.as_posix(), (".py", ".json")):
+            if _is_needed(file.as_posix(), (".py", ".json", ".bin")):
                 yield file.as_posix(), file.read_binary()
 
 

@@ -9,6 +9,7 @@ from typing import Annotated
 
 import typer
 
+from sim.core.encodings import encode_like
 from sim.ui.cli import options
 from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import escape_control_characters
@@ -79,7 +80,6 @@ def _apply_rewrite(
 
 
 def _with_current_names(text: str, file: Path) -> tuple[bytes, list[str]]:
-    from sim.core.encodings import encode_like
     from sim.scenario._variants.renames import upgrade_key_names
 
     new, changes = upgrade_key_names(text, str(file))
@@ -94,4 +94,4 @@ def _with_standard_spellings(text: str, file: Path, plugins: Sequence[Path] = ()
     for plugin in (*plugins_of(file), *plugins):
         load_plugin(plugin)
     new, changes = canonicalize_spellings(text, file)
-    return new.encode(), changes
+    return encode_like(file.read_bytes(), new), changes

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from hashlib import sha256
 from typing import Any
 
+from sim.core.encodings import encode_like
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.plugins import loaded_plugins
 from sim.core.words import listed
@@ -24,7 +25,7 @@ from sim.scenario.loader import Scenario, load_text, load_untrusted_text
 from sim.ui.page._unfinished_picture import unfinished_picture
 from sim.ui.page.injected_faults import state_overrides
 from sim.ui.page.link import MAX_BYTES, LinkContent
-from sim.ui.page.patch import read_bom_and_text
+from sim.ui.page.patch import read_bytes_and_text
 from sim.ui.page.source_file import WatchedFile
 
 MOST_PROBLEMS = 20
@@ -225,10 +226,10 @@ def save_text(opened: WatchedFile, text: str, stamp: str) -> dict[str, Any]:
     Raises: DsimError if the text is invalid, or the file cannot be read or written.
     """
     problems = DraftReader(LinkContent.from_scenario(opened.scenario), opened.scenario).check(text)["problems"]
-    byte_order_mark, present = read_bom_and_text(opened.path)
+    data, present = read_bytes_and_text(opened.path)
     if (on_disk := file_version(opened.name, present))["stamp"] != stamp:
         return {"is_saved": False, "on_disk": on_disk}
     if problems:
         raise DsimError(f"The file would be invalid. {problems[0]['text']}")
-    write_atomically(opened.path, byte_order_mark + text.encode())
+    write_atomically(opened.path, encode_like(data, text))
     return {"is_saved": True, "on_disk": file_version(opened.name, text)}

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import codecs
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from sim.core.encodings import encode_like
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.experiment._storage.folder import write_atomically
 from sim.model import Model
@@ -56,11 +56,11 @@ def save_as_variant(scenario: Scenario, state: State, name: str) -> str:
     the others what they were. Raises: DsimError, and the file is unchanged.
     """
     _check_name(scenario, name)
-    path, mark, text = _read_unchanged_file(scenario)
+    path, data, text = _read_unchanged_file(scenario)
     patch = _merge_patch_for(scenario, state["variant"], _effective_changes(scenario, state))
     longer = _append_entries(text, VARIANTS, _variant_entries(scenario, name, patch))
     _verify_saved_text(scenario, state, name, longer)
-    write_atomically(path, mark + longer.encode())
+    write_atomically(path, encode_like(data, longer))
     return name
 
 
@@ -70,7 +70,7 @@ def save_faults(scenario: Scenario, state: State) -> list[str]:
     Raises: DsimError, and the file is unchanged.
     """
     assert scenario.file is not None
-    path, mark, text = _read_unchanged_file(scenario)
+    path, data, text = _read_unchanged_file(scenario)
     alone, variant = {**state, "set": {}}, state["variant"]
     faults = {key.partition(".")[2]: plain_value(value) for key, value in state_overrides(scenario, alone).items()}
     if not faults:
@@ -85,18 +85,18 @@ def save_faults(scenario: Scenario, state: State) -> list[str]:
     )
     if found != wanted:
         raise DsimError(f"The variant {variant} would not get these faults from the file. {instead}")
-    write_atomically(path, mark + longer.encode())
+    write_atomically(path, encode_like(data, longer))
     return list(faults)
 
 
 def _read_unchanged_file(scenario: Scenario) -> tuple[Path, bytes, str]:
-    """Return the file's path, byte order mark and text. Raises: DsimError if it has changed since it was loaded."""
+    """Return the file's path, bytes and text. Raises: DsimError if it has changed since it was loaded."""
     assert scenario.file is not None
     path = Path(scenario.file.name)
-    mark, text = read_bom_and_text(path)
+    data, text = read_bytes_and_text(path)
     if text != scenario.text:
         raise DsimError(f"{path} was changed a moment ago. Nothing was saved; try again.")
-    return path, mark, text
+    return path, data, text
 
 
 def _check_name(scenario: Scenario, name: str) -> None:
@@ -108,13 +108,13 @@ def _check_name(scenario: Scenario, name: str) -> None:
         raise DsimError(f"There is a variant {name} already; choose another name.")
 
 
-def read_bom_and_text(path: Path) -> tuple[bytes, str]:
-    """Return a file's byte order mark (empty if it has none) and its text."""
+def read_bytes_and_text(path: Path) -> tuple[bytes, str]:
+    """Return a file's bytes and its text. Raises: DsimError."""
     try:
         data = path.read_bytes()
     except OSError as error:
         raise DsimError(f"{path}: cannot be read: {error.strerror}; {COPY}") from None
-    return (codecs.BOM_UTF8 if data.startswith(codecs.BOM_UTF8) else b""), decode_scenario_text(data, str(path))
+    return data, decode_scenario_text(data, str(path))
 
 
 # The variant --------------------------------------------------------------------------------------------------------

@@ -70,7 +70,6 @@ def test_empty_file(tmp_path: Path) -> None:
         (bytes(range(256)), "byte 129 is not UTF-8"),
         (b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR", "byte 1 is not UTF-8"),
         (b"scenario: \0s\n", "has a zero byte"),
-        ("scenario: Größe\n".encode("latin-1"), "byte 13 is not UTF-8"),
         (PLAIN.encode("utf-16")[:-1], "is not UTF-16"),
         (b"scenario: s\nx: \x07\n", "has the control character U+0007"),
     ],

@@ -70,7 +70,7 @@ def test_a_file_from_a_chat_on_windows(file: Path) -> None:
     pasted = "```yaml\n" + WRITTEN.replace("timeout: ", "timeout:\u00a0") + "```\n"
     file.write_bytes(pasted.replace("\n", "\r\n").encode("utf-16"))
     dsim("format", file)
-    assert file.read_bytes().decode().strip() == USUAL.replace("\n", "\r\n").strip()
+    assert file.read_bytes().decode("utf-16").strip() == USUAL.replace("\n", "\r\n").strip()
 
 
 def test_no_file_is_written_if_one_has_an_error(file: Path) -> None:

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from sim.core.distributions.files import cell_error, load_table
-from sim.core.encodings import _decode
+from sim.core.encodings import decode_text
 from sim.core.errors import DsimError
 
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ def load_export(path: Path) -> pd.DataFrame:
         return _without_descriptions(load_table(path))
     try:
         # Numbers stay as they are written, so that `value_error` can find their line.
-        document = json.loads(_decode(path.read_bytes())[0], parse_float=str, parse_int=str, parse_constant=str)
+        document = json.loads(decode_text(path.read_bytes()), parse_float=str, parse_int=str, parse_constant=str)
         frame = _json_table(document)
     except json.JSONDecodeError as error:
         raise DsimError(f"{path}: line {error.lineno} is not valid JSON; must be {_FORMATS}") from None
@@ -60,7 +60,7 @@ def value_error(frame: pd.DataFrame, path: Path, column: str, row: int, text: st
     """Return the error for an invalid value. In JSON, it names the first line that has this value."""
     error = cell_error(frame, path, column, row, text)
     if is_json(path):
-        source, value = _decode(path.read_bytes())[0], re.escape(str(frame[column].iloc[row]))
+        source, value = decode_text(path.read_bytes()), re.escape(str(frame[column].iloc[row]))
         if found := re.search(rf'[:,\[]\s*"?({value})"?\s*[,\]}}]', source, re.IGNORECASE):
             line = source.count("\n", 0, found.start(1)) + 1
             return DsimError(f"{error}; see line {line}")

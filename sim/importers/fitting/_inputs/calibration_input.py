@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
+from sim.core.encodings import decode_text
 from sim.core.errors import DsimError
 from sim.core.words import truncate_names
 from sim.importers.fitting._inputs.sources import (
@@ -19,7 +20,6 @@ from sim.importers.fitting._inputs.sources import (
 from sim.importers.loadtests.reading import NEEDED as LOAD_TESTS
 from sim.importers.loadtests.reading import distinct_stages, read_load_test
 from sim.importers.loadtests.stage import Stage
-from sim.importers.manifests._syntax.documents import decoded
 from sim.importers.monitoring.server import ADDRESS
 from sim.importers.telemetry.documents import STANDARD_INPUT, first_bytes
 from sim.scenario import load
@@ -80,7 +80,7 @@ def _may_be_existing_path(location: str | Path) -> bool:
 def _is_scenario_file(file: Path) -> bool:
     if not file.is_file() or file.suffix.lower() not in (".yaml", ".yml", ".json"):
         return False
-    head = decoded(first_bytes(file, HEAD_BYTES))
+    head = decode_text(first_bytes(file, HEAD_BYTES))
     if file.suffix.lower() == ".json":
         return '"traffic"' in head and '"arrivals"' in head
     if re.search(r"^[\"']?(scenario|traffic|variants)[\"']? *:", head, re.MULTILINE):

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from sim.core._confinement import check_readable, refuse_if_confined
+from sim.core.encodings import decode_text
 from sim.core.errors import DsimError
 from sim.core.words import truncate_names
 from sim.importers._formats import (
@@ -34,7 +35,6 @@ from sim.importers.manifests._roles.limit_files import is_limit_file
 from sim.importers.manifests._syntax.compose_files import is_compose, referenced_files
 from sim.importers.manifests._syntax.documents import (
     ManifestMap,
-    decoded,
     file_label,
     parse_documents,
     read_manifest_text,
@@ -148,7 +148,7 @@ def is_scenario(location: Path) -> bool:
     """Return whether a file may be a scenario. Validation is left to the scenario reader."""
     if location.is_dir():
         return False
-    head = decoded(first_bytes(location, HEAD_BYTES))
+    head = decode_text(first_bytes(location, HEAD_BYTES))
     if re.search(r"(?:^|[{,]\s*)[\"']?(scenario|traffic|variants)[\"']?\s*:", head, re.MULTILINE):
         return True
     return location.suffix.lower() in (".yaml", ".yml") and not re.search(r"\b(image|build|apiVersion)[\"']? *:", head)
@@ -235,14 +235,14 @@ class _SourceClassifier:
             "justfile",
             "jenkinsfile",
         ):  # They may quote any format.
-            raise _unrecognized(file, decoded(first_bytes(file, HEAD_BYTES)))
+            raise _unrecognized(file, decode_text(first_bytes(file, HEAD_BYTES)))
         if file.name.endswith("tfplan"):
             raise _unrecognized(file, "")
         if is_protobuf(first_bytes(file, 4096)):
             return self.traces.append(file)
         if is_load_test(file):
             return self.load_tests.append(read_load_test(file))
-        head = decoded(first_bytes(file, HEAD_BYTES))
+        head = decode_text(first_bytes(file, HEAD_BYTES))
         if file.suffix.lower() == ".md":
             raise _unrecognized(file, "")
         for row in formats_of(DEPLOYMENT):

@@ -15,7 +15,7 @@ from typing import Any
 
 import yaml
 
-from sim.core.encodings import encoding_of
+from sim.core.encodings import decode_text
 from sim.core.errors import DsimError
 from sim.importers.input_limits import MANIFEST_SIZE, MAX_YAML_DEPTH, MAX_YAML_VALUES
 from sim.importers.telemetry.documents import unpacked_chunks
@@ -77,14 +77,7 @@ def file_label(file: Path) -> str:
 
 def read_manifest_text(file: Path) -> str:
     """Return the text of a file, which may be compressed. Raises: DsimError if it is unreadable or too large."""
-    return decoded(b"".join(unpacked_chunks(file, MANIFEST_SIZE)))
-
-
-def decoded(data: bytes) -> str:
-    try:
-        return data.decode(encoding_of(data))
-    except UnicodeError:
-        return data.decode("cp1252", "replace")
+    return decode_text(b"".join(unpacked_chunks(file, MANIFEST_SIZE)))
 
 
 def is_template(text: str) -> bool:
