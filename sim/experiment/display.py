@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from sim.core import renderers
+
 
 class _PrintsAnswer:
     """Prints as the text of `sim.ui.report._plain_text`. A dataclass needs `repr=False`."""
@@ -17,9 +19,7 @@ class _PrintsAnswer:
         return self._answer_text() or f"<{type(self).__name__}>"
 
     def _answer_text(self) -> str | None:
-        from sim.ui.report._plain_text import result_text
-
-        return result_text(self)
+        return renderers.result_text(self)
 
 
 class NotebookDisplay(_PrintsAnswer):
@@ -28,11 +28,7 @@ class NotebookDisplay(_PrintsAnswer):
     __slots__ = ()
 
     def _repr_html_(self) -> str:
-        from sim.ui.report.notebook import render_result_html
-
-        return render_result_html(self)
+        return renderers.render_result_html(self)
 
     def _figure(self, ax: Any) -> Any:
-        from sim.ui.report.notebook import _plot_result
-
-        return _plot_result(self, ax=ax)
+        return renderers.plot_result(self, ax=ax)

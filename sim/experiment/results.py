@@ -10,6 +10,7 @@ from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal, Unpack
 
+from sim.core import renderers
 from sim.core._listing import HidesInternals
 from sim.core._project.libraries import library_versions
 from sim.core.errors import DsimError
@@ -86,9 +87,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
     def plot(self) -> ResultPlots:
         """Return the plots of these results, such as `results.plot.latency_ccdf()`. Each returns a matplotlib
         Figure, or draws into `ax=`. `results.plot()` draws the picture that answers the scenario's question."""
-        from sim.ui.report.plots import plots_of
-
-        return plots_of(self)
+        return renderers.plots_of(self)
 
     def select(self, **keywords: Unpack[Keywords]) -> Selection:
         """Select variants, subjects and times, for a `table`, a `plot` or a verdict by `compare`. Nothing is simulated.

@@ -15,6 +15,7 @@ from operator import getitem
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, Unpack
 
+from sim.core import renderers
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.statistics import Estimate
 from sim.engine.measures import CLAIMED, Measure, measures_of
@@ -188,14 +189,11 @@ class Sweep(NotebookDisplay):
         return self.select().plot(metric, kind=kind, ax=ax)
 
     def _draw(self, measure: Measure, kind: str | None, ax: Any) -> Any:
-        from sim.ui.report._heat_map import heat_map
-        from sim.ui.report.sweep_lines import plot_sweep
-
         is_plane = self._is_grid and [len(span.values) > 1 for span in self.ranges] == [True, True]
         kind = kind or ("heatmap" if is_plane else "lines")
         if kind != "lines" and (kind, len(self.ranges)) != ("heatmap", 2):
             raise DsimError(f"kind: got {kind!r}; must be 'lines', or 'heatmap' for a sweep over exactly two keys")
-        return (heat_map if kind == "heatmap" else plot_sweep)(self._for_display(), measure, ax=ax)
+        return (renderers.heat_map if kind == "heatmap" else renderers.plot_sweep)(self._for_display(), measure, ax=ax)
 
     def save(self, folder: str | Path) -> None:
         """Save the sweep with all its runs in a new or empty folder, which `sim.load_sweep` can open.

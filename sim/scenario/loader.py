@@ -10,6 +10,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, NamedTuple, Protocol, TypeAlias
 
+from sim.core import renderers
 from sim.core._listing import HidesInternals
 from sim.core._memory import paused_garbage_collection
 from sim.core._shell import quote_argument
@@ -144,9 +145,7 @@ class Scenario(HidesInternals):
         return f"<Scenario {self.name}: {', '.join(self.variants)}>"
 
     def _repr_mimebundle_(self, include: object = None, exclude: object = None) -> Any:
-        from sim.ui._notebook.diagram import diagram_bundle
-
-        return diagram_bundle(self)
+        return renderers.diagram_bundle(self)
 
     @property
     def recorded(self) -> RecordedForm | None:

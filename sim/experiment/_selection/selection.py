@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple, Unpack
 
 import numpy as np
 
+from sim.core import renderers
 from sim.core.errors import DsimError
 from sim.core.names import _RegionalUsers
 from sim.core.statistics import Averages, Estimate, Latencies, Samples, Shares
@@ -161,9 +162,7 @@ class Selection(NotebookDisplay):
             measures: as for `table`; each gets a panel. With a measure of whole runs, such as `cost`, all are bars.
             every: the time for which each point stands; by default one that has enough items.
         """
-        from sim.ui.report._selection_plot import plot_selection
-
-        drawn: Figure | Axes | Sequence[Axes] = plot_selection(self, measures, every, ax=ax)
+        drawn: Figure | Axes | Sequence[Axes] = renderers.plot_selection(self, measures, every, ax=ax)
         return drawn
 
     def downtime_by_cause(self) -> pd.DataFrame:
@@ -179,9 +178,7 @@ class Selection(NotebookDisplay):
 
     def plot_downtime(self, *, ax: Axes | None = None) -> Figure | Axes:
         """Plot `downtime_by_cause` as stacked bars with the objective, and return the new figure, or `ax`."""
-        from sim.ui.report._budget_plots import plot_downtime
-
-        drawn: Figure | Axes = plot_downtime(self, ax=ax)
+        drawn: Figure | Axes = renderers.plot_downtime(self, ax=ax)
         return drawn
 
     def plot_periods(self, *, ax: Axes | Sequence[Axes] | None = None) -> Figure | Axes | Sequence[Axes]:
@@ -189,9 +186,7 @@ class Selection(NotebookDisplay):
 
         Each variant and subject has a panel, in which the periods that miss the objective stand out.
         """
-        from sim.ui.report._budget_plots import plot_periods
-
-        drawn: Figure | Axes | Sequence[Axes] = plot_periods(self, ax=ax)
+        drawn: Figure | Axes | Sequence[Axes] = renderers.plot_periods(self, ax=ax)
         return drawn
 
     def compare(
@@ -243,10 +238,10 @@ class Selection(NotebookDisplay):
             request: the `slowest`, a typical `failed` one, one near a percentile such as `p50`, or a request's number.
             variant: the variant in which to choose it; by default the one in which that request takes longest.
         """
-        from sim.ui.report._waterfall import plot_waterfall
-
         chosen = choose_request(self._paths, request, variant)
-        drawn: Figure | Axes | Sequence[Axes] = plot_waterfall(chosen, replay_request(self._paths, chosen), ax=ax)
+        drawn: Figure | Axes | Sequence[Axes] = renderers.plot_waterfall(
+            chosen, replay_request(self._paths, chosen), ax=ax
+        )
         return drawn
 
     def network_graph(self, variant: str | None = None) -> nx.DiGraph:
@@ -265,9 +260,7 @@ class Selection(NotebookDisplay):
 
     def plot_network(self, variant: str | None = None, *, ax: Axes | None = None) -> Figure | Axes:
         """Draw `network_graph` as `Results.plot.network` does, and return the new figure, or `ax` if it is given."""
-        from sim.ui.report._network_loads import simulated_loads
-
-        drawn: Figure | Axes = simulated_loads(self.network_graph(variant), self._results.title, ax=ax)
+        drawn: Figure | Axes = renderers.simulated_loads(self.network_graph(variant), self._results.title, ax=ax)
         return drawn
 
     @cached_property

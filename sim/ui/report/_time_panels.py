@@ -12,10 +12,12 @@ from sim.core.numbers import DisplayUnit
 from sim.experiment import Results
 from sim.ui.report import style
 from sim.ui.report.faults import Episode, episodes, variants_suffix_text
-from sim.ui.report.finding.timelines import MOST_FAULT_LABELS, SPIKE
 from sim.ui.report.lanes import LANE_IN, draw_spans
 from sim.ui.report.time_series import label_faults, shade_warmup_and_faults
 
+MOST_FAULT_LABELS = 6
+"""The number of fault names that fit above a timeline."""
+SPIKE = "load spike"
 DEFAULT_PANELS, LABEL_CHARS = 2, 22
 SINGLE_PANEL_IN, PANEL_IN = 3.4, 2.4
 FAULT_BAR_ROWS, FAULT_LABEL_IN = 0.16, 0.2

@@ -90,7 +90,7 @@ PLOTS: dict[type, Callable[[Any], Figure]] = {
 
 
 @styled
-def _plot_result(result: NotebookDisplay) -> Figure:
+def plot_result(result: NotebookDisplay) -> Figure:
     return PLOTS[type(result)](result)
 
 

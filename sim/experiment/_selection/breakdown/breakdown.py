@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from sim.core import renderers
 from sim.core.errors import DsimError
 from sim.experiment._selection.breakdown.cohorts import PAIRED, Cohort
 from sim.experiment._selection.breakdown.pairs import PairedItems, pair_items
@@ -141,9 +142,7 @@ class Breakdown(NotebookDisplay):
         Args:
             by: as for `table`; by default `activity` if the variants have different parts, and otherwise `row`.
         """
-        from sim.ui.report._breakdown_plot import plot_breakdown
-
-        drawn: Figure | Axes | Sequence[Axes] = plot_breakdown(self, by, ax=ax)
+        drawn: Figure | Axes | Sequence[Axes] = renderers.plot_breakdown(self, by, ax=ax)
         return drawn
 
     def _notes_on_missing_values(self) -> Iterator[str]:

@@ -15,10 +15,11 @@ from sim.core.words import capitalized
 from sim.experiment import Results
 from sim.model.billing import cost_caveats
 from sim.ui.report import style
+from sim.ui.report._time_panels import SPIKE
 from sim.ui.report.finding import charts
 from sim.ui.report.finding.bars import draw_bars
 from sim.ui.report.finding.selection import PicturePlan
-from sim.ui.report.finding.timelines import SPIKE, draw_timeline
+from sim.ui.report.finding.timelines import draw_timeline
 
 PANEL_FONT = 11.0
 CHART_IN, TITLE_LINE_IN, FOOTNOTE_IN = 3.3, 0.27, 0.6

@@ -20,6 +20,7 @@ from sim.experiment import Results
 from sim.experiment._selection.curves import class_curves
 from sim.experiment._selection.window_curves import average_windows, open_requests, step_edges_s
 from sim.ui.report import style
+from sim.ui.report._time_panels import MOST_FAULT_LABELS, SPIKE
 from sim.ui.report.faults import episodes, has_random_faults
 from sim.ui.report.finding.indicators import Indicator
 from sim.ui.report.groups import PlotGroup
@@ -28,13 +29,12 @@ from sim.ui.report.time_series import label_faults
 
 FLOOR, HEIGHT = 0.4, 0.72
 """A row's zero line lies `FLOOR` rows below its centre, and its full scale is `HEIGHT` rows high."""
-MOST_FAULT_LABELS, MOST_RANDOM_EPISODES = 6, 6
-"""The numbers of fault names that fit above a timeline, and of random episodes up to which one run is worth showing."""
+MOST_RANDOM_EPISODES = 6
+"""The number of random episodes up to which one run is worth showing."""
 LEAST_OUTAGE_SHARE = 0.02
 """The share of unsuccessful requests must change by this much during a run to be worth a timeline."""
 LEAST_BACKLOG, LEAST_FACTOR = 20.0, 2.0
 """A backlog needs this many messages, and a latency must change by this factor, to be worth a timeline."""
-SPIKE = "load spike"
 SHARE_SCALES = (0.05, 0.1, 0.2, 0.3, 0.5, 1.0)
 
 Event = tuple[str, float, float]
