@@ -17,9 +17,9 @@ from itertools import product
 import numpy as np
 
 import sim
-from sim.experiment._verdicts.judging import judge_claim
+from sim.experiment.verdicts.judging import judge_claim
 from sim.scenario import Scenario
-from sim.scenario._sections.expectations import parse_claims
+from sim.scenario.sections.expectations import parse_claims
 
 MAX_INSTANCES, SWEEP_RUNS, CHECK_RUNS, CHECK_SEED = 16, 10, 40, 777
 Counts = tuple[int, ...]

@@ -16,8 +16,8 @@ from typing import Any
 from unittest.mock import patch
 
 import sim
-from sim.search._counterexamples import coverage, rules, weights
-from sim.search._counterexamples.result import Counterexamples
+from sim.search.counterexamples import coverage, rules, weights
+from sim.search.counterexamples.result import Counterexamples
 from tests.validation.protocols.bugs import BUGS, CORRECT, HARD_BUGS, Case
 
 ABLATIONS: dict[str, Callable[[], Any]] = {

@@ -25,10 +25,10 @@ from rich.console import Console
 import sim
 from benchmarks.gallery_pictures import answer_picture, picture_contents
 from sim.experiment import Results
-from sim.experiment._running.execution import Experiment
+from sim.experiment.running.execution import Experiment
 from sim.scenario.gallery import gallery_scenarios
-from sim.ui.page.precomputed import PrecomputedReport
-from sim.ui.page.report import report
+from sim.ui.page.html_report.document import report
+from sim.ui.page.html_report.precomputed import PrecomputedReport
 from sim.ui.report import print_comparison
 
 ROOT = Path(__file__).resolve().parents[1]

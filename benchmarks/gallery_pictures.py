@@ -16,14 +16,14 @@ import numpy as np
 from sim.core.names import _ShardName
 from sim.core.statistics import Estimate, mean_estimate
 from sim.engine.measures import MEASURES
-from sim.engine.measures._names import column_name, subtracted_from
+from sim.engine.measures.names import column_name, subtracted_from
 from sim.experiment import Results
 from sim.ui.report import style
+from sim.ui.report.drawing.groups import PlotGroup
 from sim.ui.report.finding.indicators import MISSING, Indicator, event_indicators
 from sim.ui.report.finding.layout import draw_picture
 from sim.ui.report.finding.selection import Chart, PicturePlan, _variant_rows
 from sim.ui.report.finding.timelines import Timeline, TimelineRow, _named_timeline
-from sim.ui.report.groups import PlotGroup
 
 PICTURES = Path(__file__).resolve().parents[1] / "results/pictures.toml"
 QUESTION_FONT, ANSWER_FONT = 11.0, 13.5

@@ -17,7 +17,7 @@ from statistics import median
 
 import numpy as np
 
-from sim.systems._workloads.register import Register, apply_to_register, is_read_only
+from sim.systems.workloads.register import Register, apply_to_register, is_read_only
 from sim.workloads import Operation, check_linearizable
 
 LENGTH, CLIENTS, ROUNDS = 3000, 5, 7

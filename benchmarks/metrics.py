@@ -15,8 +15,7 @@ BUCKETS = {"0.01": 0.1, "0.05": 0.6, "0.1": 0.9, "0.5": 1.0, "+Inf": 1.0}
 SERVICES, ROUTES = "abcdefghij", "abcde"
 START_S = 1_790_000_000
 READ = (
-    "import sys; from sim.importers.fitting._inputs.sources import read_sources; "
-    "assert read_sources(sys.argv[1:]).known"
+    "import sys; from sim.importers.fitting.inputs.sources import read_sources; assert read_sources(sys.argv[1:]).known"
 )
 
 

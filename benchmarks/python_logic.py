@@ -16,7 +16,7 @@ import simpy
 
 import sim
 from benchmarks import simpy_mm1
-from sim.core._user_code import scenario_value
+from sim.core.user_code import scenario_value
 from sim.engine import simulate
 
 REQUESTS, LOAD, ROUNDS = 100_000, 0.8, 7

@@ -14,7 +14,7 @@ from tests.importers.formats_written import BINARY, EPOCH_MS, LOAD_TESTS, LOG_FO
 
 READ = """
 import resource, sys, time
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 start_s = time.process_time()
 read_sources(sys.argv[1:2], log_format=sys.argv[2] or None)
 print(time.process_time() - start_s, resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024 / 1e6)

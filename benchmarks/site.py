@@ -22,7 +22,7 @@ import numpy as np
 import sim
 from sim.core.startup import enable_garbage_collector
 from sim.scenario.gallery import gallery_scenarios
-from sim.ui._site.content import SiteEntry, read_entries
+from sim.ui.site.content import SiteEntry, read_entries
 from tests.ui.browser.site import IS_LIVE, first_answer, in_worker, measure_run, open_cards, served
 from tests.ui.browser.tab import opened, wait_for_runs, wait_until
 

@@ -21,15 +21,15 @@ from rich.console import Console
 from sim.answer import Overview
 from sim.answer.diagnosis import needs_reruns
 from sim.engine import Simulation
-from sim.experiment._running.execution import Experiment
 from sim.experiment.results import build_results
+from sim.experiment.running.execution import Experiment
 from sim.experiment.store import save_results
 from sim.scenario import load_text
-from sim.scenario._resolution.resolver import resolve
-from sim.scenario._sections.document import ScenarioForm
-from sim.scenario._variants.includes import read_document
 from sim.scenario.diagnostics import scenario_notes
 from sim.scenario.findings import Findings
+from sim.scenario.resolution.resolver import resolve
+from sim.scenario.sections.document import ScenarioForm
+from sim.scenario.variants.includes import read_document
 from sim.ui.report import document, print_summary
 
 Tree = dict[str, object]

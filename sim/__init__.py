@@ -26,50 +26,50 @@ from sim.core.version import __version__
 if TYPE_CHECKING:
     from sim import build as build
     from sim import network
-    from sim.core._confinement import confined
+    from sim.core.confinement import confined
     from sim.core.errors import DsimError
-    from sim.engine._processes.messages import CallError
+    from sim.engine.processes.messages import CallError
     from sim.experiment import Results, load_results
     from sim.experiment import run_scenario as run
-    from sim.experiment._stepping import start
     from sim.experiment.changes import compare_results as compare
     from sim.experiment.live import follow
     from sim.experiment.live import trace_requests as trace
     from sim.experiment.states import states
-    from sim.experiment.sweep import load_sweep
-    from sim.experiment.sweep import run_sweep as sweep
-    from sim.importers._verification.verify import verify
+    from sim.experiment.stepping import start
+    from sim.experiment.sweeps.sweep import load_sweep
+    from sim.experiment.sweeps.sweep import run_sweep as sweep
     from sim.importers.calibration.files import calibrate_file as calibrate
     from sim.importers.fitting.fit import fit_traces as fit
+    from sim.importers.verification.verify import verify
     from sim.scenario import Scenario, load, load_text
-    from sim.scenario._builder.system import System
     from sim.scenario.analysis import explain_scenario as explain
+    from sim.scenario.builder.system import System
     from sim.scenario.schema import schema
-    from sim.search._counterexamples.search import break_
     from sim.search.capacity.highest_load import find_capacity as capacity
     from sim.search.capacity.least import find_least as least
     from sim.search.causes.why import find_causes as why
     from sim.search.challenges.challenge import load_challenge as challenge
     from sim.search.challenges.predictions import check_prediction
+    from sim.search.counterexamples.search import break_
     from sim.search.decisions.advise import find_cheapest_design as advise
     from sim.search.decisions.rank import rank_numbers as rank
     from sim.search.linting.lint import lint_scenario as lint
-    from sim.systems._maelstrom.launch import maelstrom
-    from sim.systems._python.asgi import AsgiProcess
-    from sim.systems._python.autoscaler import Autoscaler
-    from sim.systems._python.fault import Fault
-    from sim.systems._python.measure import Measure
-    from sim.systems._python.policies import Balancer, Limit
-    from sim.systems._python.process import Process
-    from sim.ui import _functions
-    from sim.ui._functions import check, diff, new, play, upgrade
-    from sim.ui._mcp import serve as mcp
-    from sim.ui._report_function import report
-    from sim.ui._site.build import write_site as site
-    from sim.ui.page.structure import structure_of as structure
+    from sim.systems.maelstrom.launch import maelstrom
+    from sim.systems.python.asgi import AsgiProcess
+    from sim.systems.python.autoscaler import Autoscaler
+    from sim.systems.python.fault import Fault
+    from sim.systems.python.measure import Measure
+    from sim.systems.python.policies import Balancer, Limit
+    from sim.systems.python.process import Process
+    from sim.ui import functions
+    from sim.ui.functions import check, diff, new, play, upgrade
+    from sim.ui.mcp import serve as mcp
+    from sim.ui.page.content.structure import structure_of as structure
+    from sim.ui.report_function import report
+    from sim.ui.site.build import write_site as site
 
-    format = _functions.format_files
-    list = _functions.list_entries
+    format = functions.format_files
+    list = functions.list_entries
 
 # `list` and `format` are left out, because `from sim import *` would replace the built-in functions.
 __all__ = [
@@ -126,55 +126,55 @@ __all__ = [
 ]
 
 _HOMES = {
-    "System": ("sim.scenario._builder.system", "System"),
-    "AsgiProcess": ("sim.systems._python.asgi", "AsgiProcess"),
-    "Process": ("sim.systems._python.process", "Process"),
-    "CallError": ("sim.engine._processes.messages", "CallError"),
-    "Autoscaler": ("sim.systems._python.autoscaler", "Autoscaler"),
-    "Balancer": ("sim.systems._python.policies", "Balancer"),
-    "Fault": ("sim.systems._python.fault", "Fault"),
-    "Limit": ("sim.systems._python.policies", "Limit"),
-    "Measure": ("sim.systems._python.measure", "Measure"),
-    "start": ("sim.experiment._stepping", "start"),
+    "System": ("sim.scenario.builder.system", "System"),
+    "AsgiProcess": ("sim.systems.python.asgi", "AsgiProcess"),
+    "Process": ("sim.systems.python.process", "Process"),
+    "CallError": ("sim.engine.processes.messages", "CallError"),
+    "Autoscaler": ("sim.systems.python.autoscaler", "Autoscaler"),
+    "Balancer": ("sim.systems.python.policies", "Balancer"),
+    "Fault": ("sim.systems.python.fault", "Fault"),
+    "Limit": ("sim.systems.python.policies", "Limit"),
+    "Measure": ("sim.systems.python.measure", "Measure"),
+    "start": ("sim.experiment.stepping", "start"),
     "DsimError": ("sim.core.errors", "DsimError"),
     "Results": ("sim.experiment", "Results"),
     "Scenario": ("sim.scenario", "Scenario"),
     "advise": ("sim.search.decisions.advise", "find_cheapest_design"),
-    "break_": ("sim.search._counterexamples.search", "break_"),
+    "break_": ("sim.search.counterexamples.search", "break_"),
     "calibrate": ("sim.importers.calibration.files", "calibrate_file"),
     "capacity": ("sim.search.capacity.highest_load", "find_capacity"),
     "challenge": ("sim.search.challenges.challenge", "load_challenge"),
-    "check": ("sim.ui._functions", "check"),
+    "check": ("sim.ui.functions", "check"),
     "check_prediction": ("sim.search.challenges.predictions", "check_prediction"),
     "compare": ("sim.experiment.changes", "compare_results"),
-    "confined": ("sim.core._confinement", "confined"),
-    "diff": ("sim.ui._functions", "diff"),
+    "confined": ("sim.core.confinement", "confined"),
+    "diff": ("sim.ui.functions", "diff"),
     "explain": ("sim.scenario.analysis", "explain_scenario"),
     "fit": ("sim.importers.fitting.fit", "fit_traces"),
     "follow": ("sim.experiment.live", "follow"),
-    "format": ("sim.ui._functions", "format_files"),
+    "format": ("sim.ui.functions", "format_files"),
     "least": ("sim.search.capacity.least", "find_least"),
     "lint": ("sim.search.linting.lint", "lint_scenario"),
-    "list": ("sim.ui._functions", "list_entries"),
+    "list": ("sim.ui.functions", "list_entries"),
     "load": ("sim.scenario", "load"),
     "load_results": ("sim.experiment", "load_results"),
-    "load_sweep": ("sim.experiment.sweep", "load_sweep"),
+    "load_sweep": ("sim.experiment.sweeps.sweep", "load_sweep"),
     "load_text": ("sim.scenario", "load_text"),
-    "maelstrom": ("sim.systems._maelstrom.launch", "maelstrom"),
-    "mcp": ("sim.ui._mcp", "serve"),
-    "new": ("sim.ui._functions", "new"),
-    "play": ("sim.ui._functions", "play"),
+    "maelstrom": ("sim.systems.maelstrom.launch", "maelstrom"),
+    "mcp": ("sim.ui.mcp", "serve"),
+    "new": ("sim.ui.functions", "new"),
+    "play": ("sim.ui.functions", "play"),
     "rank": ("sim.search.decisions.rank", "rank_numbers"),
-    "report": ("sim.ui._report_function", "report"),
+    "report": ("sim.ui.report_function", "report"),
     "run": ("sim.experiment", "run_scenario"),
     "schema": ("sim.scenario", "schema"),
-    "site": ("sim.ui._site.build", "write_site"),
+    "site": ("sim.ui.site.build", "write_site"),
     "states": ("sim.experiment.states", "states"),
-    "structure": ("sim.ui.page.structure", "structure_of"),
-    "sweep": ("sim.experiment.sweep", "run_sweep"),
+    "structure": ("sim.ui.page.content.structure", "structure_of"),
+    "sweep": ("sim.experiment.sweeps.sweep", "run_sweep"),
     "trace": ("sim.experiment.live", "trace_requests"),
-    "upgrade": ("sim.ui._functions", "upgrade"),
-    "verify": ("sim.importers._verification.verify", "verify"),
+    "upgrade": ("sim.ui.functions", "upgrade"),
+    "verify": ("sim.importers.verification.verify", "verify"),
     "why": ("sim.search.causes.why", "find_causes"),
 }
 

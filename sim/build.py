@@ -10,10 +10,10 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, cast
 
-from sim.scenario._builder.arguments import named_value, step_value
+from sim.scenario.builder.arguments import named_value, step_value
 
 if TYPE_CHECKING:
-    from sim.scenario._builder.types import Array, ArrivalsMmppStatesItemDict, ArrivalsStepsStepsItemDict, Balance, Breaker, BuiltArrivals, BuiltDistribution, BuiltKeys, BuiltStep, Cache, Distribution, DistributionMixtureComponentsItemDict, Duration, Eject, Filters, Health, Hedge, Integer, Limit, Locality, MirrorForm, Number, OperationForm, OptionForm, ReadModelActionForm, Retry, StageForm, Step, Stick, Subset, Transport
+    from sim.scenario.builder.types import Array, ArrivalsMmppStatesItemDict, ArrivalsStepsStepsItemDict, Balance, Breaker, BuiltArrivals, BuiltDistribution, BuiltKeys, BuiltStep, Cache, Distribution, DistributionMixtureComponentsItemDict, Duration, Eject, Filters, Health, Hedge, Integer, Limit, Locality, MirrorForm, Number, OperationForm, OptionForm, ReadModelActionForm, Retry, StageForm, Step, Stick, Subset, Transport
 
 
 __all__ = ["bimodal", "broadcast", "buckets", "cached", "call", "choose", "closed", "constant", "coroutine", "cpu", "crash", "cron", "disk", "diurnal", "effect", "empirical", "erlang", "every", "exponential", "fail", "gamma", "guard", "hot", "hyperexponential", "idempotent", "io", "lock", "lognormal", "mixture", "mmpp", "mutex", "normal", "once", "outbox", "parallel", "pareto", "percentiles", "poisson", "publish", "purge", "ramp", "rate_table", "read_model", "relay", "renewal", "repeat", "replay", "saga", "scaled", "scatter", "select", "send", "sequential", "shifted", "spike", "steps", "trace", "transaction", "two_phase_commit", "undo", "uniform", "weibull", "zipf"]

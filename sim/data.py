@@ -1,22 +1,22 @@
 """What a `sim.Process` gets: clients of stores, as from `self.redis`, their results and errors, and its resources."""
 
-from sim.engine._processes.deliveries import QueueMessage
-from sim.engine._processes.resources import Resource
-from sim.systems._data.queues import Producer
-from sim.systems.registries.consul._data.client import Consul, ConsulError
-from sim.systems.registries.etcd._data.client import Etcd
-from sim.systems.registries.etcd._data.locks import EtcdError
-from sim.systems.stores.cassandra._data.client import Cassandra
-from sim.systems.stores.memcached._data.client import Memcached
-from sim.systems.stores.postgres._data.client import Postgres, Transaction
-from sim.systems.stores.postgres._data.errors import (
+from sim.engine.processes.deliveries import QueueMessage
+from sim.engine.processes.resources import Resource
+from sim.systems.data.queues import Producer
+from sim.systems.registries.consul.data.client import Consul, ConsulError
+from sim.systems.registries.etcd.data.client import Etcd
+from sim.systems.registries.etcd.data.locks import EtcdError
+from sim.systems.stores.cassandra.data.client import Cassandra
+from sim.systems.stores.memcached.data.client import Memcached
+from sim.systems.stores.postgres.data.client import Postgres, Transaction
+from sim.systems.stores.postgres.data.errors import (
     DatabaseError,
     DeadlockDetected,
     SerializationFailure,
     UniqueViolation,
 )
-from sim.systems.stores.redis._data.client import Redis
-from sim.systems.stores.redis._data.errors import LockError, LockNotOwnedError, ResponseError, WatchError
+from sim.systems.stores.redis.data.client import Redis
+from sim.systems.stores.redis.data.errors import LockError, LockNotOwnedError, ResponseError, WatchError
 
 __all__ = [
     "Cassandra",

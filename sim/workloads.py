@@ -1,13 +1,13 @@
 """Workloads: clients that send operations with data to a `sim.Process`, and check what it returns."""
 
-from sim.systems._workloads.applications import Bank, Delivery, Mutex, Stock
-from sim.systems._workloads.base import Workload
-from sim.systems._workloads.broadcast import Broadcast
-from sim.systems._workloads.counter import Counter
-from sim.systems._workloads.history import Operation, Violation, check_linearizable
-from sim.systems._workloads.key_value import KeyValue
-from sim.systems._workloads.list_append import ListAppend
-from sim.systems._workloads.unique_ids import UniqueIds
+from sim.systems.workloads.applications import Bank, Delivery, Mutex, Stock
+from sim.systems.workloads.base import Workload
+from sim.systems.workloads.broadcast import Broadcast
+from sim.systems.workloads.counter import Counter
+from sim.systems.workloads.history import Operation, Violation, check_linearizable
+from sim.systems.workloads.key_value import KeyValue
+from sim.systems.workloads.list_append import ListAppend
+from sim.systems.workloads.unique_ids import UniqueIds
 
 __all__ = [
     "Bank",

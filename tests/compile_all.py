@@ -9,7 +9,7 @@ import gc
 import sys
 from collections.abc import Iterable
 
-from sim.systems._compiled_units import built_in_units
+from sim.systems.compiled_units import built_in_units
 
 CORE_UNITS = ("kernel", "wire", "log", "wal", "reports", "kafka")
 

@@ -11,24 +11,24 @@ from collections.abc import Iterator
 import pytest
 from hypothesis import settings
 
-import sim.experiment._running.jobs
-from sim.core import _user_code, plugins
-from sim.core._project.modules import PROJECT
-from sim.core._user_files import package_of
-from sim.engine._processes import captured
+import sim.experiment.running.jobs
+from sim.core import plugins, user_code
+from sim.core.project.modules import PROJECT
+from sim.core.user_files import package_of
 from sim.engine.measures import CLAIMED, MEASURES
+from sim.engine.processes import captured
 from sim.model.balancing.policy import POLICIES
 from sim.model.filters.filter import FILTERS
 from sim.model.forms import STEP_FORMS
 from sim.model.limits.limit import LIMITS
-from sim.model.steps._process import PROCESSES
 from sim.model.steps.hooked import STEPS
+from sim.model.steps.process import PROCESSES
 from sim.search import confirmation
-from sim.systems._workloads.base import WORKLOADS
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.registries import REGISTRIES, STORES
 from sim.systems.rollouts import STRATEGIES
 from sim.systems.scaling import SCALERS
+from sim.systems.workloads.base import WORKLOADS
 from tests.projects import user_project  # noqa: F401 (a fixture)
 
 os.environ["DSIM_STORE"] = "off"
@@ -41,7 +41,7 @@ if sys.platform == "win32" and hasattr(ctypes.windll.ntdll, "wine_get_version"):
     vars(sys.modules["_winapi"]).pop("CopyFile2", None)  # Wine 8 crashes in it; `shutil` then copies in Python
 
 if "PYTEST_XDIST_WORKER" in os.environ:
-    sim.experiment._running.jobs.available_cores = lambda: 1  # the others are busy with other tests
+    sim.experiment.running.jobs.available_cores = lambda: 1  # the others are busy with other tests
 
 # Each run of a process searches its whole package for captured clocks. A test module counts as a package of its own, so
 # that the search does not cover all other tests and the libraries that they import.
@@ -88,16 +88,16 @@ def _restore_registrations() -> Iterator[None]:
         CLAIMED,
         PROCESSES,
         WORKLOADS,
-        _user_code.definitions,
+        user_code.definitions,
     )
     known = [(registry, dict(registry)) for registry in (*hooked, STEPS, STEP_FORMS, FAULT_FORMS, REGISTRIES, STORES)]
-    loaded, modules_before, passed = dict(plugins._loaded), sys.modules.copy(), set(_user_code._passed)
+    loaded, modules_before, passed = dict(plugins._loaded), sys.modules.copy(), set(user_code._passed)
     yield
     added = [module.__name__ for path, module in plugins._loaded.items() if path not in loaded]
     for name in added:
         if name not in modules_before:
             sys.modules.pop(name, None)
-    _user_code._passed.intersection_update(passed)
+    user_code._passed.intersection_update(passed)
     plugins._loaded.clear()
     plugins._loaded.update(loaded)
     PROJECT.folders = [str(path.parent) for path in loaded]
@@ -111,7 +111,7 @@ def _restore_registrations() -> Iterator[None]:
 def without_plugins(forget_plugins: None) -> None:
     """Hide the code that other test modules have loaded. With it, no run is stored and no link opens."""
     plugins._loaded.clear()
-    _user_code.definitions.clear()
+    user_code.definitions.clear()
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ import pandas as pd
 from sim.engine.measures.latency import QUANTILES
 from sim.engine.observed.run import Scope
 from sim.experiment import Results
-from sim.experiment._storage.tables import concat_runs, mark_warmup, scope_numbers
+from sim.experiment.storage.tables import concat_runs, mark_warmup, scope_numbers
 
 
 def scope_table(results: Results) -> pd.DataFrame:

@@ -12,8 +12,8 @@ from collections.abc import Callable, Mapping
 from typing import get_args
 
 from sim.core.compiled import prebuilt
-from sim.systems._compiled_units import Grouping, built_in_units, plan_renewal, stale_units, unit_hashes
-from sim.ui._site import kernel
+from sim.systems.compiled_units import Grouping, built_in_units, plan_renewal, stale_units, unit_hashes
+from sim.ui.site import kernel
 from tools.wheel import compile_object_files
 
 PLATFORM = "linux-x86_64"

@@ -19,8 +19,8 @@ from tempfile import TemporaryDirectory
 from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 from sim.core.compiled import prebuilt
-from sim.experiment._running.jobs import available_cores
-from sim.systems._compiled_units import COMMAND, Grouping, build_variables, built_in_units
+from sim.experiment.running.jobs import available_cores
+from sim.systems.compiled_units import COMMAND, Grouping, build_variables, built_in_units
 from tests.compile_all import split_into_parts
 
 ROOT = Path(__file__).resolve().parents[1]

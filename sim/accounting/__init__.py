@@ -6,13 +6,13 @@ the period in which requests were harmed, and `overload_text` has thresholds for
 
 The other modules:
 
-- `_call_costs`: The calls that state their own CPU time at the server (`server_cpu`), such as expensive queries.
+- `call_costs`: The calls that state their own CPU time at the server (`server_cpu`), such as expensive queries.
 - `holders`: Who occupies a shared resource, and what for: the endpoint, its callee, and where that call's time goes.
-- `_idempotency`: Build the change that puts a service's effects under an idempotency key.
-- `_measured`: The resources of the built-in mechanisms, which describe no cause.
+- `idempotency`: Build the change that puts a service's effects under an idempotency key.
+- `measured`: The resources of the built-in mechanisms, which describe no cause.
 - `phrases`: Phrases for numbers, names and calls.
-- `_registries`: Change the settings of a registry, wherever the scenario gives them.
-- `_shards`: Treat the same resource of all shards as one, since shards are configured together and often saturate
+- `registries`: Change the settings of a registry, wherever the scenario gives them.
+- `shards`: Treat the same resource of all shards as one, since shards are configured together and often saturate
   together.
-- `_timers`: The timers of registries and stores as one resource, and the measured times that they lead to.
+- `timers`: The timers of registries and stores as one resource, and the measured times that they lead to.
 """

@@ -10,7 +10,7 @@ from typing import Any
 
 import numpy as np
 
-from sim.accounting._call_costs import CallCosts
+from sim.accounting.call_costs import CallCosts
 from sim.accounting.culprits import Culprit
 from sim.accounting.resource import Changes
 from sim.accounting.settings import CallSettings, Edge, WrittenStep, change_parameters, written_steps
@@ -19,17 +19,17 @@ from sim.core.names import Endpoint, NumberedName
 from sim.engine.observed.amplifiers import downstream_services
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Run, Scope
-from sim.experiment._selection.activity import Activity, activities
-from sim.experiment._selection.family import Family
-from sim.experiment._selection.holders import Holdings
-from sim.experiment._selection.machines import THREADS, Machines
-from sim.experiment._selection.resources import cpu_family, worker_family
-from sim.experiment._selection.use import Use
+from sim.experiment.selection.activity import Activity, activities
+from sim.experiment.selection.family import Family
+from sim.experiment.selection.holders import Holdings
+from sim.experiment.selection.machines import THREADS, Machines
+from sim.experiment.selection.resources import cpu_family, worker_family
+from sim.experiment.selection.use import Use
 from sim.model import CallPolicy, Model, Node, Service
-from sim.model.steps._effects.outbox import ROW_POLICY
-from sim.scenario._calls.calls import iter_calls_with_policies
-from sim.scenario._sections.document import ScenarioForm
-from sim.systems._sharding.router import shard_maps
+from sim.model.steps.effects.outbox import ROW_POLICY
+from sim.scenario.calls.calls import iter_calls_with_policies
+from sim.scenario.sections.document import ScenarioForm
+from sim.systems.sharding.router import shard_maps
 
 Columns = Mapping[str, np.ndarray]
 BELOW, ON_PATH, ELSEWHERE = 0.6, 0.5, 0.02

@@ -16,9 +16,9 @@ from sim.accounting.phrases import duration, percent
 from sim.accounting.settings import Edge
 from sim.core.names import Endpoint
 from sim.core.units import format_size
-from sim.engine.observed._link_usage import link_users
-from sim.experiment._selection.holders import MAJORITY, Holdings, majority
-from sim.experiment._selection.resources import worker_family
+from sim.engine.observed.link_usage import link_users
+from sim.experiment.selection.holders import MAJORITY, Holdings, majority
+from sim.experiment.selection.resources import worker_family
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.disk import DiskOperation
 from sim.model.steps.io import Io

@@ -12,9 +12,9 @@ from sim.core.units import ascii_duration, parse_duration
 from sim.model import CallPolicy
 from sim.model.steps import STEP_FORMS
 from sim.scenario import load
-from sim.scenario._calls.written_policies import WrittenPolicies
-from sim.scenario._sections.call_layers import DEFAULTS_KEY, LayeredCall
-from sim.scenario._sections.document import ScenarioForm
+from sim.scenario.calls.written_policies import WrittenPolicies
+from sim.scenario.sections.call_layers import DEFAULTS_KEY, LayeredCall
+from sim.scenario.sections.document import ScenarioForm
 
 _SIMPLE_TIME = re.compile(r"((?:exponential|constant)\()?([\d.]+(?:ns|us|µs|ms|s|min|h))(\)?)")
 _CALLS = ("call", "scatter", "broadcast")

@@ -12,12 +12,12 @@ import numpy as np
 
 from sim.engine.observed.outline import FaultOutline, Outline, ServiceOutline
 from sim.engine.observed.run import CALLS, Blame, Run
-from sim.experiment._selection.activity import activities_in
-from sim.experiment._selection.levels import throttled_share
-from sim.experiment._selection.lifetimes import running_count
-from sim.experiment._selection.machines import Machines
-from sim.experiment._selection.resources import cpu_family, worker_family
-from sim.experiment._selection.use import Use
+from sim.experiment.selection.activity import activities_in
+from sim.experiment.selection.levels import throttled_share
+from sim.experiment.selection.lifetimes import running_count
+from sim.experiment.selection.machines import Machines
+from sim.experiment.selection.resources import cpu_family, worker_family
+from sim.experiment.selection.use import Use
 from sim.kernel.state.codes import CAUSES
 
 

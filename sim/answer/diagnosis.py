@@ -9,24 +9,24 @@ from statistics import fmean
 
 import numpy as np
 
-from sim.accounting._shards import merge_shards
 from sim.accounting.account import Account
 from sim.accounting.holders import declared_time_s
 from sim.accounting.registry import Candidate, rank_candidates
 from sim.accounting.resource import POSSIBLE, STRUCTURAL
-from sim.answer._why.chains import Chains
-from sim.answer._why.groups import on_chain
-from sim.answer._why.simulated import simulated_scenario
-from sim.answer.cause import RootCause, find_symptom
-from sim.answer.harm import Backlog, Harm, Latency, RuleViolations, find_harm
-from sim.answer.queues import QueueSummary, summarize_queues
-from sim.answer.trends import deadlock_sentence, find_backlog_growth
-from sim.engine.observed._effects import violations_text
+from sim.accounting.shards import merge_shards
+from sim.answer.causes.cause import RootCause, find_symptom
+from sim.answer.causes.harm import Backlog, Harm, Latency, RuleViolations, find_harm
+from sim.answer.findings.queues import QueueSummary, summarize_queues
+from sim.answer.findings.trends import deadlock_sentence, find_backlog_growth
+from sim.answer.why.chains import Chains
+from sim.answer.why.groups import on_chain
+from sim.answer.why.simulated import simulated_scenario
 from sim.engine.observed.backlog_growth import backlog_by_window
+from sim.engine.observed.effects import violations_text
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Run
 from sim.experiment import Results
-from sim.experiment._selection.resources import all_families
+from sim.experiment.selection.resources import all_families
 from sim.model import Model
 from sim.scenario.loader import Scenario
 

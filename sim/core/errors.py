@@ -28,7 +28,7 @@ class DsimError(ValueError):
 
     def _render_traceback_(self) -> list[str]:
         """Return the lines that IPython shows instead of a traceback."""
-        from sim.core._ipython import short_traceback
+        from sim.core.ipython import short_traceback
 
         return short_traceback(self)
 

@@ -18,8 +18,8 @@ from typing import Any, ClassVar, Literal, NamedTuple, Self
 
 import numpy as np
 
-from sim.core._tuning import Tuning
 from sim.core.errors import DsimError, InputProblem
+from sim.core.tuning import Tuning
 
 Measured = Literal["quantity", "duration", "rate", "size", "bit_rate", "byte_rate", "drift", "percentage", "ratio"]
 Plain = Literal[

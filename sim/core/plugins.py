@@ -20,10 +20,11 @@ from pkgutil import iter_modules
 from types import CodeType, ModuleType
 from typing import NamedTuple
 
-from sim.core._confinement import refuse_if_confined
-from sim.core._project.files import FileReads, observing
-from sim.core._project.libraries import imported_anew, raising_library, with_requirements
-from sim.core._project.modules import (
+from sim.core.confinement import refuse_if_confined
+from sim.core.errors import PluginError
+from sim.core.project.files import FileReads, observing
+from sim.core.project.libraries import imported_anew, raising_library, with_requirements
+from sim.core.project.modules import (
     PROJECT,
     Imports,
     SourceFile,
@@ -31,9 +32,8 @@ from sim.core._project.modules import (
     loaded_project_modules,
     run_module,
 )
-from sim.core._user_code import release_names
-from sim.core._user_files import imported_names, package_of
-from sim.core.errors import PluginError
+from sim.core.user_code import release_names
+from sim.core.user_files import imported_names, package_of
 
 PLUGIN_OPTION = "--plugin"
 """The command-line flag that loads a plugin. An error in a scenario mentions this flag only if a missing plugin could

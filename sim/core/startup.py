@@ -6,7 +6,7 @@ import atexit
 import gc
 import os
 
-from sim.core._address_space.limits import ARROW_POOL_VARIABLE, process_limits
+from sim.core.address_space.limits import ARROW_POOL_VARIABLE, process_limits
 
 GC_THRESHOLDS = 5_000, 5, 3
 """Garbage collector thresholds for simulating. Python's defaults (700, 10, 10) cost a tenth of the time of a run with

@@ -4,29 +4,29 @@
 (`daemons`), which act through `cluster`. `observed` has the `Run` and its readers, and `measures` the numbers by
 which runs are judged. `sampling` shortens long runs; `fault_free` runs a model without its faults.
 
-- `_failure_notes`: Note the reason of each failure that arises in Python.
-- `_tables`: Access the kernel's tables.
-- `_control`: The control plane: its hosts, messages and timers.
-- `_connections`: Connections between daemons, such as those from a registry's clients to its servers.
-- `_lifecycle`: How instances start, stop and fail.
-- `_locks`: Locks that requests wait for.
-- `_lowering`: Write a model into the kernel's tables.
-- `_recording`: Measure a running simulation.
+- `failure_notes`: Note the reason of each failure that arises in Python.
+- `tables`: Access the kernel's tables.
+- `control`: The control plane: its hosts, messages and timers.
+- `connections`: Connections between daemons, such as those from a registry's clients to its servers.
+- `lifecycle`: How instances start, stop and fail.
+- `locks`: Locks that requests wait for.
+- `lowering`: Write a model into the kernel's tables.
+- `recording`: Measure a running simulation.
 - `arrivals`: Compiled code that starts requests: open-loop arrivals, closed-loop users and control-plane probes.
 - `behaviours`: Handlers that a user writes as SimPy generators.
-- `_callbacks`: Let the compiled kernel call hooks that are plain Python.
+- `callbacks`: Let the compiled kernel call hooks that are plain Python.
 - `dispatch`: Compiled code that passes each event to its handler.
-- `_effects`: The control plane's side of `sim.kernel._effects`: its `tables`, the `recorder` of a run, and
+- `effects`: The control plane's side of `sim.kernel.effects`: its `tables`, the `recorder` of a run, and
   `timelines`.
-- `_event_log`: Record the messages, state changes and faults in windows of a run, by simulating it again.
-- `_inspection`: The detailed event log: the state of every instance, the messages of compiled protocols, and
+- `event_log`: Record the messages, state changes and faults in windows of a run, by simulating it again.
+- `inspection`: The detailed event log: the state of every instance, the messages of compiled protocols, and
   requests.
-- `_late_jobs`: Find the jobs that a request can still cause after it has timed out.
-- `_cache_contents`: Tell the kernel which servers of caches have started empty.
-- `_log_entries`: The entries of an event log.
-- `_message_fates`: Say what had become of a traced message by a given time.
-- `_paths`: Name the waits of steps and processes that run in Python, for breakdowns.
-- `_processes`: Runs the code of `sim.Process` objects in simulated time.
+- `late_jobs`: Find the jobs that a request can still cause after it has timed out.
+- `cache_contents`: Tell the kernel which servers of caches have started empty.
+- `log_entries`: The entries of an event log.
+- `message_fates`: Say what had become of a traced message by a given time.
+- `paths`: Name the waits of steps and processes that run in Python, for breakdowns.
+- `processes`: Runs the code of `sim.Process` objects in simulated time.
 """
 
 from __future__ import annotations

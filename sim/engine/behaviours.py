@@ -25,32 +25,32 @@ from typing import TYPE_CHECKING, Any, NoReturn, cast
 import numpy as np
 import simpy
 
-from sim.core._user_code import definitions, latest
-from sim.core._user_files import user_error
-from sim.core._user_random import seeded_random
 from sim.core.compiled.draws import draw
 from sim.core.compiled.jit import KERNEL
 from sim.core.compiled.keys import USER_WORDS
 from sim.core.errors import DsimError, PluginError
-from sim.engine import loop
-from sim.engine._control.node_clocks import NodeClock
-from sim.engine._effects.code_calls import CallNumbers
-from sim.engine._failure_notes import user_line
-from sim.engine._locks.tokens import LockTokens
-from sim.engine._lowering.brokers import record_broker_event
-from sim.engine._processes.messages import CallError
+from sim.core.user_code import definitions, latest
+from sim.core.user_files import user_error
+from sim.core.user_random import seeded_random
 from sim.engine.clock import Environment
 from sim.engine.cluster import Cluster
+from sim.engine.control.failure_notes import user_line
+from sim.engine.control.node_clocks import NodeClock
+from sim.engine.effects.code_calls import CallNumbers
+from sim.engine.kernel_loop import loop
+from sim.engine.locks.tokens import LockTokens
+from sim.engine.lowering.brokers import record_broker_event
+from sim.engine.processes.messages import CallError
 from sim.kernel.state import codes
 from sim.kernel.state.requests import _task_has_shared_key, priority_of_task
-from sim.model._reasons import Reason
-from sim.model._regional_copies import in_region
-from sim.model.calls import FAILURES
-from sim.model.steps._process import RunProcess
+from sim.model.policies.calls import FAILURES
+from sim.model.reasons import Reason
+from sim.model.regional_copies import in_region
 from sim.model.steps.draws import step_random_key
+from sim.model.steps.process import RunProcess
 
 if TYPE_CHECKING:
-    from sim.engine._processes.runtime import ProcessRuntime
+    from sim.engine.processes.runtime import ProcessRuntime
 
 Handler = Callable[["Request"], Generator[simpy.Event, Any, Any]]
 BODY = "body"
@@ -377,7 +377,7 @@ class CustomHandlerRunner:
             self._runtime_on_demand()
 
     def _runtime_on_demand(self) -> ProcessRuntime:
-        from sim.engine._processes.runtime import ProcessRuntime  # asyncio takes long to import
+        from sim.engine.processes.runtime import ProcessRuntime  # asyncio takes long to import
 
         if self._runtime is None:
             self._runtime = ProcessRuntime(self.cluster)

@@ -15,15 +15,15 @@ import simpy
 from simpy.core import EmptySchedule, Infinity, StopSimulation
 from simpy.events import URGENT
 
-from sim.core._address_space.on_demand import check_headroom, flagging_growth
-from sim.core.compiled._wasm import IN_BROWSER
+from sim.core.address_space.on_demand import check_headroom, flagging_growth
 from sim.core.compiled.addresses import address_in_python
 from sim.core.compiled.jit import KERNEL
 from sim.core.compiled.target import raised
+from sim.core.compiled.wasm import IN_BROWSER
 from sim.core.errors import DsimError, PluginError
 from sim.core.names import EarlyStop
-from sim.engine import loop
-from sim.engine._tables.lowered import KernelTables
+from sim.engine.kernel_loop import loop
+from sim.engine.tables.lowered import KernelTables
 from sim.kernel.state.codes import DUE, OUTBOX, RECALLED, SLICE, SPOOL
 
 SLICE_EVENTS = 1 << 16 if IN_BROWSER else 1 << 20

@@ -12,28 +12,28 @@ import numpy as np
 from sim.core.compiled.draws import stream_key
 from sim.core.names import SOURCE
 from sim.core.timer_names import TimedEvent, TimerNames, timer_names
-from sim.engine import loop
-from sim.engine._control.control_messages import ControlNetwork
-from sim.engine._control.groups import ReplicationGroups
-from sim.engine._control.hosts import HostTable
-from sim.engine._control.monitor import InstanceLoad, LoadMonitor
-from sim.engine._control.quiescence import FastForwardTracker
-from sim.engine._control.regions import in_nearest_region, regional_views
-from sim.engine._control.topology_hints import TopologyHints
-from sim.engine._control.views import ClientViews, service_of_view
-from sim.engine._failure_notes import FailureNotes
-from sim.engine._lifecycle.fault_injection import FaultInjector, _require_known
-from sim.engine._lifecycle.pods import PodScheduler
-from sim.engine._lifecycle.spares import SpareInstances
-from sim.engine._lifecycle.stops import PodTerminator
-from sim.engine._locks.cache_locks import CacheLocks
-from sim.engine._locks.lock_meters import LockMeters
-from sim.engine._locks.mutexes import Mutexes
-from sim.engine._paths.lock_waits import LockWaits
-from sim.engine._paths.named_waits import NamedWaits
 from sim.engine.clock import Environment
+from sim.engine.control.control_messages import ControlNetwork
+from sim.engine.control.failure_notes import FailureNotes
+from sim.engine.control.groups import ReplicationGroups
+from sim.engine.control.hosts import HostTable
+from sim.engine.control.monitor import InstanceLoad, LoadMonitor
+from sim.engine.control.quiescence import FastForwardTracker
+from sim.engine.control.regions import in_nearest_region, regional_views
+from sim.engine.control.topology_hints import TopologyHints
+from sim.engine.control.views import ClientViews, service_of_view
 from sim.engine.daemons import Daemon, operation_key
+from sim.engine.kernel_loop import loop
+from sim.engine.lifecycle.fault_injection import FaultInjector, _require_known
+from sim.engine.lifecycle.pods import PodScheduler
+from sim.engine.lifecycle.spares import SpareInstances
+from sim.engine.lifecycle.stops import PodTerminator
+from sim.engine.locks.cache_locks import CacheLocks
+from sim.engine.locks.lock_meters import LockMeters
+from sim.engine.locks.mutexes import Mutexes
 from sim.engine.observed.journal import JournalEntry
+from sim.engine.paths.lock_waits import LockWaits
+from sim.engine.paths.named_waits import NamedWaits
 from sim.kernel.state.codes import NONE
 from sim.model.checks import CHECKS
 from sim.model.checks.events import Event, PublishedView

@@ -9,16 +9,16 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from sim.core.compiled.draws import draw, stream_key
 from sim.core.errors import DsimError
-from sim.engine import loop
-from sim.engine._control.timers import PeriodicTimer, ScheduledTimer, SkippablePeriodicRequest, Timer
-from sim.engine._log_entries import Countdown, State
+from sim.engine.control.log_entries import Countdown, State
+from sim.engine.control.timers import PeriodicTimer, ScheduledTimer, SkippablePeriodicRequest, Timer
+from sim.engine.kernel_loop import loop
 from sim.kernel.state.codes import NONE
 
 if TYPE_CHECKING:
     import numpy as np
 
-    from sim.engine._control.control_messages import MessageRecord
     from sim.engine.cluster import Cluster
+    from sim.engine.control.control_messages import MessageRecord
 
 MESSAGE_BYTES = 200.0
 RESET_BYTES = 40.0
@@ -56,7 +56,7 @@ class Daemon:
     """Seconds without progress after which a stream is closed."""
     is_of_pod = False
     """Whether this daemon acts for the Kubernetes pod, and so learns of the pod's termination before the process gets
-    SIGTERM (`sim.engine._lifecycle.stops`)."""
+    SIGTERM (`sim.engine.lifecycle.stops`)."""
 
     def __init__(self, cluster: Cluster, host: str, name: str) -> None:
         self.cluster = cluster

@@ -15,52 +15,52 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 from simpy.core import StopSimulation
 
-from sim.core._memory import collect_after_run, collect_until_freed, rare_garbage_collection, trim_heap, watch_memory
-from sim.core.compiled._wasm import IN_BROWSER
 from sim.core.compiled.jit import KERNEL
+from sim.core.compiled.wasm import IN_BROWSER
 from sim.core.errors import DsimError, PluginError
+from sim.core.memory import collect_after_run, collect_until_freed, rare_garbage_collection, trim_heap, watch_memory
 from sim.core.names import EarlyStop
-from sim.engine import loop
-from sim.engine._callbacks import bind_python_hooks
-from sim.engine._late_jobs import has_late_jobs
-from sim.engine._lifecycle.episodes import fault_episodes
-from sim.engine._locks.deadlocks import find_deadlock
-from sim.engine._lowering.lower import build_kernel_tables
-from sim.engine._recording import collect
-from sim.engine._recording.answers import AnswerRecorder
-from sim.engine._recording.cache_periods import CachePeriodRecorder
-from sim.engine._recording.eviction_log import record_evictions
-from sim.engine._recording.failure_reasons import FailureReasons
-from sim.engine._recording.filter_log import record_filter_events
-from sim.engine._recording.limit_log import record_adaptive_limits
-from sim.engine._recording.link_usage import messages_on_links, record_link_usage
-from sim.engine._recording.observe import MetricsObserver
-from sim.engine._recording.paths import PathRecorder
-from sim.engine._recording.periods import PeriodRecorder
-from sim.engine._recording.scopes import gauged_names
-from sim.engine._recording.spool import RequestLogWriter
-from sim.engine._recording.tracer import Tracer
-from sim.engine._recording.unanswered import (
+from sim.engine.behaviours import CustomHandlerRunner
+from sim.engine.clock import SLICE_EVENTS, Environment, Process
+from sim.engine.cluster import Cluster
+from sim.engine.kernel_loop import loop
+from sim.engine.lifecycle.episodes import fault_episodes
+from sim.engine.locks.deadlocks import find_deadlock
+from sim.engine.lowering.callbacks import bind_python_hooks
+from sim.engine.lowering.lower import build_kernel_tables
+from sim.engine.observed.blame import attribute_lost_time
+from sim.engine.observed.flow_periods import span_scopes
+from sim.engine.observed.handler_times import handler_times
+from sim.engine.observed.instance_calls import instance_calls
+from sim.engine.observed.journal import MOST_OPEN
+from sim.engine.observed.run import Run
+from sim.engine.observed.series import Series
+from sim.engine.observed.traces import Tracing
+from sim.engine.recording import collect
+from sim.engine.recording.answers import AnswerRecorder
+from sim.engine.recording.cache_periods import CachePeriodRecorder
+from sim.engine.recording.eviction_log import record_evictions
+from sim.engine.recording.failure_reasons import FailureReasons
+from sim.engine.recording.filter_log import record_filter_events
+from sim.engine.recording.late_jobs import has_late_jobs
+from sim.engine.recording.limit_log import record_adaptive_limits
+from sim.engine.recording.link_usage import messages_on_links, record_link_usage
+from sim.engine.recording.observe import MetricsObserver
+from sim.engine.recording.paths import PathRecorder
+from sim.engine.recording.periods import PeriodRecorder
+from sim.engine.recording.scopes import gauged_names
+from sim.engine.recording.spool import RequestLogWriter
+from sim.engine.recording.tracer import Tracer
+from sim.engine.recording.unanswered import (
     count_calls_to_dead_hosts,
     count_unsent_requests,
     deadlocked_worker_pools,
     find_hung_users,
 )
-from sim.engine._tables.connection_rows import peak_open_connections
-from sim.engine._tables.histograms import LARGE
-from sim.engine.behaviours import CustomHandlerRunner
-from sim.engine.clock import SLICE_EVENTS, Environment, Process
-from sim.engine.cluster import Cluster
-from sim.engine.observed._flow_periods import span_scopes
-from sim.engine.observed._handler_times import handler_times
-from sim.engine.observed._instance_calls import instance_calls
-from sim.engine.observed.blame import attribute_lost_time
-from sim.engine.observed.journal import MOST_OPEN
-from sim.engine.observed.run import Run
-from sim.engine.observed.series import Series
-from sim.engine.observed.traces import Tracing
 from sim.engine.sampling.eligibility import is_sampled
-from sim.kernel._paths.entry import TRACER, handle_event
+from sim.engine.tables.connection_rows import peak_open_connections
+from sim.engine.tables.histograms import LARGE
+from sim.kernel.paths.entry import TRACER, handle_event
 from sim.kernel.state.codes import BROKEN, DONE, FREE, FULL, LIMIT, NONE
 from sim.model import Fault, Model
 
@@ -132,11 +132,11 @@ class Simulation:
             self.cluster._failure_notes.mark_of = self.tracer.mark_of
             self._paths = PathRecorder(self.cluster, self.tracer.paths, tracing)
         if model.effects:
-            from sim.engine._effects.recorder import EffectRecorder
+            from sim.engine.effects.recorder import EffectRecorder
 
             self.cluster.effects = EffectRecorder(self.cluster)
         if any(source.has_tenants or source.long_lived for source in model.sources):
-            from sim.engine._recording.clients import ClientRecorder
+            from sim.engine.recording.clients import ClientRecorder
 
             ClientRecorder(self.cluster)
         self._last_s = tracing.until_s if tracing else np.inf

@@ -7,12 +7,12 @@ from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.core.words import listed
-from sim.experiment._verdicts.comparison import Comparison, compare
 from sim.experiment.results import Results
 from sim.experiment.runner import run_scenario
 from sim.experiment.store import is_results_folder, load_results
+from sim.experiment.verdicts.comparison import Comparison, compare
 from sim.scenario import Scenario, scenario_of
-from sim.scenario._editing.pairing import BEFORE, NOW, pair_scenarios
+from sim.scenario.editing.pairing import BEFORE, NOW, pair_scenarios
 from sim.scenario.loader import ScenarioLike
 
 type Compared = Results | ScenarioLike

@@ -12,13 +12,15 @@ from collections.abc import Callable, Collection, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 
-from sim.experiment import _budget
-from sim.experiment._long_run.questions import is_about_long_run
-from sim.experiment._metrics.replications import Replications
-from sim.experiment._running.execution import without_recording
-from sim.experiment._running.jobs import Workers
-from sim.experiment._verdicts.comparison import compare
-from sim.experiment._verdicts.judging import (
+from sim.experiment.display import _PrintsAnswer
+from sim.experiment.long_run.questions import is_about_long_run
+from sim.experiment.metrics.replications import Replications
+from sim.experiment.results import Results
+from sim.experiment.running import budget as budget_module
+from sim.experiment.running.execution import without_recording
+from sim.experiment.running.jobs import Workers
+from sim.experiment.verdicts.comparison import compare
+from sim.experiment.verdicts.judging import (
     UNSEEN_FAULTS,
     ClaimJudgement,
     Status,
@@ -26,9 +28,7 @@ from sim.experiment._verdicts.judging import (
     judge_claim,
     unless_faults_are_unseen,
 )
-from sim.experiment.display import _PrintsAnswer
-from sim.experiment.results import Results
-from sim.model.claims import Claim
+from sim.model.reporting.claims import Claim
 from sim.scenario import Scenario
 
 Run = Callable[[Scenario, Sequence[str], int], Results]
@@ -55,7 +55,7 @@ class CheckResult(_PrintsAnswer):
 def check_scenario(
     scenario: Scenario,
     run: Run,
-    budget: _budget.Budget,
+    budget: budget_module.Budget,
     long_run_context: _LongRunContext = lambda: nullcontext((lambda text: None, None)),
 ) -> CheckResult:
     """Judge each claim for each variant that it applies to. A decided claim is not simulated again.
@@ -103,7 +103,7 @@ def _may_be_decided(judged: ClaimJudgement, without_faults: Collection[str]) -> 
 
 
 def replications_to_decide(
-    run: Callable[..., Replications], margin: float, budget: _budget.Budget
+    run: Callable[..., Replications], margin: float, budget: budget_module.Budget
 ) -> tuple[int, float]:
     """Return the number of replications that decides every verdict of a comparison, and the confidence level to use.
 

@@ -8,7 +8,7 @@ from sim.core import renderers
 
 
 class _PrintsAnswer:
-    """Prints as the text of `sim.ui.report._plain_text`. A dataclass needs `repr=False`."""
+    """Prints as the text of `sim.ui.report.plain_text`. A dataclass needs `repr=False`."""
 
     __slots__ = ()
 

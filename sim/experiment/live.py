@@ -10,16 +10,16 @@ from datetime import timedelta
 from functools import partial
 from typing import TYPE_CHECKING
 
-from sim.core._memory import collect_until_freed, watch_memory
 from sim.core.errors import DsimError
+from sim.core.memory import collect_until_freed, watch_memory
 from sim.engine import simulate
 from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.engine.observed.traces import Traced, Tracing
 from sim.engine.simulation import Simulation
-from sim.experiment._replay import check_same_run, replay_model
-from sim.experiment._running.pool import JobCancelled
+from sim.experiment.replays.replay import check_same_run, replay_model
 from sim.experiment.results import Results
+from sim.experiment.running.pool import JobCancelled
 from sim.model import Model
 
 if TYPE_CHECKING:

@@ -11,20 +11,21 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Literal, Unpack
 
 from sim.core import renderers
-from sim.core._listing import HidesInternals
-from sim.core._project.libraries import library_versions
 from sim.core.errors import DsimError
+from sim.core.listing import HidesInternals
+from sim.core.project.libraries import library_versions
 from sim.core.statistics.means import CONFIDENCE
-from sim.engine.observed import _processes
+from sim.engine.observed import processes
 from sim.engine.observed.outline import build_outline
 from sim.engine.observed.run import Run
-from sim.experiment._long_run.estimates import LongRuns
-from sim.experiment._metrics.availability import availability_reports, availability_table, burn_table, downtime_table
-from sim.experiment._metrics.downtime import DOWN_BELOW
-from sim.experiment._metrics.flows import flows_table
-from sim.experiment._metrics.replications import Replications, SelectedValue
-from sim.experiment._replay import confirm_saved_run, replay_model
-from sim.experiment._running.execution import (
+from sim.experiment.display import NotebookDisplay
+from sim.experiment.long_run.estimates import LongRuns
+from sim.experiment.metrics.availability import availability_reports, availability_table, burn_table, downtime_table
+from sim.experiment.metrics.downtime import DOWN_BELOW
+from sim.experiment.metrics.flows import flows_table
+from sim.experiment.metrics.replications import Replications, SelectedValue
+from sim.experiment.replays.replay import confirm_saved_run, replay_model
+from sim.experiment.running.execution import (
     Experiment,
     _check_number,
     check_plan,
@@ -32,25 +33,24 @@ from sim.experiment._running.execution import (
     run_experiments,
     without_recording,
 )
-from sim.experiment._running.jobs import run_groups
-from sim.experiment._running.user_code import code_version, packages_used_by
-from sim.experiment._saving.saved_scenario import plugin_digests
-from sim.experiment._selection.breakdown.sources import PathSource
-from sim.experiment._selection.criteria import Criteria, Keywords
-from sim.experiment._selection.resource_table import resources_table
-from sim.experiment._selection.selection import Selection
-from sim.experiment._storage import tables
-from sim.experiment._storage.origin import ResultProvenance, software_versions
-from sim.experiment._verdicts.comparison import Comparison, compare
-from sim.experiment._verdicts.differences import Difference
-from sim.experiment.display import NotebookDisplay
-from sim.model.claims import Claim
+from sim.experiment.running.jobs import run_groups
+from sim.experiment.running.origin import ResultProvenance, software_versions
+from sim.experiment.running.user_code import code_version, packages_used_by
+from sim.experiment.selection.breakdown.sources import PathSource
+from sim.experiment.selection.criteria import Criteria, Keywords
+from sim.experiment.selection.resource_table import resources_table
+from sim.experiment.selection.selection import Selection
+from sim.experiment.storage import tables
+from sim.experiment.storage.saved_scenario import plugin_digests
+from sim.experiment.verdicts.comparison import Comparison, compare
+from sim.experiment.verdicts.differences import Difference
+from sim.model.reporting.claims import Claim
 
 if TYPE_CHECKING:
     import networkx as nx
     import pandas as pd
 
-    from sim.experiment._events import EventLog
+    from sim.experiment.replays.events import EventLog
     from sim.scenario import Scenario
     from sim.scenario.notes import Note
     from sim.ui.report.plots import ResultPlots
@@ -145,7 +145,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
 
         Raises: DsimError if the replay would differ from the run, for example because its code has changed.
         """
-        from sim.experiment._events import violation_log, violation_to_show, window_log  # slow to import
+        from sim.experiment.replays.events import violation_log, violation_to_show, window_log  # slow to import
 
         runs = [run for run in (self.of(variant) if variant else self.runs) if replication in (None, run.replication)]
         if not runs:
@@ -212,7 +212,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         Nodes and edges have `offered_per_s`, `ok_share`, and the `latency_mean_s` of successes. An edge counts calls,
         not their retries. Services also have their initial `instances`, and the CPU `utilization` of those that ran.
         """
-        from sim.experiment._graph import measured_graph
+        from sim.experiment.graph import measured_graph
 
         runs = self.of(self.variants[0] if variant is None else variant)
         return measured_graph(self, runs[0].variant)
@@ -226,7 +226,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
 
         Raises: DsimError if the variant has no network.
         """
-        from sim.experiment._selection.network_graph import loaded_network
+        from sim.experiment.selection.network_graph import loaded_network
 
         return loaded_network(self, variant)
 
@@ -250,7 +250,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
                 of an instance, a registry's write `outage`, or the `handoff` of a lock. A time is inf if the event did
                 not complete before the instance returned or the run ended.
         """
-        from sim.experiment._metrics import registry
+        from sim.experiment.metrics import registry
 
         if each is None:
             return registry.registry_table(registry.discovery_metrics(self))
@@ -271,7 +271,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         affected: dict[tuple[str, str], dict[str, None]] = {}
         for run in self.runs:
             for line in run.journal:
-                if line.component == _processes.COMPONENT and line.event == _processes.WARNING:
+                if line.component == processes.COMPONENT and line.event == processes.WARNING:
                     affected.setdefault((line.subject, line.detail), {})[run.variant] = None
         return [
             Caveat(text, "", advice, variants=() if len(names) == len(self.variants) else tuple(names))
@@ -341,7 +341,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         comparison = replace(comparison, _paths=PathSource(self), _compare_one=compare_one)
         if not corners or not comparison.outlooks or self._fresh_scenario is None:
             return comparison
-        from sim.experiment._verdicts.robustness import check_verdict_robustness
+        from sim.experiment.verdicts.robustness import check_verdict_robustness
 
         def again(scenario: Scenario, replications: int) -> Comparison:
             if callable(corners):

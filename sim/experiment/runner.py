@@ -10,8 +10,10 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
+from sim.core.unfinished_folders import ScratchFolder
 from sim.engine.observed.run import Run
-from sim.experiment._running.execution import (
+from sim.experiment.results import Results, build_results
+from sim.experiment.running.execution import (
     Experiment,
     Report,
     check_plan,
@@ -19,9 +21,7 @@ from sim.experiment._running.execution import (
     resolve_variant_models,
     run_experiments,
 )
-from sim.experiment._storage.folder import atomic_output_folder
-from sim.experiment._storage.unfinished import ScratchFolder
-from sim.experiment.results import Results, build_results
+from sim.experiment.storage.folder import atomic_output_folder
 from sim.experiment.store import save_results
 
 if TYPE_CHECKING:

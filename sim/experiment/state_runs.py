@@ -1,6 +1,6 @@
 """The long-run availability of each traffic class, and its availability in each failure state.
 
-This is a view of the study in `sim.experiment._long_run`, whose strata it groups by their running instances.
+This is a view of the study in `sim.experiment.long_run`, whose strata it groups by their running instances.
 """
 
 from __future__ import annotations
@@ -15,15 +15,15 @@ import numpy as np
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate
 from sim.core.words import quoted
-from sim.experiment._long_run.budget import Subject
-from sim.experiment._long_run.estimator import Totals
-from sim.experiment._long_run.instance_counts import InstanceCounter
-from sim.experiment._long_run.segments import AROUND
-from sim.experiment._long_run.study import Study
-from sim.experiment._long_run.subjects import BAD, OFFERED
-from sim.experiment._long_run.summary import summarize
-from sim.experiment._storage.tables import estimate_columns, make_data_frame
+from sim.experiment.long_run.budget import Subject
+from sim.experiment.long_run.estimator import Totals
+from sim.experiment.long_run.instance_counts import InstanceCounter
+from sim.experiment.long_run.segments import AROUND
+from sim.experiment.long_run.study import Study
+from sim.experiment.long_run.subjects import BAD, OFFERED
+from sim.experiment.long_run.summary import summarize
 from sim.experiment.states import FailureState, States
+from sim.experiment.storage.tables import estimate_columns, make_data_frame
 
 if TYPE_CHECKING:
     import pandas as pd

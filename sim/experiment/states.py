@@ -1,6 +1,6 @@
 """Failure states: how many instances of each service are up on the timeline of faults, how often and for how long.
 
-This is a view of the timeline that `sim.experiment._long_run` draws. No request is simulated, so millions of episodes
+This is a view of the timeline that `sim.experiment.long_run` draws. No request is simulated, so millions of episodes
 take seconds. Random episodes are those of a full simulation with the same seed.
 """
 
@@ -18,11 +18,11 @@ from sim.core.errors import DsimError
 from sim.core.statistics import Estimate, exact_rate, mean_estimate, ratio_estimate
 from sim.core.statistics.availability import FEW
 from sim.core.words import listed, quoted
-from sim.experiment._long_run.instance_counts import InstanceCounter, InstanceCounts
-from sim.experiment._long_run.timeline import Timeline, Track, fault_tracks, whole_cycle_s, with_independent_faults
-from sim.experiment._running.execution import check_plan
-from sim.experiment._storage.tables import make_data_frame, record_to_row
 from sim.experiment.display import NotebookDisplay
+from sim.experiment.long_run.instance_counts import InstanceCounter, InstanceCounts
+from sim.experiment.long_run.timeline import Timeline, Track, fault_tracks, whole_cycle_s, with_independent_faults
+from sim.experiment.running.execution import check_plan
+from sim.experiment.storage.tables import make_data_frame, record_to_row
 from sim.model import Fault, Model, Once, Recorded
 from sim.scenario import scenario_of
 from sim.scenario.loader import ScenarioLike

@@ -27,22 +27,21 @@ from sim.core.timer_names import restored_timed_events
 from sim.engine.observed.outline import build_outline
 from sim.engine.observed.run import Run
 from sim.engine.observed.series import series_from_frame
-from sim.experiment._long_run.budget import LongRun
-from sim.experiment._long_run.estimates import LongRuns
-from sim.experiment._saving import records
-from sim.experiment._saving.periods import read_periods, write_periods
-from sim.experiment._saving.saved_scenario import SavedScenario
-from sim.experiment._storage import tidy
-from sim.experiment._storage.digests import check_tables, table_digests
-from sim.experiment._storage.folder import atomic_output_folder
-from sim.experiment._storage.marking import unrecorded_measurements
-from sim.experiment._storage.migrations import OLDEST, upgrade_manifest
-from sim.experiment._storage.tables import read_table
+from sim.experiment.long_run.budget import LongRun
+from sim.experiment.long_run.estimates import LongRuns
 from sim.experiment.results import Results
+from sim.experiment.storage import records, tidy
+from sim.experiment.storage.digests import check_tables, table_digests
+from sim.experiment.storage.folder import atomic_output_folder
+from sim.experiment.storage.marking import unrecorded_measurements
+from sim.experiment.storage.migrations import OLDEST, upgrade_manifest
+from sim.experiment.storage.periods import read_periods, write_periods
+from sim.experiment.storage.saved_scenario import SavedScenario
+from sim.experiment.storage.tables import read_table
 from sim.scenario import ScenarioLike, scenario_of
 
 if TYPE_CHECKING:
-    from sim.experiment._saving.recipe import Inputs, Recipe
+    from sim.experiment.storage.recipe import Inputs, Recipe
 
 FORMAT = 9
 """Version of the folder format. Increase it for any change that an older reader would misread, and add a migration."""
@@ -62,8 +61,8 @@ REPAIR = "copy the whole folder again, or run the scenario again"
 def save_results(results: Results, folder: Path) -> None:
     """Write the results to `folder`, except for the recorded requests, which the runs have already written to
     `folder`/requests."""
-    from sim.experiment._saving.recipe import write_inputs
-    from sim.experiment._storage.arrow import series_table, write_table
+    from sim.experiment.storage.arrow import series_table, write_table
+    from sim.experiment.storage.recipe import write_inputs
 
     for name, table in tidy._arrow_tables(results.runs).items():
         write_table(table, folder / f"{name}.parquet")
@@ -81,7 +80,7 @@ def save_results(results: Results, folder: Path) -> None:
 
 
 def _recipe_and_inputs(results: Results) -> tuple[Recipe | None, Inputs]:
-    from sim.experiment._saving.recipe import describe_scenario, stored_inputs
+    from sim.experiment.storage.recipe import describe_scenario, stored_inputs
 
     saved = results._saved
     if scenario := results._fresh_scenario or (saved.original if saved else None):

@@ -5,34 +5,38 @@
 name. The pluggable parts have one file per kind: `balancing` (load-balancing policies), `filters` (client-side
 policies such as circuit breakers), `limits` (server-side admission control) and `steps` (the work of a handler).
 `forms` declares how each is written in a scenario, `network` generates topologies, and `checks` has the invariants.
-`_auxiliaries` declares the services that a store or a registry runs beside its servers, `_reasons` lists
-the reasons for which a call can fail, and `_waits` names what a request can wait for.
+`auxiliaries` declares the services that a store or a registry runs beside its servers, `reasons` lists
+the reasons for which a call can fail, and `waits` names what a request can wait for.
 
 The other modules:
 
 - `spreading`: The order in which nodes get the instances of a service, at time 0 and during a run.
-- `_sites`: The zone, role and coordinates of a site of the network, for results and plots.
-- `_bandwidths`: List the bandwidths of a model, wherever they are set.
+- `sites`: The zone, role and coordinates of a site of the network, for results and plots.
+- `bandwidths`: List the bandwidths of a model, wherever they are set.
 - `billing`: The resources of a model that cost money, and their prices.
 - `cache_protection`: The settings that protect a shared cache against stampedes.
 - `claims`: Claims about a system's metrics, such as `shoppers.p99 < 400ms` or `p99 < 50% of no_cache`.
 - `clients`: Connection settings: client transports, client-side health checks, and the connection limits of servers.
-- `_default_health`: The endpoint that answers probes for a service that declares no endpoint `health`.
-- `_departures`: What a server does with a request whose caller has left.
-- `_effect_rules`: The rules that the business effects of each request must follow.
-- `_entries`: The services through which the users of regions enter a system.
-- `_regional_copies`: Stores with `per: region`, which are replaced by an independent copy in each region.
-- `_regional_counts`: Divide the instances of a service among its regions.
-- `_retry_servers`: Which server a retry may go to.
-- `_flows`: The kinds of work that are counted, timed and judged apart from each other.
-- `_jobs`: The settings of batches and delayed retries.
-- `_long_lived`: The settings of long-lived connections.
+- `default_health`: The endpoint that answers probes for a service that declares no endpoint `health`.
+- `departures`: What a server does with a request whose caller has left.
+- `effect_rules`: The rules that the business effects of each request must follow.
+- `entries`: The services through which the users of regions enter a system.
+- `regional_copies`: Stores with `per: region`, which are replaced by an independent copy in each region.
+- `regional_counts`: Divide the instances of a service among its regions.
+- `retry_servers`: Which server a retry may go to.
+- `flows`: The kinds of work that are counted, timed and judged apart from each other.
+- `jobs`: The settings of batches and delayed retries.
+- `long_lived`: The settings of long-lived connections.
 - `machines`: Settings of machines and processes: disks, CPU limits, memory, clocks, workers, probes, startup and
   shutdown.
 - `messaging`: Message queue settings: the interface of brokers, and how services consume from them.
 """
 
-from sim.model.calls import (
+from sim.model.faults import ChaosDraw, Fault, Once, Recorded, Recurring, Renewal, TargetKind, Undo, When, all_of
+from sim.model.machines import Clock, Concurrency, Disk, EventLoop, Goroutines, Memory, Start, Threads, WarmUp
+from sim.model.network.links import Link, Network
+from sim.model.nodes.instances import Instance, Node, distinct_zones
+from sim.model.policies.calls import (
     CONNECT_TIMEOUT,
     FAILURES,
     RETRIED,
@@ -43,11 +47,7 @@ from sim.model.calls import (
     PluginChoice,
     Retry,
 )
-from sim.model.clients import HealthCheck, Ideal, ServerConnectionLimits, Tcp, Transport, Udp
-from sim.model.faults import ChaosDraw, Fault, Once, Recorded, Recurring, Renewal, TargetKind, Undo, When, all_of
-from sim.model.links import Link, Network
-from sim.model.machines import Clock, Concurrency, Disk, EventLoop, Goroutines, Memory, Start, Threads, WarmUp
-from sim.model.nodes import Instance, Node, distinct_zones
+from sim.model.policies.clients import HealthCheck, Ideal, ServerConnectionLimits, Tcp, Transport, Udp
 from sim.model.services import ChannelWorkerPool, Endpoint, Log, ReplicatedLog, Service, total_prefetch_by_backlog
 from sim.model.sources import RESOLVERS, ClientGroup, Source, Target, client_group_names, clients_site
 from sim.model.system import Component, Directory, Model, Probe, RunPlan

@@ -7,12 +7,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
-from sim.core._tuning import CONCURRENCY_CAP, FAILURE_THRESHOLD, PROBE_INTERVAL, PROBE_TIMEOUT
 from sim.core.distributions import Distribution
 from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, SIZE, Settings, choice_setting, required_setting, setting
+from sim.core.tuning import CONCURRENCY_CAP, FAILURE_THRESHOLD, PROBE_INTERVAL, PROBE_TIMEOUT
 from sim.core.units import format_size
-from sim.model._regional_copies import PER_REGION
+from sim.model.regional_copies import PER_REGION
 
 SLACK = 1e-9
 """Rounding tolerance for sums of cores, so that ten requests of 100m fit into one core."""
@@ -236,7 +236,7 @@ class Start(Settings):
 
 @dataclass(frozen=True, slots=True)
 class Stop(Settings):
-    """Graceful shutdown of an instance, as for a Kubernetes pod (`sim.engine._lifecycle.stops`)."""
+    """Graceful shutdown of an instance, as for a Kubernetes pod (`sim.engine.lifecycle.stops`)."""
 
     _product_defaults: ClassVar = {"Kubernetes": ("grace",)}
 

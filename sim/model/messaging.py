@@ -7,12 +7,12 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
-from sim.core._tuning import CONCURRENCY_CAP
 from sim.core.names import BacklogName, Endpoint
 from sim.core.parameters import NEVER, Settings, choice_setting, setting
 from sim.core.timer_names import TimerNames
-from sim.model._jobs import ItemBatch, JobRetry, retry_setting
-from sim.model.nodes import Instance
+from sim.core.tuning import CONCURRENCY_CAP
+from sim.model.jobs import ItemBatch, JobRetry, retry_setting
+from sim.model.nodes.instances import Instance
 
 if TYPE_CHECKING:
     from sim.core.errors import InputProblem

@@ -10,12 +10,7 @@ from itertools import pairwise
 from typing import Any, ClassVar
 
 from sim.core.distributions import Distribution
-from sim.model._departures import CallerReaction
-from sim.model._jobs import ItemBatch
-from sim.model.calls import (
-    PluginChoice,
-)
-from sim.model.clients import ServerConnectionLimits
+from sim.model.jobs import ItemBatch
 from sim.model.machines import (
     Concurrency,
     ContainerProbe,
@@ -26,7 +21,12 @@ from sim.model.machines import (
     Stop,
 )
 from sim.model.messaging import BrokerRules, Consumption
-from sim.model.nodes import Instance
+from sim.model.nodes.instances import Instance
+from sim.model.policies.calls import (
+    PluginChoice,
+)
+from sim.model.policies.clients import ServerConnectionLimits
+from sim.model.policies.departures import CallerReaction
 
 _LEADER_ROLE = "leader"
 """The `role` of an endpoint that only the leader of a Raft group serves."""
@@ -58,7 +58,7 @@ class Log(ABC):
     """Rules by which the instances of a service replicate writes (`sim.model.steps.replicate`).
 
     The kernel holds their logs and carries their messages, and the control plane chooses the leader
-    (`sim.engine._control.groups`).
+    (`sim.engine.control.groups`).
     """
 
     __slots__ = ()

@@ -5,12 +5,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from sim.core.traffic import Arrivals, Cron, Keys, Trace
-from sim.core.traffic._fields import DrawnField
-from sim.core.traffic._once import OneJob
-from sim.model._long_lived import LongLived
-from sim.model.calls import (
+from sim.core.traffic.fields import DrawnField
+from sim.core.traffic.once import OneJob
+from sim.model.policies.calls import (
     CallPolicy,
 )
+from sim.model.policies.long_lived import LongLived
 
 
 @dataclass(frozen=True, slots=True)

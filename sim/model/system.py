@@ -8,17 +8,17 @@ from typing import Any, Literal
 
 from sim.core.names import _RegionalUsers
 from sim.core.stored_names import StoredRecord, stored_names
-from sim.model._auxiliaries import AuxiliaryService
-from sim.model._effect_rules import EffectRules
-from sim.model._regional_copies import RegionalCopies
-from sim.model.billing import Billing
-from sim.model.calls import (
+from sim.model.auxiliaries import AuxiliaryService
+from sim.model.effect_rules import EffectRules
+from sim.model.faults import ChaosDraw, Fault
+from sim.model.network.links import Network
+from sim.model.nodes.instances import Node
+from sim.model.policies.calls import (
     CallPolicy,
 )
-from sim.model.claims import Claim
-from sim.model.faults import ChaosDraw, Fault
-from sim.model.links import Network
-from sim.model.nodes import Node
+from sim.model.regional_copies import RegionalCopies
+from sim.model.reporting.billing import Billing
+from sim.model.reporting.claims import Claim
 from sim.model.services import Service
 from sim.model.sources import ClientGroup, Source
 

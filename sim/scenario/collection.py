@@ -8,8 +8,8 @@ from pathlib import Path
 
 from sim.core.encodings import decode_text
 from sim.core.errors import DsimError, ScenarioErrors
-from sim.scenario._yaml.files import SUFFIXES
 from sim.scenario.loader import Overrides, Scenario, load
+from sim.scenario.yaml.files import SUFFIXES
 
 _EXPECTS = re.compile(r"^expect\s*:", re.MULTILINE)
 

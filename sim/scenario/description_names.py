@@ -7,61 +7,55 @@ field, see `sim.core.stored_names`. Each store lists its classes in its own fold
 
 from sim.core.stored_names import MODEL_FIELDS, MODEL_KINDS, stored_names
 from sim.core.traffic.varying import Steps
-from sim.model._jobs import ItemBatch
-from sim.model._sites import Site
-from sim.model.billing import BILLED_NODES, BILLING, BilledNodes, Billing
-from sim.model.cache_protection import CacheProtection
-from sim.model.calls import BalancerChoice, CallPolicy, Mirror, PluginChoice, Retry
-from sim.model.clients import ServerConnectionLimits, Tcp
 from sim.model.faults import ChaosDraw, Fault, Once, Recorded, Recurring, Renewal
-from sim.model.forms._sharding import Sharding
-from sim.model.links import Link, Network
+from sim.model.forms.sharding import Sharding
+from sim.model.jobs import ItemBatch
 from sim.model.machines import Disk, EventLoop, Goroutines, Scheduler, Threads
 from sim.model.messaging import Consume, Consuming, Consumption
-from sim.model.nodes import Instance, Node
+from sim.model.network.links import Link, Network
+from sim.model.network.sites import Site
+from sim.model.nodes.instances import Instance, Node
+from sim.model.policies.cache_protection import CacheProtection
+from sim.model.policies.calls import BalancerChoice, CallPolicy, Mirror, PluginChoice, Retry
+from sim.model.policies.clients import ServerConnectionLimits, Tcp
+from sim.model.reporting.billing import BILLED_NODES, BILLING, BilledNodes, Billing
 from sim.model.services import ChannelWorkerPool, Endpoint, Service
 from sim.model.sources import Source, Target
-from sim.model.steps._by_region import ByRegion
-from sim.model.steps._cached_block import CachedBlock
-from sim.model.steps._effects.outbox import Outbox, Relay
-from sim.model.steps._effects.transactions import Atomic
-from sim.model.steps._held_connection import HeldConnection
-from sim.model.steps._process import StatementCall
-from sim.model.steps._purge import Purge
-from sim.model.steps._server_cpu import CostedPolicy
 from sim.model.steps.batch import Batching
+from sim.model.steps.by_region import ByRegion
 from sim.model.steps.cached import Cached
+from sim.model.steps.cached_block import CachedBlock
 from sim.model.steps.call import Call
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.disk import DiskOperation
+from sim.model.steps.effects.outbox import Outbox, Relay
+from sim.model.steps.effects.transactions import Atomic
 from sim.model.steps.enqueue import Enqueue
+from sim.model.steps.held_connection import HeldConnection
 from sim.model.steps.io import Io, IoRemainder
 from sim.model.steps.leads import Leads
 from sim.model.steps.lock import Lock
 from sim.model.steps.parallel import Parallel
+from sim.model.steps.process import StatementCall
 from sim.model.steps.protected_cache import ProtectedCached
 from sim.model.steps.publish import SendOff
+from sim.model.steps.purge import Purge
 from sim.model.steps.replicate import Replicate
 from sim.model.steps.send import Send, SendCase
+from sim.model.steps.server_cpu import CostedPolicy
 from sim.model.steps.step import Step
 from sim.model.steps.transaction import Transaction, TransactionSession
 from sim.model.system import RUN_PLAN, Component, Directory, Model, RunPlan
-from sim.systems._python.fault import PythonFault
-from sim.systems._sharding.maps import ShardMap
-from sim.systems._sharding.resharding import Resharding
 from sim.systems.base import System
-from sim.systems.failures._clock_drift import ClockDrift
-from sim.systems.failures._errors import Errors
-from sim.systems.failures._intercept import Intercept
-from sim.systems.failures._messages import Duplicate, Reorder
-from sim.systems.failures._replica_lag import ReplicaLag
-from sim.systems.failures._roles import NetworkRole
+from sim.systems.failures.clock_drift import ClockDrift
 from sim.systems.failures.clock_jump import ClockJump
 from sim.systems.failures.common_cause import Together
 from sim.systems.failures.crash import Crash
 from sim.systems.failures.dns_outage import DnsOutage
 from sim.systems.failures.drain import Drain
+from sim.systems.failures.errors import Errors
 from sim.systems.failures.impairment import Impairment, RoleDirection, TrafficDirection
+from sim.systems.failures.intercept import Intercept
 from sim.systems.failures.latency import Latency
 from sim.systems.failures.leader import AtLeader
 from sim.systems.failures.link_down import LinkDown
@@ -69,16 +63,22 @@ from sim.systems.failures.link_slow import LinkSlow
 from sim.systems.failures.links import LinkFault
 from sim.systems.failures.loss import Loss
 from sim.systems.failures.memory_pressure import MemoryPressure
+from sim.systems.failures.messages import Duplicate, Reorder
 from sim.systems.failures.outage import Outage
 from sim.systems.failures.partition import Partition
 from sim.systems.failures.pause import Pause
+from sim.systems.failures.replica_lag import ReplicaLag
 from sim.systems.failures.restart import Restart
+from sim.systems.failures.roles import NetworkRole
 from sim.systems.failures.rolling_restart import RollingRestart
 from sim.systems.failures.slow import Slow
 from sim.systems.failures.slow_disk import SlowDisk
 from sim.systems.failures.stress import Stress
+from sim.systems.python.fault import PythonFault
 from sim.systems.registries.health import HealthChecks
 from sim.systems.scaling.scaler import Autoscaling
+from sim.systems.sharding.maps import ShardMap
+from sim.systems.sharding.resharding import Resharding
 
 OTHER = "other"
 """The kind of the steps and components that the readers of results do not tell apart."""

@@ -12,26 +12,26 @@ from sim.core.numbers import format_configured_duration
 from sim.core.units import format_bit_rate, format_size
 from sim.engine.sampling.eligibility import sampling_obstacle
 from sim.model import CallPolicy, Model, Threads
-from sim.model._default_health import services_with_default_health
-from sim.model._entries import regional_entries
+from sim.model.default_health import services_with_default_health
+from sim.model.entries import regional_entries
 from sim.model.steps.call import Call
 from sim.model.steps.step import calls_in, walk_steps
 from sim.scenario import Scenario
-from sim.scenario._calls.calls import iter_calls_with_policies
-from sim.scenario._calls.retry_servers import retries_without_a_server
-from sim.scenario._infrastructure.billing import only_waits
-from sim.scenario._infrastructure.matrix_notes import matrix_notes
-from sim.scenario._profiles.refusals import refused_values
-from sim.scenario._resolution.estimates import ADVICE, estimate_caveats
-from sim.scenario._resolution.load_files import load_file_caveats, outage_file_caveats
-from sim.scenario._resolution.placement_notes import overbooked_nodes, placement_notes
-from sim.scenario._resolution.resolver import DEFAULT_BYTES
-from sim.scenario._sections.document import ScenarioForm
-from sim.scenario._sections.machines import NetworkForm
+from sim.scenario.calls.calls import iter_calls_with_policies
+from sim.scenario.calls.retry_servers import retries_without_a_server
+from sim.scenario.infrastructure.matrix_notes import matrix_notes
 from sim.scenario.notes import Caveat, Note, _Clarification
-from sim.systems._sharding.steps import Broadcast
+from sim.scenario.profiles.refusals import refused_values
+from sim.scenario.resolution.billing import only_waits
+from sim.scenario.resolution.estimates import ADVICE, estimate_caveats
+from sim.scenario.resolution.load_files import load_file_caveats, outage_file_caveats
+from sim.scenario.resolution.placement_notes import overbooked_nodes, placement_notes
+from sim.scenario.resolution.resolver import DEFAULT_BYTES
+from sim.scenario.sections.document import ScenarioForm
+from sim.scenario.sections.machines import NetworkForm
 from sim.systems.base import System
 from sim.systems.scaling import Autoscaling
+from sim.systems.sharding.steps import Broadcast
 
 IDLE_WARM_UP = 0.25
 """Fraction of an instance's warm-up time that must pass without any requests before dsim warns about it."""

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from sim.core.errors import InputProblem, Location
 from sim.model.forms import Form, MistakeError, MistakesError
-from sim.scenario._yaml.tree import SourceMark, YamlMapping, locate_mark
+from sim.scenario.yaml.tree import SourceMark, YamlMapping, locate_mark
 
 
 class Finding(NamedTuple):

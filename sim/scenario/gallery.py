@@ -10,9 +10,9 @@ import os
 from functools import cache
 from pathlib import Path
 
-from sim.core._confinement import allow_own_folder, check_readable, is_confined
+from sim.core.confinement import allow_own_folder, check_readable, is_confined
 from sim.core.errors import ScenarioErrors
-from sim.scenario._yaml.files import STANDARD_INPUT, SUFFIXES, similar_scenario_file
+from sim.scenario.yaml.files import STANDARD_INPUT, SUFFIXES, similar_scenario_file
 
 FIRST = "quickstart"
 

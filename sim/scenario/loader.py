@@ -11,43 +11,46 @@ from pathlib import Path
 from typing import Any, NamedTuple, Protocol, TypeAlias
 
 from sim.core import renderers
-from sim.core._listing import HidesInternals
-from sim.core._memory import paused_garbage_collection
-from sim.core._shell import quote_argument
 from sim.core.errors import DsimError, ScenarioErrors
+from sim.core.listing import HidesInternals
+from sim.core.memory import paused_garbage_collection
 from sim.core.plugins import load_plugin
+from sim.core.shell import quote_argument
 from sim.model import Model
-from sim.model.claims import Expectation
 from sim.model.forms import unknown
 from sim.model.forms.named_files import record_named_files, restrict_files
 from sim.model.forms.parameters import as_identifier
 from sim.model.forms.spellings import is_recording_spellings
-from sim.scenario._calls.jobs import flows_in
-from sim.scenario._choices import design_problems
-from sim.scenario._resolution.corners import (
+from sim.model.reporting.claims import Expectation
+from sim.scenario.calls.jobs import flows_in
+from sim.scenario.choices import design_problems
+from sim.scenario.findings import Finding
+from sim.scenario.gallery import locate_scenario_file, plugins_of
+from sim.scenario.notes import Note
+from sim.scenario.resolution.corners import (
     Assignment,
     VariantDocument,
     resolve_with_unknown_values,
     unknowns_with_errors,
 )
-from sim.scenario._resolution.default_duration import longer_default_duration_s, set_default_duration
-from sim.scenario._resolution.estimates import route_factor_unknowns
-from sim.scenario._resolution.play import PlayControl, read_play, validate_knobs
-from sim.scenario._resolution.validation import (
+from sim.scenario.resolution.default_duration import longer_default_duration_s, set_default_duration
+from sim.scenario.resolution.estimates import route_factor_unknowns
+from sim.scenario.resolution.play import PlayControl, read_play, validate_knobs
+from sim.scenario.resolution.validation import (
     ValidationResult,
     ineffective_line_notes,
     merge_findings,
     mixed_warmup_problems,
     validate_variant,
 )
-from sim.scenario._sections.document import EVIDENCE, FILE_ONLY, TEXTS, RecordedForm, ScenarioForm
-from sim.scenario._sections.expectations import ClaimContext, read_expectations, with_claims
-from sim.scenario._sections.origins import Origins, read_origins
-from sim.scenario._variants.dropped_keys import DroppedKeys, dropped_key_notes
-from sim.scenario._variants.includes import Document, read_document
-from sim.scenario._variants.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants
-from sim.scenario._variants.regional_counts import keep_regions, regional_services
-from sim.scenario._variants.unknowns import (
+from sim.scenario.sections.document import EVIDENCE, FILE_ONLY, TEXTS, RecordedForm, ScenarioForm
+from sim.scenario.sections.expectations import ClaimContext, read_expectations, with_claims
+from sim.scenario.sections.origins import Origins, read_origins
+from sim.scenario.variants.dropped_keys import DroppedKeys, dropped_key_notes
+from sim.scenario.variants.includes import Document, read_document
+from sim.scenario.variants.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants
+from sim.scenario.variants.regional_counts import keep_regions, regional_services
+from sim.scenario.variants.unknowns import (
     CORNERS,
     Corner,
     Unknown,
@@ -55,14 +58,11 @@ from sim.scenario._variants.unknowns import (
     read_unknowns,
     unknowns_still_varying,
 )
-from sim.scenario._yaml.files import manifest_kind, read_scenario
-from sim.scenario._yaml.python_messages import dict_message
-from sim.scenario._yaml.python_values import document_text, plain_value
-from sim.scenario._yaml.reader import Problem
-from sim.scenario._yaml.tree import SourceMark, YamlMapping, copy_tree, section_entry_names, without_keys
-from sim.scenario.findings import Finding
-from sim.scenario.gallery import locate_scenario_file, plugins_of
-from sim.scenario.notes import Note
+from sim.scenario.yaml.files import manifest_kind, read_scenario
+from sim.scenario.yaml.python_messages import dict_message
+from sim.scenario.yaml.python_values import document_text, plain_value
+from sim.scenario.yaml.reader import Problem
+from sim.scenario.yaml.tree import SourceMark, YamlMapping, copy_tree, section_entry_names, without_keys
 
 Overrides = Iterable[str] | Mapping[str, Any]
 

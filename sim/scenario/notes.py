@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
-from sim.core._shell import quote_argument
 from sim.core.errors import ScenarioErrors
+from sim.core.shell import quote_argument
 from sim.core.words import listed
-from sim.scenario._yaml.tree import Path, path_text
+from sim.scenario.yaml.tree import Path, path_text
 
 MAX_PRINTED = 3
 """Maximum number of notes printed with a result, unless further ones are warnings."""

@@ -15,10 +15,10 @@ from sim.model.forms import Form
 from sim.model.forms.base import FORMS, fields_by_key
 from sim.model.forms.fields import LEFT_OUT
 from sim.model.forms.schemas import _DEFAULTS, ALSO, ONLY_PATCHES, PARTS, any_of
-from sim.scenario._defaults import field_default, schema_defaults
-from sim.scenario._sections.document import ScenarioForm
-from sim.scenario._variants.renames import RENAMES
-from sim.scenario._variants.schema_patch import PatchSchemas, schema_reference
+from sim.scenario.defaults import field_default, schema_defaults
+from sim.scenario.sections.document import ScenarioForm
+from sim.scenario.variants.renames import RENAMES
+from sim.scenario.variants.schema_patch import PatchSchemas, schema_reference
 from sim.systems.failures import FAULT_FORMS
 
 DIALECT = "https://json-schema.org/draft/2020-12/schema"

@@ -12,16 +12,16 @@ from datetime import timedelta
 from sim.core.errors import DsimError
 from sim.core.numbers import format_configured_duration
 from sim.engine.observed.run import Run
-from sim.experiment._budget import MAX_BUDGET, parse_budget
-from sim.experiment._long_run.budget import LongRun
-from sim.experiment._long_run.estimates import long_run_of_model
-from sim.experiment._running.execution import Experiment, Progress, run_experiments
-from sim.experiment._running.jobs import Workers
+from sim.experiment.long_run.budget import LongRun
+from sim.experiment.long_run.estimates import long_run_of_model
 from sim.experiment.results import Results, build_results
+from sim.experiment.running.budget import MAX_BUDGET, parse_budget
+from sim.experiment.running.execution import Experiment, Progress, run_experiments
+from sim.experiment.running.jobs import Workers
 from sim.model import Model
-from sim.model.claims import Claim
+from sim.model.reporting.claims import Claim
 from sim.scenario import Scenario
-from sim.search._rare_faults.results import runs_only
+from sim.search.rare_faults.results import runs_only
 from sim.search.trials import with_plan
 
 _PLANNED_SHARE = 0.8

@@ -11,26 +11,26 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from sim.answer.claims import claim_sentence
+from sim.answer.judgements.claims import claim_sentence
 from sim.core.numbers import format_configured_duration
 from sim.core.statistics.samples import FEW_OUTAGES
 from sim.core.words import listed
-from sim.engine.observed._effects import violations_text
 from sim.engine.observed.collapse import find_final_failure
+from sim.engine.observed.effects import violations_text
 from sim.engine.observed.run import Run
-from sim.experiment._long_run.questions import is_about_long_run
-from sim.experiment._running.work import run_work
-from sim.experiment._verdicts.judging import UNSEEN_FAULTS, ClaimJudgement, judge_claim, unless_faults_are_unseen
-from sim.experiment._verdicts.scorecard.harm import harm_clauses
+from sim.experiment.long_run.questions import is_about_long_run
 from sim.experiment.results import Results
+from sim.experiment.running.work import run_work
+from sim.experiment.verdicts.judging import UNSEEN_FAULTS, ClaimJudgement, judge_claim, unless_faults_are_unseen
+from sim.experiment.verdicts.scorecard.harm import harm_clauses
 from sim.model import Model
-from sim.model.claims import Claim
 from sim.model.forms.fields import LARGEST_SEED
+from sim.model.reporting.claims import Claim
 from sim.scenario import Scenario
-from sim.search._rare_faults.claims import is_undisturbed, long_run_claims, unproven
-from sim.search._rare_faults.results import with_long_run
 from sim.search.budget import RunBudget
 from sim.search.objectives import claim_holds
+from sim.search.rare_faults.claims import is_undisturbed, long_run_claims, unproven
+from sim.search.rare_faults.results import with_long_run
 from sim.search.stability import Instability, StabilityCheck
 from sim.search.trials import with_plan
 
@@ -68,7 +68,7 @@ class Confirmation:
     @property
     def collapse_probability_high(self) -> float:
         """Return the one-sided 95 % Clopper-Pearson bound on the probability that a run collapses."""
-        from sim.core._scipy import special  # slow to import
+        from sim.core.scipy import special  # slow to import
 
         survived = self.runs - self.collapsed
         return float(special.betaincinv(self.collapsed + 1, survived, 1.0 - self.risk)) if survived else 1.0

@@ -9,16 +9,16 @@ from collections.abc import Sequence
 from sim.core.errors import DsimError
 from sim.core.names import _FlowName
 from sim.engine.measures import CLAIMED, Measure, MeasureInput
-from sim.engine.measures._names import claim_name, is_claim_name
-from sim.engine.measures._selected import SelectedMeasure
+from sim.engine.measures.names import claim_name, is_claim_name
+from sim.engine.measures.selected import SelectedMeasure
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
-from sim.experiment._verdicts.judging import ClaimJudgement
+from sim.experiment.verdicts.judging import ClaimJudgement
 from sim.model import Model
-from sim.model.claims import Claim
 from sim.model.forms import MistakeError, unknown
-from sim.scenario._calls.jobs import flows_in
-from sim.scenario._sections.expectations import parse_claims, subject_error
+from sim.model.reporting.claims import Claim
+from sim.scenario.calls.jobs import flows_in
+from sim.scenario.sections.expectations import parse_claims, subject_error
 
 STOPPED = 100.0
 """The ratio of observed to allowed bad requests that is assigned to a run aborted by a simulator limit such as

@@ -17,8 +17,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from sim.answer.trends import summarize_collapses
-from sim.engine.measures._messages import dropped_by_queue
+from sim.answer.findings.trends import summarize_collapses
+from sim.engine.measures.messages import dropped_by_queue
 from sim.engine.observed.amplifiers import downstream_services
 from sim.engine.observed.backlog_growth import backlog_by_window
 from sim.engine.observed.collapse import find_final_failure, split_windows
@@ -27,11 +27,11 @@ from sim.engine.observed.impacts import consumed_backlogs
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import scope_outcome_windows
-from sim.experiment._selection.activity import activities
-from sim.experiment._selection.levels import instance_names, oldest_message_s, requests_in_flight
-from sim.experiment._selection.resources import consumer_families
-from sim.experiment._selection.use import Use
-from sim.experiment._verdicts.concerns import NOTABLE_SHARE
+from sim.experiment.selection.activity import activities
+from sim.experiment.selection.levels import instance_names, oldest_message_s, requests_in_flight
+from sim.experiment.selection.resources import consumer_families
+from sim.experiment.selection.use import Use
+from sim.experiment.verdicts.concerns import NOTABLE_SHARE
 from sim.model import Model
 from sim.scenario.analysis import Explanation, explain
 

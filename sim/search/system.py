@@ -11,28 +11,28 @@ from typing import Any
 
 from sim.core.names import Endpoint
 from sim.model import CallPolicy, Model, Service
-from sim.model._regional_copies import stores_by_copy
-from sim.model.steps._effects.outbox import ROW_POLICY
-from sim.model.steps._process import declared_calls_in
+from sim.model.regional_copies import stores_by_copy
+from sim.model.steps.effects.outbox import ROW_POLICY
+from sim.model.steps.process import declared_calls_in
 from sim.scenario import Scenario
-from sim.scenario._calls.calls import iter_calls_with_policies
-from sim.scenario._calls.written_policies import WrittenPolicies
-from sim.scenario._sections.call_layers import LayeredCall
-from sim.scenario._sections.document import FILE_ONLY
-from sim.scenario._variants.patch import (
+from sim.scenario.analysis.explanation import StationLoad
+from sim.scenario.analysis.operational import analyse_loads
+from sim.scenario.analysis.outlook import Outlook, outlook
+from sim.scenario.calls.calls import iter_calls_with_policies
+from sim.scenario.calls.written_policies import WrittenPolicies
+from sim.scenario.sections.call_layers import LayeredCall
+from sim.scenario.sections.document import FILE_ONLY
+from sim.scenario.variants.patch import (
     apply_override,
     apply_variant,
     read_overrides,
     read_variants,
     value_at_dotted_key,
 )
-from sim.scenario._variants.shards import with_shard_names
-from sim.scenario._yaml.tree import YamlList, YamlMapping, locate_mark, without_keys
-from sim.scenario.analysis.explanation import StationLoad
-from sim.scenario.analysis.operational import analyse_loads
-from sim.scenario.analysis.outlook import Outlook, outlook
-from sim.systems._sharding.router import maps_by_shard
+from sim.scenario.variants.shards import with_shard_names
+from sim.scenario.yaml.tree import YamlList, YamlMapping, locate_mark, without_keys
 from sim.systems.scaling.aws_lambda import function_services
+from sim.systems.sharding.router import maps_by_shard
 
 
 @dataclass(frozen=True, eq=False)

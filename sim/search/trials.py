@@ -9,8 +9,8 @@ from typing import Any
 from sim.engine.observed.outline import Outline, build_outline
 from sim.model import Model
 from sim.scenario import Scenario
-from sim.scenario._variants.unknowns import Corner
 from sim.scenario.description import describe_model
+from sim.scenario.variants.unknowns import Corner
 
 
 def trial_model(

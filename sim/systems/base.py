@@ -11,8 +11,8 @@ from sim.core.parameters import Parameters, Settings, parameters_of, setting
 from sim.core.timer_names import ProductConstant
 from sim.core.units import format_duration
 from sim.model import BalancerChoice, CallPolicy, Component, Endpoint, Probe, Service
-from sim.model._regional_copies import PER_REGION
 from sim.model.machines import ReadinessProbe
+from sim.model.regional_copies import PER_REGION
 from sim.model.steps.leads import Leads
 from sim.model.steps.lock import lock_steps_in
 from sim.systems.roles import ROLE_FLAGS
@@ -28,7 +28,7 @@ STORES: dict[str, type[System]] = {}
 
 class RegistryScope(Protocol):
     """Interface through which a registry reads the scenario and adds its own servers.
-    `sim.scenario._resolution.registries` implements it."""
+    `sim.scenario.resolution.registries` implements it."""
 
     def health_endpoint(self, service: str) -> str:
         """Return the endpoint that health checks call: `health`, which is trivial unless the service declares it."""
@@ -147,7 +147,7 @@ class System(Settings, Component):
 
     @property
     def _is_single_cache_server(self) -> bool:
-        """Whether it is one cache server without initial data (`sim.systems.stores._placement.RegionalCache`)."""
+        """Whether it is one cache server without initial data (`sim.systems.stores.placement.RegionalCache`)."""
         return False
 
     kind: ClassVar[str]
@@ -156,7 +156,7 @@ class System(Settings, Component):
     _has_only_inside_clients: ClassVar[bool] = False
     """Whether users outside the system cannot find a service through this registry, as they can through DNS."""
     _holds_data: ClassVar[bool] = False
-    """Whether processes have a client for it (`sim.systems._data`)."""
+    """Whether processes have a client for it (`sim.systems.data`)."""
     _packages: ClassVar[tuple[str, ...]] = ()
     """The Python packages that this client needs. A site ships them."""
     _has_client_while_resharded: ClassVar[bool] = True

@@ -1,6 +1,6 @@
 """A pytest plugin that turns each claim under a scenario's `expect:` into a test. It is inactive without `--dsim`.
 
-pytest finds it through the module `_dsim_pytest`, or by `-p sim.ui.testing`.
+pytest finds it through the module `dsim_pytest`, or by `-p sim.ui.testing`.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 if TYPE_CHECKING:
-    from sim.answer.claims import ClaimLine
+    from sim.answer.judgements.claims import ClaimLine
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -38,7 +38,7 @@ class ScenarioFile(pytest.File):
 
     def collect(self) -> Iterator[ClaimItem]:
         from sim.core.errors import DsimError
-        from sim.experiment._verdicts.judging import claim_variant_pairs
+        from sim.experiment.verdicts.judging import claim_variant_pairs
         from sim.scenario import load
 
         try:
@@ -52,10 +52,10 @@ class ScenarioFile(pytest.File):
 
     @cached_property
     def claim_results(self) -> list[ClaimLine]:
-        from sim.answer.claims import checked_claim_lines
+        from sim.answer.judgements.claims import checked_claim_lines
         from sim.experiment import run_scenario
-        from sim.experiment._budget import BUDGET_S, Budget
         from sim.experiment.checking import check_scenario
+        from sim.experiment.running.budget import BUDGET_S, Budget
 
         def run(scenario: Any, variants: Any, replications: int) -> Any:
             return run_scenario(scenario, variants=variants, replications=replications)

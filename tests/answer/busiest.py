@@ -1,7 +1,7 @@
 """The busiest resource of some results."""
 
 import sim
-from sim.experiment._selection.variant_resources import BusiestResource, VariantResources
+from sim.experiment.selection.variant_resources import BusiestResource, VariantResources
 
 
 def busiest(results: sim.Results, variant: str = "baseline") -> BusiestResource | None:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from sim.answer import Overview
-from sim.answer._overview.acted_timers import Candidate, NamedTimers
-from sim.answer._overview.blocks import Paragraph
-from sim.answer._overview.events import Events
+from sim.answer.overview.acted_timers import Candidate, NamedTimers
+from sim.answer.overview.blocks import Paragraph
+from sim.answer.overview.events import Events
 from sim.experiment import Results
 
 

@@ -14,16 +14,16 @@ import pytest
 from rich.console import Console
 
 from sim.answer import Overview
-from sim.answer._outcome import figures_sentence
-from sim.answer._remarks import Remarks
-from sim.answer._tables.figures import estimate_text
-from sim.engine.observed._clients import CONNECTED
+from sim.answer.findings.remarks import Remarks
+from sim.answer.judgements.outcome import figures_sentence
+from sim.answer.tables.figures import estimate_text
+from sim.engine.observed.clients import CONNECTED
 from sim.experiment import Results
-from sim.experiment._selection.window_curves import POINTS
-from sim.ui.report.comparison import print_comparison
-from sim.ui.report.faults import has_random_faults
+from sim.experiment.selection.window_curves import POINTS
+from sim.ui.report.commands.comparison import print_comparison
+from sim.ui.report.commands.summary import print_summary
 from sim.ui.report.finding.selection import PicturePlan
-from sim.ui.report.summary import print_summary
+from sim.ui.report.terminal.faults import has_random_faults
 
 NUMBER = r"\d[\d,]*(?:\.\d+)?"
 SCALES = {"%": 0.01, "s": 1.0, "ms": 1e-3, "µs": 1e-6, None: 1.0}

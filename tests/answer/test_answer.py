@@ -9,10 +9,10 @@ import pytest
 
 import sim
 from sim.answer import Overview
-from sim.answer._remarks import Remarks, remarks_on
-from sim.answer.bimodal import bimodal_sentence
-from sim.answer.failures import summarize_failures
-from sim.answer.trends import find_backlog_growth
+from sim.answer.causes.failures import summarize_failures
+from sim.answer.findings.bimodal import bimodal_sentence
+from sim.answer.findings.remarks import Remarks, remarks_on
+from sim.answer.findings.trends import find_backlog_growth
 from sim.experiment import Results
 from tests.answer.busiest import busiest, utilization
 from tests.answer.printed import lines_of

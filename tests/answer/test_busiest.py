@@ -7,7 +7,7 @@ from textwrap import dedent
 import pytest
 
 import sim
-from sim.ui.report.capacity import capacity_caveats, capacity_sentences
+from sim.ui.report.commands.capacity import capacity_caveats, capacity_sentences
 from tests.answer.busiest import busiest, utilization
 
 pytestmark = pytest.mark.usefixtures("short_confirmations")

@@ -7,12 +7,12 @@ from xml.etree import ElementTree
 
 import pytest
 
-from sim.answer.claims import MARKS, claim_text, junit_xml
+from sim.answer.judgements.claims import MARKS, claim_text, junit_xml
 from sim.core.statistics import Estimate
-from sim.experiment._verdicts.judging import ClaimJudgement, Status
 from sim.experiment.checking import CheckResult
+from sim.experiment.verdicts.judging import ClaimJudgement, Status
 from sim.scenario import load_text
-from sim.scenario._sections.expectations import parse_claims
+from sim.scenario.sections.expectations import parse_claims
 
 pytestmark = pytest.mark.quick
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import sim
-from sim.answer._remarks import Remarks, remarks_on
-from sim.answer.failures import summarize_failures
+from sim.answer.causes.failures import summarize_failures
+from sim.answer.findings.remarks import Remarks, remarks_on
 from sim.scenario import Scenario
 from sim.scenario.analysis import explain
 from sim.scenario.analysis.connections import connection_hazards

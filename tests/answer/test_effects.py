@@ -7,9 +7,9 @@ from textwrap import dedent
 import pytest
 
 import sim
-from sim.answer._remarks import remarks_on
-from sim.answer.failures import summarize_failures
-from sim.answer.queues import summarize_queues
+from sim.answer.causes.failures import summarize_failures
+from sim.answer.findings.queues import summarize_queues
+from sim.answer.findings.remarks import remarks_on
 
 HEAD = "scenario: s\nrun: {duration: 100s, warmup: 10s, replications: 2, window: 1s}\n"
 

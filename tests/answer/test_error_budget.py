@@ -11,16 +11,16 @@ from typing import Any
 import pytest
 
 import sim
-from sim.answer._outcome import has_harm_in_runs, outcome_sentence
-from sim.answer._remarks import remarks_on
+from sim.answer.findings.remarks import remarks_on
+from sim.answer.judgements.outcome import has_harm_in_runs, outcome_sentence
 from sim.core.statistics import Estimate
-from sim.experiment._long_run import estimates, summary
-from sim.experiment._long_run.estimates import LongRuns
-from sim.experiment._selection.budgets import objective_status
+from sim.experiment.long_run import estimates, summary
+from sim.experiment.long_run.estimates import LongRuns
+from sim.experiment.selection.budgets import objective_status
 from sim.scenario import load_text
 from sim.ui.cli import app
 from sim.ui.report import comparison_document, document
-from sim.ui.report.comments import comparison_comment
+from sim.ui.report.commands.comments import comparison_comment
 from tests.answer.budgets import HOST_S, SINGLE, run, shop
 from tests.ui.cli.command import CachingRunner
 

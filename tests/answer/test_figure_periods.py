@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer._remarks import remarks_on
-from sim.answer._tables import Tables
+from sim.answer.findings.remarks import remarks_on
+from sim.answer.tables import Tables
 from sim.core.numbers import _format_utilization, format_estimate, format_quantity
 from sim.core.statistics import Estimate
 from sim.core.words import _agree_with_one

@@ -8,7 +8,7 @@ from contextlib import suppress
 import pytest
 
 import sim
-from sim.answer._remarks import remarks_on
+from sim.answer.findings.remarks import remarks_on
 from sim.core.errors import DsimError
 from sim.experiment import Results
 from sim.scenario.gallery import gallery_scenarios

@@ -8,7 +8,7 @@ import pytest
 
 import sim
 from sim.answer import Overview
-from sim.answer._remarks import Remarks, remarks_on
+from sim.answer.findings.remarks import Remarks, remarks_on
 from sim.core.numbers import Kind, format_estimate
 from sim.core.statistics import Averages, Estimate
 from sim.experiment import Results

@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 
 import sim
-from sim.answer.verdicts import verdicts
+from sim.answer.judgements.verdicts import verdicts
 from sim.core.errors import ScenarioErrors
 from sim.experiment.store import save_results
-from sim.ui.page.difference import change_verdict
-from sim.ui.page.headline import StateResults, headline
+from sim.ui.page.content.difference import change_verdict
+from sim.ui.page.content.headline import StateResults, headline
 from tests.answer.printed import lines_of
 
 JOB = """

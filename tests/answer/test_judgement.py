@@ -10,12 +10,12 @@ import pytest
 from rich.console import Console
 
 import sim
-from sim.answer._outcome import outcome_sentence
-from sim.answer._remarks import remarks_on
-from sim.answer.claims import claim_lines
-from sim.answer.queues import summarize_queues
+from sim.answer.findings.queues import summarize_queues
+from sim.answer.findings.remarks import remarks_on
+from sim.answer.judgements.claims import claim_lines
+from sim.answer.judgements.outcome import outcome_sentence
 from sim.engine.measures.availability import pooled_availability
-from sim.ui.page.view_data import state_json
+from sim.ui.page.content.view_data import state_json
 from sim.ui.report import print_summary
 from tests.ui.page.seen import seen
 

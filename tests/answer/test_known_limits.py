@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer._tables import Tables
-from sim.answer.queues import summarize_queues
-from sim.ui.report.capacity import capacity_sentences
+from sim.answer.findings.queues import summarize_queues
+from sim.answer.tables import Tables
+from sim.ui.report.commands.capacity import capacity_sentences
 from tests.answer.busiest import busiest, utilization
 from tests.search.causes.candidates import diagnosis_of, known_cause
 

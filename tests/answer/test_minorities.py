@@ -13,10 +13,10 @@ from rich.console import Console
 import sim
 from sim.answer import Overview, verdicts
 from sim.experiment import Results
-from sim.experiment._verdicts.robustness import overall_verdict
-from sim.ui.page._evidence import evidence_json
-from sim.ui.page.difference import change_verdict
-from sim.ui.page.headline import StateResults
+from sim.experiment.verdicts.robustness import overall_verdict
+from sim.ui.page.content.difference import change_verdict
+from sim.ui.page.content.evidence import evidence_json
+from sim.ui.page.content.headline import StateResults
 from sim.ui.report import comparison_document, print_comparison, print_summary, results_html
 
 PROVIDER = """

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 import sim
-from sim.answer._remarks import remarks_on
-from sim.answer.failures import summarize_failures
+from sim.answer.causes.failures import summarize_failures
+from sim.answer.findings.remarks import remarks_on
 from sim.experiment import Results
 from tests.answer.printed import lines_of
 

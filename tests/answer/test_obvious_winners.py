@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer.verdicts import verdicts
-from sim.experiment._verdicts.scorecard.verdict import first_look
-from sim.search.causes._judging import judge_change, price_clauses
+from sim.answer.judgements.verdicts import verdicts
+from sim.experiment.verdicts.scorecard.verdict import first_look
+from sim.search.causes.judging import judge_change, price_clauses
 
 CASES = Path(__file__).parent / "cases"
 SYSTEM = """

@@ -10,14 +10,14 @@ import pytest
 from rich.console import Console
 
 import sim
-from sim.answer._tables import Tables
-from sim.answer._tables.figure_text import utilization_text
+from sim.answer.tables import Tables
+from sim.answer.tables.figure_text import utilization_text
 from sim.engine import Simulation
 from sim.search.capacity.highest_load import scenario_at_load
 from sim.search.trials import with_plan
-from sim.ui.page._part_users import PartUsers
+from sim.ui.page.content.part_users import PartUsers
 from sim.ui.report import print_summary
-from sim.ui.report.capacity import capacity_document, capacity_sentences
+from sim.ui.report.commands.capacity import capacity_document, capacity_sentences
 from tests.answer.busiest import busiest, utilization
 from tests.answer.limit_cases import CASES
 

@@ -13,11 +13,11 @@ from rich.console import Console
 
 import sim
 from sim.accounting.holders import main_holder
-from sim.answer._outcome import outcome_sentence
 from sim.answer.diagnosis import Diagnosis
-from sim.answer.queues import summarize_queues
+from sim.answer.findings.queues import summarize_queues
+from sim.answer.judgements.outcome import outcome_sentence
 from sim.core.station_kinds import STATION_KINDS
-from sim.ui.report.summary import print_summary
+from sim.ui.report.commands.summary import print_summary
 from tests.answer.busiest import busiest
 from tests.answer.limit_cases import CASES
 

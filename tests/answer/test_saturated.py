@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer._tables import Tables
-from sim.answer._tables.saturated import SaturatedResource
-from sim.experiment._selection.periods import TimeRange, Timing
-from sim.experiment._selection.variant_resources import BusiestResource
+from sim.answer.tables import Tables
+from sim.answer.tables.saturated import SaturatedResource
+from sim.experiment.selection.periods import TimeRange, Timing
+from sim.experiment.selection.variant_resources import BusiestResource
 
 LAUNCH = """
 services:

@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer._tables import Tables
-from sim.answer._tables.resources import ResourceRow
-from sim.answer.trends import find_backlog_growth
+from sim.answer.findings.trends import find_backlog_growth
+from sim.answer.tables import Tables
+from sim.answer.tables.resources import ResourceRow
 from sim.search.stability import StabilityCheck
 from tests.answer.busiest import busiest
 from tests.answer.limit_cases import CASES

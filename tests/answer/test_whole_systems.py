@@ -9,10 +9,10 @@ import pytest
 from matplotlib.text import Text
 
 import sim
-from sim.answer._outcome import outcome_sentence
-from sim.answer._remarks import remarks_on
-from sim.answer._tables import Tables
-from sim.answer._tables.resources import ResourceRow
+from sim.answer.findings.remarks import remarks_on
+from sim.answer.judgements.outcome import outcome_sentence
+from sim.answer.tables import Tables
+from sim.answer.tables.resources import ResourceRow
 from tests.answer.printed import events_paragraph
 from tests.search.causes.candidates import known_cause
 

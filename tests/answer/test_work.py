@@ -15,17 +15,17 @@ import sim
 from sim.answer import diagnosis
 from sim.core.statistics import samples
 from sim.engine.measures import MEASURES, MeasureInput
-from sim.engine.measures._flow_input import RunPart
+from sim.engine.measures.flow_input import RunPart
 from sim.engine.observed import collapse
 from sim.engine.observed.outline import ServiceOutline
 from sim.experiment import Results
-from sim.experiment._selection import resource_use, resources
-from sim.experiment._selection.activity import Activity
-from sim.experiment._selection.flows import FlowInRun
-from sim.experiment._selection.windowed import Measures
-from sim.experiment._verdicts import concerns
+from sim.experiment.selection import resource_use, resources
+from sim.experiment.selection.activity import Activity
+from sim.experiment.selection.flows import FlowInRun
+from sim.experiment.selection.windowed import Measures
+from sim.experiment.verdicts import concerns
 from sim.scenario.analysis import operational
-from sim.scenario.analysis._overload import overload_sentences
+from sim.scenario.analysis.overload import overload_sentences
 from sim.scenario.diagnostics import ineffective_policies
 from sim.ui.report import print_comparison, print_summary
 

@@ -11,7 +11,7 @@ import pytest
 
 from sim.core.plugins import load_plugin
 from sim.engine import simulate
-from sim.engine.observed._processes import RAISED
+from sim.engine.observed.processes import RAISED
 from sim.scenario import load_text
 
 HERE = Path(__file__).parent

@@ -9,8 +9,8 @@ from jsonschema import Draft202012Validator
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.scenario import load, load_text, schema
-from sim.scenario._variants.renames import RENAMES, upgrade_key_names
 from sim.scenario.notes import raise_notes_as_errors
+from sim.scenario.variants.renames import RENAMES, upgrade_key_names
 from sim.ui.cli import app
 from tests.scenario.files.texts import data_of
 from tests.ui.cli.command import CachingRunner

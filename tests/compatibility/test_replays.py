@@ -19,7 +19,7 @@ import pytest
 import sim
 from sim.core.distributions import Exponential
 from sim.core.stored_names import MODEL_FIELDS
-from sim.experiment._saving.records import BLAME
+from sim.experiment.storage.records import BLAME
 from sim.model import Goroutines, Model
 from sim.model.sources import Source
 from sim.model.steps.cpu import Cpu
@@ -128,7 +128,7 @@ def test_folders_open_and_replay_after_fields_and_classes_are_renamed(tmp_path: 
     rename(package, MODEL_FIELDS[Source]["site_suffix"], "renamed_field")
     append(package / "scenario/description_names.py", 'MODEL_FIELDS[Source]["site_suffix"] = "renamed_field"')
     rename(package, BLAME.attributes["held_by"], "renamed_holder")
-    append(package / "experiment/_saving/records.py", 'BLAME.attributes["held_by"] = "renamed_holder"')
+    append(package / "experiment/storage/records.py", 'BLAME.attributes["held_by"] = "renamed_holder"')
     rename(package, Goroutines.__name__, "RenamedClass")
     folders = sorted(FOLDER.iterdir())
 

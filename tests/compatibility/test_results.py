@@ -21,10 +21,10 @@ from pandas.testing import assert_frame_equal
 from sim import load_sweep
 from sim.answer import Overview
 from sim.core.errors import DsimError
-from sim.core.statistics import _pooling
+from sim.core.statistics import pooling
 from sim.engine.observed.unrecorded import Unrecorded
 from sim.experiment import Results, load_results
-from sim.experiment._storage.migrations import OLDEST, STEPS, upgrade_manifest
+from sim.experiment.storage.migrations import OLDEST, STEPS, upgrade_manifest
 from sim.experiment.store import FORMAT
 from sim.ui.cli import app
 from sim.ui.report import document
@@ -89,7 +89,7 @@ def assert_recorded_numbers(table: pd.DataFrame, name: str) -> None:
 def weights_of_release(release: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """Up to 0.7.0, all runs counted the same, so shares and means were biased. Later releases pool the runs."""
     if release in RELEASES_WITH_EQUAL_RUNS:
-        monkeypatch.setattr(_pooling, "_are_equal", lambda weights: True)
+        monkeypatch.setattr(pooling, "_are_equal", lambda weights: True)
 
 
 @pytest.mark.usefixtures("weights_of_release")

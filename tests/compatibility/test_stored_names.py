@@ -17,9 +17,9 @@ import pandas as pd
 
 import sim
 from sim.core.stored_names import MODEL_FIELDS, MODEL_KINDS, StoredRecord, stored_names
-from sim.engine.observed._path_totals import PathTotals
+from sim.engine.observed.path_totals import PathTotals
 from sim.engine.observed.run import Gauge, Run
-from sim.experiment._storage.migrations import upgrade_manifest
+from sim.experiment.storage.migrations import upgrade_manifest
 from sim.experiment.store import FORMAT
 from sim.model import Fault
 from sim.scenario.description import first_difference

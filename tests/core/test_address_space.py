@@ -11,15 +11,15 @@ from textwrap import dedent
 
 import pytest
 
-from sim.core._address_space import limits
-from sim.core._address_space.limits import ProcessLimit, free_bytes, memory_advice, threads_that_fit
+from sim.core.address_space import limits
+from sim.core.address_space.limits import ProcessLimit, free_bytes, memory_advice, threads_that_fit
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux maps buffers on demand")
 START = """
 import ctypes, faulthandler, os, resource, sys
 import numpy as np
-from sim.core._address_space.limits import free_bytes
-from sim.core._memory import reserve_zeroed
+from sim.core.address_space.limits import free_bytes
+from sim.core.memory import reserve_zeroed
 
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 resource.setrlimit(resource.RLIMIT_AS, (10**9, 10**9))

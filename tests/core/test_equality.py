@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 import pytest
 
 import sim
-from sim.answer._remarks import remarks_on
+from sim.answer.findings.remarks import remarks_on
 from sim.core.equality import equal_nan
 from sim.core.statistics.contrast import Contrast
 

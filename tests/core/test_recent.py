@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from weakref import ref
 
-from sim.core._recent import RecentValues
+from sim.core.recent import RecentValues
 
 
 class Owner:

@@ -11,9 +11,9 @@ import pytest
 from scipy import special
 
 import sim
-from sim.core._scipy import solvers
 from sim.core.compiled.jit import PACKAGE
-from sim.core.statistics import _special
+from sim.core.scipy import solvers
+from sim.core.statistics import special as special_module
 from sim.model.network.routes import _shortest_distances
 from sim.scenario.analysis.saturation import _LinearProgram
 
@@ -37,20 +37,20 @@ ARGUMENTS = {
 @pytest.mark.parametrize("name", ARGUMENTS)
 def test_special_function(name: str) -> None:
     columns = [np.array(column) for column in zip(*product(*ARGUMENTS[name]), strict=True)]
-    np.testing.assert_allclose(getattr(_special, name)(*columns), getattr(special, name)(*columns), rtol=1e-7)
+    np.testing.assert_allclose(getattr(special_module, name)(*columns), getattr(special, name)(*columns), rtol=1e-7)
 
 
 @pytest.mark.parametrize("shape", SHAPES)
 def test_incomplete_gamma_function(shape: float) -> None:
     x = np.maximum(shape + np.linspace(-8, 30, 200) * math.sqrt(shape), 0)
-    np.testing.assert_allclose(_special.gammainc(shape, x), special.gammainc(shape, x), atol=1e-8)
+    np.testing.assert_allclose(special_module.gammainc(shape, x), special.gammainc(shape, x), atol=1e-8)
 
 
 def test_the_path_to_an_answer_uses_only_what_has_a_substitute() -> None:
     files = [f for f in PACKAGE.rglob("*.py") if not {"importers", "report"} & {*f.relative_to(PACKAGE).parts}]
     texts = [(file.name, text) for file in files if "scipy" in (text := file.read_text("utf-8"))]
     called = {name for _, text in texts for name in re.findall(r"\bspecial(?:_for\(.*\))?\.(\w+)\(", text)}
-    imports = (names for file in files for names in re.findall(r"\._special import (.+)", file.read_text("utf-8")))
+    imports = (names for file in files for names in re.findall(r"\.special import (.+)", file.read_text("utf-8")))
     assert called.union(*(names.split(", ") for names in imports)) == {*ARGUMENTS, "gammainc"}
     assert not [name for name, text in texts if re.search(r"(from|import) scipy", text) and "HAS_SCIPY" not in text]
 

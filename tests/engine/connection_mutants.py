@@ -20,7 +20,7 @@ CONNECTIONS, DIALS, DOORS = (
     "sim.kernel.transport.listeners",
 )
 LIFETIMES, HANDSHAKES = "sim.kernel.transport.lifetimes", "sim.kernel.transport.handshakes"
-BACKOFF = "sim.kernel.transport._backoff"
+BACKOFF = "sim.kernel.transport.backoff"
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "a request stays with the server that it waited for": (
         Mutant(CONNECTIONS, "use_connection", "if task.instance != connection.server:", "if False:"),

@@ -9,7 +9,7 @@ from tests.engine import test_jobs as examples
 from tests.engine.mutation import plant_all, reduced, run_reduced_examples
 from tests.validation.reference.kernel_mutants import Mutant
 
-BATCHES, DELIVERIES = "sim.kernel.messaging._batches", "sim.kernel.messaging._deliveries"
+BATCHES, DELIVERIES = "sim.kernel.messaging.batches", "sim.kernel.messaging.deliveries"
 BATCH = reduced(examples.test_a_batch_runs_once_and_its_rest_waits_for_the_time_limit, broker=examples.SQS)
 RETRIES = reduced(
     examples.test_a_job_that_always_fails_is_retried_after_growing_delays_and_ends_in_the_dead_letters, kind="sqs"
@@ -23,7 +23,7 @@ MUTANTS = {
     ),
     "a channel restarts the clock": (
         Mutant(
-            "sim.kernel.messaging._work_items",
+            "sim.kernel.messaging.work_items",
             "accept_work_item",
             "job.origin, work.source, work.index",
             "NONE, NONE, 0",
@@ -37,7 +37,7 @@ MUTANTS = {
         examples.test_a_concurrent_consumer_commits_nothing_behind_an_unfinished_message,
     ),
     "an early acknowledgement is not sent": (
-        Mutant("sim.kernel.messaging._jobs", "acknowledge_early", "consumer.acks_early", "False"),
+        Mutant("sim.kernel.messaging.jobs", "acknowledge_early", "consumer.acks_early", "False"),
         reduced(
             stops.test_a_crash_loses_the_running_jobs_that_were_acknowledged,
             kind="rabbitmq",
@@ -47,7 +47,7 @@ MUTANTS = {
         ),
     ),
     "prefetched jobs return before the exit": (
-        Mutant("sim.kernel.messaging._stopping", "begin_stop", "consumer.on_stop == REQUEUE_AT_EXIT", "False"),
+        Mutant("sim.kernel.messaging.stopping", "begin_stop", "consumer.on_stop == REQUEUE_AT_EXIT", "False"),
         reduced(
             stops.test_a_stopping_consumer_gives_back_the_jobs_that_it_has_not_begun,
             kind="rabbitmq",

@@ -88,7 +88,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_a_stopping_consumer_gets_no_more_messages,
     ),
     "a delivery loses the key of its request": (
-        Mutant("sim.kernel.state._payloads", "load_delivery", "S.message[m].key", "m"),
+        Mutant("sim.kernel.state.payloads", "load_delivery", "S.message[m].key", "m"),
         stories.test_a_message_has_the_key_of_its_request,
     ),
     "consumers are back with their broker": (

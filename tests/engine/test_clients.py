@@ -1,4 +1,4 @@
-"""Default behaviour of real client libraries (`sim.model.clients`), as their sources define it."""
+"""Default behaviour of real client libraries (`sim.model.policies.clients`), as their sources define it."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 from sim.engine import simulate
-from sim.model.clients import Tcp
+from sim.model.policies.clients import Tcp
 from sim.scenario import load_text
 
 pytestmark = pytest.mark.quick

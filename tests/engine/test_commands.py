@@ -12,8 +12,8 @@ import pytest
 
 from sim.core.distributions import Constant
 from sim.engine import Simulation
-from sim.engine._control.commands import LogCommand
-from sim.engine._control.groups import ReplicationGroups
+from sim.engine.control.commands import LogCommand
+from sim.engine.control.groups import ReplicationGroups
 from sim.model import Once
 from sim.systems.failures.slow_disk import SlowDisk
 from tests.engine.groups import FIRST_LEADS, Act, group_of, name, requests, told
@@ -156,7 +156,7 @@ def test_a_leader_that_hands_over_takes_no_writes() -> None:
 
 
 def test_commands_are_stored_once_and_eventually_freed() -> None:
-    from sim.engine._control.commands import Checkpoint, CommandLog
+    from sim.engine.control.commands import Checkpoint, CommandLog
 
     commands = CommandLog(None)
     for index in range(1, 11):

@@ -13,7 +13,7 @@ import pandas as pd
 import pytest
 
 import sim
-from sim.answer.failures import summarize_failures
+from sim.answer.causes.failures import summarize_failures
 from sim.engine import Simulation, simulate
 from sim.engine.observed.run import Run
 from sim.kernel.state.codes import OPEN

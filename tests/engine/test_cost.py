@@ -6,8 +6,8 @@ import pytest
 
 import sim
 from sim.core.errors import ScenarioErrors
-from sim.experiment._running.fingerprint import model_digest
-from sim.experiment._verdicts.judging import judge_all_claims
+from sim.experiment.running.fingerprint import model_digest
+from sim.experiment.verdicts.judging import judge_all_claims
 from tests.answer.printed import lines_of
 
 pytestmark = pytest.mark.quick

@@ -5,8 +5,8 @@ from collections import defaultdict
 import pytest
 
 import sim
-from sim.engine._event_log import record_events
-from sim.engine._inspection.inspector import Inspector
+from sim.engine.inspection.event_log import record_events
+from sim.engine.inspection.inspector import Inspector
 from sim.engine.observed.stale_reads import STALE_READS, ReadCounts
 from sim.engine.simulation import Simulation
 

@@ -12,7 +12,7 @@ import pytest
 
 import sim
 from sim.core.errors import ScenarioErrors
-from sim.experiment._verdicts.judging import judge_all_claims
+from sim.experiment.verdicts.judging import judge_all_claims
 
 RABBITMQ = {"rabbitmq": {"queues": {"jobs": {}}}}
 SQS = {"sqs": {"queues": {"jobs": {"visibility_timeout": "10s"}}}}

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from sim.core.compiled import _code_summaries, _progress, compiler, jit, prebuilt
-from sim.core.compiled._unit_hash import UnitHasher
+from sim.core.compiled import code_summaries, compiler, jit, prebuilt, progress
 from sim.core.compiled.jit import CompilationUnit, i8, kernel
+from sim.core.compiled.unit_hash import UnitHasher
 
 pytestmark = pytest.mark.skipif(jit.INTERPRETED, reason="nothing is compiled")
 
@@ -50,8 +50,8 @@ def compilations(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
     monkeypatch.setattr(compiler, "compile_entries", count)
     monkeypatch.setattr(jit, "cache_folder", jit.cache_folder.__wrapped__)
-    summaries = _code_summaries._cache_folder()  # with an empty one, each test would parse the compiler's sources
-    monkeypatch.setattr(_code_summaries, "_cache_folder", lambda: summaries)
+    summaries = code_summaries._cache_folder()  # with an empty one, each test would parse the compiler's sources
+    monkeypatch.setattr(code_summaries, "_cache_folder", lambda: summaries)
     monkeypatch.setenv("DSIM_CACHE_DIR", str(tmp_path / "cache"))
     return counted
 
@@ -59,7 +59,7 @@ def compilations(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[str]:
 def test_a_compilation_reports_its_functions_and_a_cached_unit_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
     lines: list[str] = []
     monkeypatch.setattr(jit, "_progress_listener", lines.append)
-    monkeypatch.setattr(_progress, "FUNCTIONS_PER_REPORT", 1)
+    monkeypatch.setattr(progress, "FUNCTIONS_PER_REPORT", 1)
 
     @kernel(i8, i8)
     def increment(number):

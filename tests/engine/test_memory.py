@@ -19,13 +19,13 @@ import numpy as np
 import pytest
 
 import sim
-from sim.core._address_space.limits import MemoryLimitError
-from sim.core._memory import collect_after_run, sparse_zeros
+from sim.core.address_space.limits import MemoryLimitError
+from sim.core.memory import collect_after_run, sparse_zeros
 from sim.engine import Simulation, simulate
-from sim.engine._lowering import lower
-from sim.engine._recording import collect
-from sim.engine._tables.histograms import LARGE, allocate_histograms
+from sim.engine.lowering import lower
 from sim.engine.observed.blame import default_tracing
+from sim.engine.recording import collect
+from sim.engine.tables.histograms import LARGE, allocate_histograms
 from sim.experiment.live import follow
 from sim.kernel.state.tables import new_state
 from sim.model import Model

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from sim.engine._control import quiescence
 from sim.engine.cluster import Cluster
+from sim.engine.control import quiescence
 from sim.engine.daemons import RpcResult
 from tests.engine.small import FILE, Ears, run_with
 

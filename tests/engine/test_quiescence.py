@@ -12,11 +12,11 @@ from typing import Any
 
 import pytest
 
-from sim.engine._control import quiescence
-from sim.engine._control.control_messages import ControlNetwork
-from sim.engine._control.timers import PeriodicTimer
 from sim.engine.clock import Environment
 from sim.engine.cluster import Cluster
+from sim.engine.control import quiescence
+from sim.engine.control.control_messages import ControlNetwork
+from sim.engine.control.timers import PeriodicTimer
 from tests.engine.small import Ears, run_with
 
 ODD_TIMES = 1 / 3

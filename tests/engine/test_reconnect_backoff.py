@@ -9,7 +9,7 @@ import pytest
 from scipy.stats import ks_2samp
 
 import sim
-from sim.answer.failures import summarize_failures
+from sim.answer.causes.failures import summarize_failures
 from sim.engine import Run, simulate
 from sim.model.balancing import POLICIES
 from sim.scenario import load_text

@@ -7,9 +7,9 @@ import math
 import pytest
 
 import sim
-from sim.answer._remarks import remarks_on
-from sim.answer.claims import claim_lines
-from sim.answer.verdicts import verdicts
+from sim.answer.findings.remarks import remarks_on
+from sim.answer.judgements.claims import claim_lines
+from sim.answer.judgements.verdicts import verdicts
 from sim.core.errors import DsimError
 
 SERVER = """

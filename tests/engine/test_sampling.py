@@ -9,12 +9,12 @@ import numpy as np
 import pytest
 
 import sim
-from sim.answer._remarks import remarks_on
+from sim.answer.findings.remarks import remarks_on
 from sim.core.statistics import Shares
 from sim.engine import Run, simulate
 from sim.engine.measures.instance_hours import instance_hours
 from sim.engine.sampling.eligibility import is_sampled
-from sim.experiment._running.serialization import pack_run, unpack_run
+from sim.experiment.running.serialization import pack_run, unpack_run
 from tests.answer.printed import lines_of
 
 HOURS = """

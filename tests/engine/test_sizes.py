@@ -13,14 +13,14 @@ import sim
 from sim.core.compiled.histogram import BINS
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.engine import simulate
-from sim.engine._lowering.lower import build_kernel_tables
-from sim.engine._tables.histograms import allocate_histograms
+from sim.engine.lowering.lower import build_kernel_tables
 from sim.engine.observed.series import Series, SeriesBlock
+from sim.engine.tables.histograms import allocate_histograms
 from sim.kernel.state.tables import ANNEXED, CAPACITY, STATE, annex, new_state
 from sim.model import Instance
 from sim.scenario import Scenario, load_text
-from sim.scenario._infrastructure.network import MAX_SITES
-from sim.scenario._sections import document, topologies
+from sim.scenario.infrastructure.network import MAX_SITES
+from sim.scenario.sections import document, topologies
 
 SERVICE = "services: {api: {cpu: 1ms}}\n"
 SMALL = "scenario: sizes\nrun: {duration: 2s, replications: 1}\ntraffic: {users: {to: api, arrivals: poisson(9/s)}}\n"

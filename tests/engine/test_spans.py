@@ -10,7 +10,7 @@ import pandas as pd
 import pytest
 
 from sim.engine import simulate
-from sim.engine.observed._flow_periods import RESOLUTION
+from sim.engine.observed.flow_periods import RESOLUTION
 from sim.engine.observed.run import span_name
 from sim.model import Model
 from sim.scenario import load_text

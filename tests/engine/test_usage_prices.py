@@ -9,12 +9,12 @@ import pytest
 from rich.console import Console
 
 import sim
-from sim.answer.claims import checked_claim_lines
+from sim.answer.judgements.claims import checked_claim_lines
 from sim.engine.measures.cost import monthly_costs
 from sim.scenario import Scenario
 from sim.scenario.diagnostics import scenario_notes
 from sim.ui.report import print_comparison
-from sim.ui.report.sweep import sweep_sentences
+from sim.ui.report.commands.sweep import sweep_sentences
 
 PHOTOS = """
 run: {duration: 10s, warmup: 0s, replications: 2}

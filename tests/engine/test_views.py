@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from sim.core.errors import DsimError
-from sim.engine._control.views import ClientViews
 from sim.engine.cluster import Cluster
+from sim.engine.control.views import ClientViews
 from sim.kernel.state import tables
 from sim.model import BalancerChoice, CallPolicy, Probe
 from sim.model.checks.events import InstanceRegistered

@@ -30,7 +30,7 @@ from sim.model import (
     Source,
     Target,
 )
-from sim.model.claims import Claim, Expectation
+from sim.model.reporting.claims import Claim, Expectation
 from sim.scenario.description import describe_model
 
 ENDPOINTS = (Endpoint("main", ()),)

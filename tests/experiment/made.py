@@ -12,7 +12,7 @@ from sim.engine.observed.outline import SourceOutline
 from sim.engine.observed.run import Run
 from sim.engine.observed.series import series_from_frame
 from sim.experiment import Results
-from sim.experiment._running.warmup import Warmup
+from sim.experiment.running.warmup import Warmup
 from tests.experiment import fakes
 
 REPLICATIONS = 8

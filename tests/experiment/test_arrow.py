@@ -9,7 +9,7 @@ import pandas as pd
 import pytest
 
 import sim
-from sim.experiment._storage.tables import concat_runs
+from sim.experiment.storage.tables import concat_runs
 
 SHOP = """
 run: {duration: 10s, warmup: 1s, replications: 2}

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 import pytest
 
 from sim.experiment import Results
-from sim.experiment._budget import Budget
 from sim.experiment.checking import check_scenario, replications_to_decide
+from sim.experiment.running.budget import Budget
 from sim.scenario import Scenario, load_text
 from tests.experiment import fakes
 

@@ -12,12 +12,12 @@ from scipy import stats
 
 import sim
 from sim.answer import not_compared, verdicts
-from sim.answer.bimodal import bimodal_sentence
+from sim.answer.findings.bimodal import bimodal_sentence
 from sim.core.errors import DsimError
-from sim.experiment._metrics.estimates import scope_estimates
-from sim.experiment._running.warmup import Warmup
-from sim.experiment._verdicts.comparison import Comparison, compare
-from sim.experiment._verdicts.differences import Difference
+from sim.experiment.metrics.estimates import scope_estimates
+from sim.experiment.running.warmup import Warmup
+from sim.experiment.verdicts.comparison import Comparison, compare
+from sim.experiment.verdicts.differences import Difference
 from tests.experiment import made
 from tests.experiment.made import Made, common_luck
 

@@ -7,13 +7,13 @@ import numpy as np
 import pytest
 
 import sim
-from sim.answer.queues import summarize_queues
+from sim.answer.findings.queues import summarize_queues
 from sim.core.station_kinds import STATION_KINDS
 from sim.engine.simulation import Simulation
-from sim.experiment._running.serialization import pack_run, unpack_run
-from sim.experiment._selection.components import components_of, windowed_by_subject
+from sim.experiment.running.serialization import pack_run, unpack_run
+from sim.experiment.selection.components import components_of, windowed_by_subject
 from sim.kernel.state.tables import annex
-from sim.systems.scaling._backlog import Backlog
+from sim.systems.scaling.backlog import Backlog
 
 BASE = """
 run: {duration: 22s, warmup: 2s, replications: 1}

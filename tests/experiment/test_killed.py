@@ -15,7 +15,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from sim.experiment._running.run_store import PARTIAL
+from sim.experiment.running.run_store import PARTIAL
 from tests.ui.cli.command import Command
 
 pytestmark = pytest.mark.slow

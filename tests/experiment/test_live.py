@@ -8,8 +8,8 @@ import pytest
 import sim
 from sim.engine import simulate
 from sim.engine.observed.series import Series
-from sim.experiment._running.pool import JobCancelled
 from sim.experiment.live import follow
+from sim.experiment.running.pool import JobCancelled
 from sim.model import Model
 from tests.kernel.fingerprint import fingerprint
 

@@ -11,7 +11,7 @@ from sim.engine import Run, simulate
 from sim.engine.measures.availability import count_windows_meeting_slo
 from sim.engine.observed.series import series_from_frame
 from sim.experiment import run_scenario
-from sim.experiment._metrics.estimates import gauge_estimates, scope_estimates
+from sim.experiment.metrics.estimates import gauge_estimates, scope_estimates
 from sim.scenario.loader import load_text
 from tests.experiment import fakes, made
 from tests.raw_tables import window_table

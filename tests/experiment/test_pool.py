@@ -15,8 +15,8 @@ import pytest
 
 from sim.core.errors import DsimError, PluginError
 from sim.core.plugins import load_plugin
-from sim.experiment._running import pool
-from sim.experiment._running.pool import Backend, Report
+from sim.experiment.running import pool
+from sim.experiment.running.pool import Backend, Report
 
 
 def run_jobs(work: Any, jobs: list[Any], workers: int | Executor, *options: Any, **more: Any) -> list[Any]:

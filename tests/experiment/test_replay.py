@@ -16,9 +16,9 @@ from pandas.testing import assert_frame_equal
 import sim
 from sim.core import plugins
 from sim.engine.simulation import Simulation
-from sim.experiment._saving.saved_scenario import SavedScenario
+from sim.experiment.storage.saved_scenario import SavedScenario
 from sim.scenario import Scenario
-from sim.scenario._editing.pairing import pair_scenarios
+from sim.scenario.editing.pairing import pair_scenarios
 from sim.ui.cli import app
 from tests.experiment.test_store import change_manifest
 from tests.raw_tables import scope_table

@@ -18,8 +18,8 @@ import sim
 from sim.core.timer_names import TimedEvent, timer_names
 from sim.engine.observed.run import Run, SampledPeriod
 from sim.engine.simulation import Simulation
-from sim.experiment._storage import spool
-from sim.experiment.sweep import Sweep
+from sim.experiment.storage import spool
+from sim.experiment.sweeps.sweep import Sweep
 
 TEXT = """
 run: {duration: 40s, warmup: 1s, window: 1s, replications: 2}

@@ -19,9 +19,9 @@ from sim.answer.diagnosis import Diagnosis
 from sim.core.errors import DsimError
 from sim.engine.observed.outline import build_outline
 from sim.experiment import Results, load_results, run_scenario
-from sim.experiment._running.warmup import Warmup
-from sim.experiment._storage.folder import atomic_output_folder
-from sim.experiment._storage.origin import ResultProvenance
+from sim.experiment.running.origin import ResultProvenance
+from sim.experiment.running.warmup import Warmup
+from sim.experiment.storage.folder import atomic_output_folder
 from sim.experiment.store import FORMAT, save_results
 from sim.scenario import load, load_text
 from sim.scenario.description import describe_with_digests

@@ -9,8 +9,8 @@ import pytest
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.experiment import run_scenario
-from sim.experiment._running.jobs import RemoteJob, ReplicationJob, simulate_remote
-from sim.experiment.sweep import Sweep, run_sweep
+from sim.experiment.running.jobs import RemoteJob, ReplicationJob, simulate_remote
+from sim.experiment.sweeps.sweep import Sweep, run_sweep
 from sim.scenario import Scenario, load_text
 from tests.experiment import fakes
 

@@ -10,16 +10,16 @@ from pathlib import Path
 
 import pytest
 
-from sim.experiment._storage.folder import atomic_output_folder
-from sim.experiment._storage.unfinished import ABANDONED_S, ScratchFolder
+from sim.core.unfinished_folders import ABANDONED_S, ScratchFolder
+from sim.experiment.storage.folder import atomic_output_folder
 from tests.ui.cli.command import Command
 
 ROOT = Path(__file__).resolve().parents[2]
 WRITER = """
 import sys, time
 from pathlib import Path
-from sim.experiment._storage.folder import atomic_output_folder
-from sim.experiment._storage.unfinished import ScratchFolder
+from sim.experiment.storage.folder import atomic_output_folder
+from sim.core.unfinished_folders import ScratchFolder
 with atomic_output_folder(Path("out")) as folder, ScratchFolder() as scratch:
     (folder / "half").write_text("half")
     print("writes", flush=True)

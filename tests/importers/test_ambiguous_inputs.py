@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.loadtests.jmeter import read_xml
 from sim.importers.loadtests.k6_summary import read_json
 from sim.importers.monitoring.lines import parse_log_line

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.monitoring.families import has_failed, route_of
 from sim.importers.telemetry.labels import CLIENT, make_label, path_template, without_values
 

@@ -8,13 +8,13 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from sim.importers._formats import unsupported_reason
-from sim.importers.fitting._writing.yaml_text import format_yaml
 from sim.importers.fitting.description import FitOptions, describe_traces
+from sim.importers.fitting.writing.yaml_text import format_yaml
+from sim.importers.formats import unsupported_reason
 from sim.importers.loadtests import jmeter, wrk
-from sim.importers.monitoring._log_entries import AccessLogLine
 from sim.importers.monitoring.latency import latency_from_log_times
 from sim.importers.monitoring.lines import _LineParser, parse_log_line
+from sim.importers.monitoring.log_entries import AccessLogLine
 from sim.importers.telemetry.reading import read_spans
 from tests.importers.formats_written import EPOCH_MS, LOAD_TESTS, LOGS, requests
 from tests.importers.test_formats import read

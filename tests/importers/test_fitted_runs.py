@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer.queues import summarize_queues
+from sim.answer.findings.queues import summarize_queues
 from sim.scenario import load_text
-from sim.ui.report.fit import top_suspicions
+from sim.ui.report.commands.fit import top_suspicions
 
 
 @pytest.mark.parametrize("instances", [44, 200])

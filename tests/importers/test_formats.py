@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 from sim.core.errors import DsimError
-from sim.importers.fitting._inputs.calibration_input import read_calibration_input
-from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.fitting.description import FitOptions, describe_traces
+from sim.importers.fitting.inputs.calibration_input import read_calibration_input
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.loadtests.reading import read_load_test
 from sim.importers.loadtests.stage import Stage
 from sim.importers.monitoring.lines import parse_log_line

@@ -12,9 +12,9 @@ import pytest
 import sim
 from sim.core.errors import DsimError
 from sim.importers import input_limits
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.input_limits import SizeLimit
-from sim.importers.manifests._syntax.documents import parse_documents
+from sim.importers.manifests.syntax.documents import parse_documents
 from sim.importers.monitoring.spelling import SimilarNames, are_alike
 from sim.importers.telemetry import documents
 from sim.importers.telemetry.documents import TextLines

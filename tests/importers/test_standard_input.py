@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.telemetry.reading import read_spans
 from tests.importers.fitting.test_real_traces import SAVED, shop, zstd
 

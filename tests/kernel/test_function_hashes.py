@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from sim.core.compiled import _code_summaries
-from sim.core.compiled._unit_hash import UnitHasher
+from sim.core.compiled import code_summaries
 from sim.core.compiled.jit import CompilationUnit, declared, i8
+from sim.core.compiled.unit_hash import UnitHasher
 
 SOURCE = '''
 """A module."""
@@ -96,7 +96,7 @@ Loader = Callable[..., dict[str, Any]]
 @pytest.fixture
 def load(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Loader:
     """A function that runs a source as a new module of dsim, and returns its variables. `on_disk` replaces its file."""
-    monkeypatch.setattr(_code_summaries, "_cache_folder", lambda: tmp_path / "summaries")
+    monkeypatch.setattr(code_summaries, "_cache_folder", lambda: tmp_path / "summaries")
     numbers = count()
 
     def run(source: str, on_disk: str | None = None) -> dict[str, Any]:
@@ -146,12 +146,12 @@ def test_a_value_of_an_unknown_kind_never_gives_the_same_hash(load: Loader) -> N
 
 def test_a_source_is_parsed_once(load: Loader, monkeypatch: pytest.MonkeyPatch) -> None:
     first = unit_hash(load(SOURCE))
-    monkeypatch.delattr(_code_summaries, "_summaries_in_text")
+    monkeypatch.delattr(code_summaries, "_summaries_in_text")
     assert unit_hash(load(SOURCE)) == first
 
 
 def test_units_that_share_a_function_hash_its_bytecode_once(load: Loader, monkeypatch: pytest.MonkeyPatch) -> None:
     variables = load(SOURCE)
     first = unit_hash(variables)
-    monkeypatch.delattr(_code_summaries, "_bytecode_hash")
+    monkeypatch.delattr(code_summaries, "_bytecode_hash")
     assert unit_hash(variables) == first

@@ -5,9 +5,9 @@ import pytest
 
 import sim
 from sim.engine.simulation import Simulation
-from sim.kernel.rpc._server_lists import CACHED_MEMBERS
-from sim.kernel.state._calendar import add_to_calendar, remove_from_calendar
-from sim.kernel.state._calendar_tables import BUCKETS
+from sim.kernel.rpc.server_lists import CACHED_MEMBERS
+from sim.kernel.state.calendar import add_to_calendar, remove_from_calendar
+from sim.kernel.state.calendar_tables import BUCKETS
 from sim.kernel.state.tables import new_state
 from sim.model.balancing.policy import _SPECIALIZED, POLICIES
 

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from sim.core.compiled import prebuilt
-from sim.systems._compiled_units import plan_renewal
-from sim.ui._site import kernel
+from sim.systems.compiled_units import plan_renewal
+from sim.ui.site import kernel
 from tools import prebuilt as tool
 
 pytestmark = pytest.mark.skipif(prebuilt._PLATFORM != tool.PLATFORM, reason=f"it is built on {tool.PLATFORM}")

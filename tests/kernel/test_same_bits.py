@@ -13,25 +13,25 @@ from sim.core.compiled.jit import INTERPRETED
 from sim.core.distributions import DISTRIBUTIONS
 from sim.core.traffic import ARRIVALS
 from sim.engine import Simulation
-from sim.engine._recording.tracer import Tracer
 from sim.engine.observed.traces import Tracing
+from sim.engine.recording.tracer import Tracer
 from sim.experiment import run_scenario
 from sim.model.steps import KINDS
-from sim.model.steps._by_region import ByRegion, RelayPerRegion
-from sim.model.steps._cached_block import CachedBlock, MergeVersions
-from sim.model.steps._commands import ServeCommand
-from sim.model.steps._crash import Crash
-from sim.model.steps._effects.base import EffectStep
-from sim.model.steps._held_connection import HeldConnection
-from sim.model.steps._origin_cache import OriginCache
-from sim.model.steps._process import RunProcess, StatementCall
+from sim.model.steps.by_region import ByRegion, RelayPerRegion
+from sim.model.steps.cached_block import CachedBlock, MergeVersions
+from sim.model.steps.commands import ServeCommand
+from sim.model.steps.crash import Crash
+from sim.model.steps.effects.base import EffectStep
 from sim.model.steps.guard import Guard
+from sim.model.steps.held_connection import HeldConnection
 from sim.model.steps.leads import Leads
 from sim.model.steps.lock import Lock
 from sim.model.steps.mutex import Mutex
+from sim.model.steps.origin_cache import OriginCache
+from sim.model.steps.process import RunProcess, StatementCall
 from sim.model.steps.replicate import Replicate
 from sim.model.steps.transaction import Transaction, TransactionSession
-from sim.systems._sharding.steps import RelayPerShard
+from sim.systems.sharding.steps import RelayPerShard
 from sim.systems.stores.cassandra.steps import _Coordinate, _Respond
 from sim.systems.stores.postgres.row_versions import BeginWrite, TrackVersion
 from tests.kernel.fingerprint import (

@@ -17,14 +17,14 @@ from unittest.mock import patch
 import numpy as np
 import pytest
 
-from sim.core.compiled import _code_summaries, _hints, _unit_hash, addresses, compiler, draws, jit
-from sim.core.compiled._unit_hash import UnitHasher
+from sim.core.compiled import addresses, code_summaries, compiler, draws, hints, jit, unit_hash
 from sim.core.compiled.declarations import declared
+from sim.core.compiled.unit_hash import UnitHasher
 from sim.kernel.resources import processors
 from sim.kernel.state import hooks, tables
 from sim.model.balancing import POLICIES, Policy, round_robin
 from sim.model.filters.retry import RetryFilter
-from sim.systems._compiled_units import built_in_units, unit_hashes
+from sim.systems.compiled_units import built_in_units, unit_hashes
 from sim.systems.stores.sqs import tables as sqs_tables
 from tests.tidy.sources import modules
 
@@ -165,13 +165,13 @@ def test_the_state_changes_every_unit_that_uses_it(monkeypatch: pytest.MonkeyPat
 
 @pytest.mark.parametrize("hint", ["disjoint_types", "usual_values"])
 def test_a_hint_changes_the_units_with_its_type(hint: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_hints, hint, getattr(_hints, hint)[:1])
+    monkeypatch.setattr(hints, hint, getattr(hints, hint)[:1])
     assert changed_units() == units().keys() - {"memory"}
 
 
 def test_an_inlining_hint_changes_the_units_with_its_caller(monkeypatch: pytest.MonkeyPatch) -> None:
-    caller = next(iter(_hints.inlined_calls))
-    monkeypatch.delitem(_hints.inlined_calls, caller)
+    caller = next(iter(hints.inlined_calls))
+    monkeypatch.delitem(hints.inlined_calls, caller)
     assert {"kernel"} <= changed_units() == units_with(lambda function: function.__qualname__ == caller)
 
 
@@ -182,8 +182,8 @@ def edit_on_disk(monkeypatch: pytest.MonkeyPatch) -> Iterator[Callable[[ModuleTy
     read_bytes = Path.read_bytes
 
     def forget_sources() -> None:
-        _code_summaries._summaries_in_file.cache_clear()
-        _unit_hash.generator_hash.cache_clear()
+        code_summaries._summaries_in_file.cache_clear()
+        unit_hash.generator_hash.cache_clear()
 
     def edit(module: ModuleType, before: bytes, after: bytes) -> None:
         path = Path(str(module.__file__))
@@ -209,9 +209,9 @@ def test_the_code_generator_changes_all_units(edit_on_disk: Callable[..., None])
 
 def test_every_module_that_generates_code_is_hashed() -> None:
     users = {path for path in modules().values() if uses_compiler(path.read_text("utf-8"))}
-    hashed = {_unit_hash.FOLDER / name for name in (*_unit_hash.GENERATOR_FILES, "_wasm.py")}
-    loading_or_counting = {Path(jit.__file__), _unit_hash.FOLDER / "_progress.py"}
-    never_stored = _unit_hash.FOLDER.parent / "_address_space" / "fault_handler.py"  # it is part of no unit
+    hashed = {unit_hash.FOLDER / name for name in (*unit_hash.GENERATOR_FILES, "wasm.py")}
+    loading_or_counting = {Path(jit.__file__), unit_hash.FOLDER / "progress.py"}
+    never_stored = unit_hash.FOLDER.parent / "address_space" / "fault_handler.py"  # it is part of no unit
     assert users - hashed == {*loading_or_counting, never_stored}
 
 

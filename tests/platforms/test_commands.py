@@ -19,7 +19,7 @@ import pytest
 from nbclient import NotebookClient
 
 import sim
-from sim.core._shell import join_command
+from sim.core.shell import join_command
 
 pytestmark = pytest.mark.slow
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.core._memory import reserve_zeroed
+from sim.core.memory import reserve_zeroed
 from sim.engine import Simulation
 from tests.kernel.digests import model
 

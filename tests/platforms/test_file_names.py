@@ -9,8 +9,8 @@ import pytest
 from typer.testing import CliRunner
 
 import sim
-from sim.core import _paths
-from sim.core._shell import join_command, split_command
+from sim.core import paths
+from sim.core.shell import join_command, split_command
 from sim.ui.cli import app
 from sim.ui.cli.challenge import _repeat_instructions
 
@@ -29,7 +29,7 @@ def _working_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.slow
 def test_names_that_differ_only_in_case_get_their_own_files(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_paths, "IGNORES_CASE", True)
+    monkeypatch.setattr(paths, "IGNORES_CASE", True)
     Path("twins.yaml").write_text(TWINS)
     assert CliRunner().invoke(app, ["compare", "twins.yaml", "--out", "out", "--workers", "1"]).exit_code == 0
     assert len({file.name.lower() for file in Path("out").rglob("time-*.png")}) == 2
@@ -42,7 +42,7 @@ def test_a_system_can_have_the_name_of_a_device() -> None:
     assert sim.load(system).name == "con"
 
 
-@pytest.mark.skipif(not _paths.is_device_name(Path("aux.yaml")), reason="needs a Windows that reserves aux.yaml")
+@pytest.mark.skipif(not paths.is_device_name(Path("aux.yaml")), reason="needs a Windows that reserves aux.yaml")
 def test_a_new_file_cannot_have_the_name_of_a_device() -> None:
     with pytest.raises(sim.DsimError, match="reserves this name"):
         sim.new("aux")

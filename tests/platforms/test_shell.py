@@ -12,8 +12,8 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from sim.core import _shell
-from sim.core._shell import join_command, read_arguments, split_command
+from sim.core import shell as shell_module
+from sim.core.shell import join_command, read_arguments, split_command
 
 ARGUMENTS = [
     "p99 < 100ms",
@@ -70,7 +70,7 @@ def test_powershell_passes_every_argument(mode: str, tmp_path: Path, monkeypatch
     """`Legacy` is how Windows PowerShell 5.1 passes arguments, and `Windows` is the default since 7.3."""
     if not (program := shutil.which("pwsh")):
         pytest.skip("needs PowerShell (pwsh)")
-    monkeypatch.setattr(_shell, "IS_WINDOWS", True)
+    monkeypatch.setattr(shell_module, "IS_WINDOWS", True)
     paste_into(
         [program, "-NoProfile", "-Command", "-"], CALLS, tmp_path, f"$PSNativeCommandArgumentPassing = '{mode}'\n"
     )
@@ -78,14 +78,14 @@ def test_powershell_passes_every_argument(mode: str, tmp_path: Path, monkeypatch
 
 @pytest.mark.parametrize("is_windows", [False, True])
 def test_splitting_undoes_joining(is_windows: bool, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_shell, "IS_WINDOWS", is_windows)
+    monkeypatch.setattr(shell_module, "IS_WINDOWS", is_windows)
     drawn = np.random.default_rng(1).choice(list("a \"'\\%$`&“"), (300, 5))
     arguments = [*ARGUMENTS, *map("".join, drawn)]
     assert split_command(join_command(arguments)) == arguments
 
 
 def test_patterns_of_file_names_are_expanded_on_windows(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_shell, "IS_WINDOWS", True)
+    monkeypatch.setattr(shell_module, "IS_WINDOWS", True)
     monkeypatch.chdir(tmp_path)
     for name in ("b.json", "a.json"):
         Path(name).touch()

@@ -24,7 +24,7 @@ printf '@node "%%~dp0node_modules\\npm\\bin\\npm-cli.js" %%*\r\n' > "$folder/npm
 mv "$folder/npm.cmd" "$folder/py/npm.cmd"
 
 # Node.js cannot open connections under Wine 8, so the host's npm fills the cache from which `dsim site` takes Pyodide.
-pyodide=$(sed -n 's/^PYODIDE = "\(.*\)"$/\1/p' sim/ui/_site/runtime.py)
+pyodide=$(sed -n 's/^PYODIDE = "\(.*\)"$/\1/p' sim/ui/site/runtime.py)
 npm pack --silent --dry-run --ignore-scripts --cache "$folder/npm-cache" "pyodide@$pyodide"
 
 export WINEPREFIX="$folder/prefix" WINEDEBUG=-all WINEDLLOVERRIDES="mscoree,mshtml="

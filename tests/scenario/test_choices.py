@@ -6,7 +6,7 @@ import pytest
 
 import sim
 from sim.model.forms import CallPolicyForm
-from sim.scenario._choices import _FORMS, changed_facts, is_fact
+from sim.scenario.choices import _FORMS, changed_facts, is_fact
 from sim.search.challenges.definition import catalog_files
 
 SHOP = """

@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 import sim
-from sim.scenario._editing.editing import edited_scenario
+from sim.scenario.editing.editing import edited_scenario
 
 pytestmark = pytest.mark.quick
 

@@ -12,9 +12,9 @@ import sim
 from sim.engine.simulation import Simulation
 from sim.model import CallPolicy, Retry
 from sim.model.steps.step import calls_in
-from sim.scenario._profiles.catalog import built_in_profile
-from sim.scenario._sections.profile_names import BUILT_IN
 from sim.scenario.diagnostics import scenario_notes
+from sim.scenario.profiles.catalog import built_in_profile
+from sim.scenario.sections.profile_names import BUILT_IN
 from sim.search.linting.rules.unbounded_clients import unbounded_clients
 from sim.search.system import LintedSystem
 

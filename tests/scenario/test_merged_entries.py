@@ -9,9 +9,9 @@ import pytest
 import yaml
 
 import sim
-from sim.scenario._editing.drafts import Draft
-from sim.scenario._editing.editing import edited_scenario
-from sim.scenario._variants.includes import read_document
+from sim.scenario.editing.drafts import Draft
+from sim.scenario.editing.editing import edited_scenario
+from sim.scenario.variants.includes import read_document
 
 pytestmark = pytest.mark.quick
 

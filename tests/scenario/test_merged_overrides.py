@@ -8,9 +8,9 @@ import yaml
 from typer.testing import CliRunner
 
 import sim
-from sim.core._overrides import from_option
-from sim.scenario._editing.editing import with_overrides
-from sim.scenario._editing.overrides import option_values
+from sim.core.overrides import from_option
+from sim.scenario.editing.editing import with_overrides
+from sim.scenario.editing.overrides import option_values
 from sim.search.linting.suspects import format_set_options
 from sim.ui.cli import app
 

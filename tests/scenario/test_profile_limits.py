@@ -6,7 +6,7 @@ import pytest
 
 import sim
 from sim.engine import simulate
-from sim.scenario._sections.profile_names import BUILT_IN
+from sim.scenario.sections.profile_names import BUILT_IN
 from tests.engine.single_request import simulate_request
 
 FILE = """

@@ -8,13 +8,13 @@ import numpy as np
 import pytest
 
 import sim
-from sim.answer._remarks import remarks_on
-from sim.answer.trends import find_no_recovery
+from sim.answer.findings.remarks import remarks_on
+from sim.answer.findings.trends import find_no_recovery
 from sim.engine.observed.collapse import find_final_failure, has_collapsed
-from sim.experiment._verdicts.judging import judge_claim
-from sim.scenario._sections.expectations import parse_claims
+from sim.experiment.verdicts.judging import judge_claim
+from sim.scenario.sections.expectations import parse_claims
 from sim.search.confirmation import summarize_confirmation_runs
-from sim.ui.report.capacity import capacity_sentences
+from sim.ui.report.commands.capacity import capacity_sentences
 
 LATE = Path(__file__).parent / "cases" / "late.yaml"
 LOOSE = "p50 < 200ms"

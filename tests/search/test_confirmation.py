@@ -11,11 +11,11 @@ import pytest
 from scipy import stats
 
 import sim
-from sim.experiment._verdicts.judging import judge_claim
+from sim.experiment.verdicts.judging import judge_claim
 from sim.scenario import Scenario
-from sim.scenario._sections.expectations import parse_claims
+from sim.scenario.sections.expectations import parse_claims
 from sim.search.confirmation import EVENTS, FEWEST_RUNS, MOST_RUNS, Confirmation, runs_to_confirm
-from sim.ui.report.capacity import capacity_caveats
+from sim.ui.report.commands.capacity import capacity_caveats
 from tests.ui.cli.command import Command
 
 LUCKY = """

@@ -11,9 +11,9 @@ from functools import partial
 import pytest
 
 import sim
-from sim.experiment._running import jobs
-from sim.search._interim import interim_answers
+from sim.experiment.running import jobs
 from sim.search.capacity import highest_load
+from sim.search.interim import interim_answers
 from sim.ui.cli.commands import _GROUPS
 
 SHOP = """
@@ -95,7 +95,7 @@ def test_an_answer_survives_the_watchdog(is_stuck):
     """A report may take longer than the grace period; a search that does not stop leaves its interim answer."""
     program = f"""
 import time
-from sim.search._interim import report_interim
+from sim.search.interim import report_interim
 from sim.ui.cli import interrupt, progress
 interrupt.install_watchdog()
 progress._LOGGED_AFTER_S, interrupt._REPORTING_S = 0, {0.1 if is_stuck else 60}
@@ -121,7 +121,7 @@ print("report")
 def test_a_second_interrupt_during_the_report_leaves_the_interim_answer():
     program = """
 import signal
-from sim.search._interim import report_interim
+from sim.search.interim import report_interim
 from sim.ui.cli import interrupt, progress
 interrupt.install_watchdog()
 try:

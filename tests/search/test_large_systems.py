@@ -9,7 +9,7 @@ import pytest
 import sim
 from sim.search.linting.suspects import collect_suspicions
 from sim.search.system import LintedSystem
-from sim.ui.report.capacity import capacity_caveats
+from sim.ui.report.commands.capacity import capacity_caveats
 
 CHAT = Path(__file__).parent / "causes" / "large" / "chat.yaml"
 API = {

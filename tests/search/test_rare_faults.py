@@ -19,15 +19,15 @@ from typer.testing import CliRunner
 
 import sim
 from sim.experiment import Progress
-from sim.experiment._budget import Budget
-from sim.experiment._long_run import estimates, summary
-from sim.experiment._long_run.budget import LongRun
 from sim.experiment.checking import check_scenario
+from sim.experiment.long_run import estimates, summary
+from sim.experiment.long_run.budget import LongRun
+from sim.experiment.running.budget import Budget
 from sim.model import Model
 from sim.search.budget import LONG_RUN_COST, BudgetSpentError, RunBudget
 from sim.ui.cli import app
-from sim.ui.report.capacity import capacity_caveats, curve_grid
-from sim.ui.report.sweep import sweep_sentences
+from sim.ui.report.commands.capacity import capacity_caveats, curve_grid
+from sim.ui.report.commands.sweep import sweep_sentences
 
 HOW_MANY = """
 scenario: how-many

@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer.trends import find_backlog_growth
+from sim.answer.findings.trends import find_backlog_growth
 from sim.search.budget import RunBudget
 from sim.search.confirmation import ClaimTrials
 from sim.search.trials import trial_model
-from sim.ui.report.capacity import capacity_caveats
+from sim.ui.report.commands.capacity import capacity_caveats
 
 CASES = Path(__file__).parent / "cases"
 HOT = CASES / "capacity-hot-partition.yaml"

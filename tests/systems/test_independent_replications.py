@@ -12,7 +12,7 @@ from scipy import stats
 import sim
 from sim.core.errors import DsimError
 from sim.engine import Simulation
-from sim.engine._control.timers import PeriodicTimer
+from sim.engine.control.timers import PeriodicTimer
 from sim.engine.daemons import Daemon
 from sim.model import Model
 from sim.scenario import load_text

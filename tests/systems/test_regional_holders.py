@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 
 import sim
-from sim.answer._tables import Tables
-from sim.answer._tables.holders import Holder
-from sim.experiment._selection.activity import activities
-from sim.experiment._selection.holders import Holdings
-from sim.experiment._selection.resources import measured_families, worker_family
-from sim.experiment._selection.use import Use
+from sim.answer.tables import Tables
+from sim.answer.tables.holders import Holder
+from sim.experiment.selection.activity import activities
+from sim.experiment.selection.holders import Holdings
+from sim.experiment.selection.resources import measured_families, worker_family
+from sim.experiment.selection.use import Use
 
 SYSTEM = """
 run: {duration: 10s, warmup: 1s, replications: 1}

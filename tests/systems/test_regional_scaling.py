@@ -10,7 +10,7 @@ import pytest
 
 import sim
 from sim.core.errors import ScenarioErrors
-from sim.model._regional_counts import region_of_each
+from sim.model.nodes.regional_counts import region_of_each
 from sim.scenario import Scenario
 from sim.scenario.diagnostics import scenario_notes
 from sim.systems.scaling import SCALERS, Scaler, register

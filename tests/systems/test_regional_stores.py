@@ -19,7 +19,7 @@ from sim.scenario.analysis.operational import analyse_model
 from sim.scenario.diagnostics import scenario_notes
 from sim.systems.base import STORES, RegistryScope
 from sim.systems.stores.store import Store
-from sim.ui.page.structure import _services_of_parts, build_structure
+from sim.ui.page.content.structure import _services_of_parts, build_structure
 
 SYSTEM = """
 run: {duration: 4s, warmup: 1s, replications: 1, window: 1s}

@@ -9,12 +9,12 @@ import pytest
 import sim
 from sim.core.errors import ScenarioErrors
 from sim.engine.observed.run import Run
-from sim.experiment._verdicts.judging import judge_all_claims
+from sim.experiment.verdicts.judging import judge_all_claims
 from sim.model import Model
 from sim.scenario import Scenario
-from sim.scenario._editing.editing import with_overrides
 from sim.scenario.analysis.operational import analyse_model
 from sim.scenario.diagnostics import scenario_notes
+from sim.scenario.editing.editing import with_overrides
 
 SYSTEM = """
 run: {duration: 10s, warmup: 0s, replications: 1, window: 1s}

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from sim.engine import Simulation, simulate
-from sim.engine._control.timers import PeriodicTimer
 from sim.engine.cluster import Cluster
+from sim.engine.control.timers import PeriodicTimer
 from sim.engine.daemons import Daemon
 from sim.model import Model
 from sim.scenario import load_text

@@ -6,7 +6,7 @@ import ast
 import re
 from pathlib import Path
 
-from sim.importers._formats import FORMATS
+from sim.importers.formats import FORMATS
 from sim.ui.cli.commands import COMMANDS
 from tests.tidy.sources import imports_of, modules, name_of, nodes_of, project_files, python_files, tree_of
 
@@ -22,10 +22,10 @@ BANNED = {
 """Calls that no file of the package makes, by dotted name or prefix."""
 
 ALLOWED = {
-    ("sim/engine/_processes/event_loop.py", "random.Random"),  # these three serve users' code, with repeatable seeds
-    ("sim/engine/_processes/sources.py", "numpy.random.MT19937"),
-    ("sim/engine/_processes/sources.py", "numpy.random.RandomState"),
-    ("sim/core/_user_random.py", "random.Random"),  # for users' code, and seeded by a named stream
+    ("sim/engine/processes/event_loop.py", "random.Random"),  # these three serve users' code, with repeatable seeds
+    ("sim/engine/processes/sources.py", "numpy.random.MT19937"),
+    ("sim/engine/processes/sources.py", "numpy.random.RandomState"),
+    ("sim/core/user_random.py", "random.Random"),  # for users' code, and seeded by a named stream
     ("sim/ui/cli/simulate.py", "datetime.datetime.now"),  # names the folder of results
 }
 
@@ -47,9 +47,9 @@ ENTRIES = {
     "sim.workloads",
     "sim",
     "sim.__main__",
-    "sim.systems._maelstrom.worker",
-    "sim.ui._mcp.worker",
-    "sim.ui._report_function",
+    "sim.systems.maelstrom.worker",
+    "sim.ui.mcp.worker",
+    "sim.ui.report_function",
     "sim.ui.cli",
     "sim.ui.report.sliders",
     "sim.ui.testing",
@@ -112,8 +112,8 @@ def test_the_package_names_the_encoding_of_every_text_file() -> None:
 def test_printed_commands_are_quoted_for_the_users_shell() -> None:
     """The two importers write the commands of Linux containers."""
     quoting = {name_of(path) for path in modules().values() if calls_in(path) & {"shlex.quote", "shlex.join"}}
-    importers = {"sim/importers/command_lines.py", "sim/importers/manifests/_builds/start_scripts.py"}
-    assert quoting == {"sim/core/_shell.py", *importers}
+    importers = {"sim/importers/command_lines.py", "sim/importers/manifests/builds/start_scripts.py"}
+    assert quoting == {"sim/core/shell.py", *importers}
 
 
 def test_the_package_needs_no_posix() -> None:

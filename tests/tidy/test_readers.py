@@ -98,14 +98,14 @@ def test_the_upper_layers_read_no_raw_data(name: str) -> None:
         (path, *read) for path in python_files(*UPPER_LAYERS) for read in direct_reads(tree_of(path), RAW_DATA[name])
     )
     hits = [f"{name_of(path)}:{line}: {word}" for path, line, word in reads]
-    assert not hits, "\n".join([*hits, "use `select`, or a function of sim/experiment/_selection"])
+    assert not hits, "\n".join([*hits, "use `select`, or a function of sim/experiment/selection"])
 
 
 @pytest.mark.parametrize(
     "code, found",
     [
         ("max(one.utilization for one in run.gauges)", ["gauges"]),
-        ("from sim.engine.observed import _more_windows", ["_more_windows"]),
+        ("from sim.engine.observed import more_windows", ["more_windows"]),
         ("run.windows.columns_of_kind('queue')", ["queue"]),
         ("[own['in_system'] for _, own in run.windows.columns_of_scopes(kind, names)]", ["in_system"]),
         ("[own['offered'] for _, own in run.windows.columns_of_kind('source')]", []),

@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 
 from sim.engine.measures import CLAIMED, MEASURES
-from sim.engine.measures._workloads import guarantees
+from sim.engine.measures.workloads import guarantees
 from sim.model.balancing import POLICIES
-from sim.model.steps._process import PROCESSES
+from sim.model.steps.process import PROCESSES
 from sim.scenario import schema
-from sim.systems._workloads.base import WORKLOADS
+from sim.systems.workloads.base import WORKLOADS
 from tests.tidy.sources import ROOT
 
 FOLDER = ROOT / "scenarios"

@@ -17,11 +17,11 @@ ALSO = {"postgres": ("postgresql", "patroni", "wal"), "rabbitmq": ("rabbit",)}
 """Other words that give a store away."""
 MAY_NAME = {"sim.systems.registries", "sim.systems.registries.redis"}
 """The old names of modules; and the registry `redis`, which is another kind with a folder of its own."""
-CLIENTS = "sim.data.", "sim.systems._python.process."
-MAELSTROM = "sim.systems._maelstrom.", "sim.ui.cli._maelstrom."
+CLIENTS = "sim.data.", "sim.systems.python.process."
+MAELSTROM = "sim.systems.maelstrom.", "sim.ui.cli.maelstrom."
 """Maelstrom has a workload named kafka, which does not use the store."""
 OWN_FOLDERS = tuple(f"sim.systems.{package}.{kind}." for package in ("stores", "registries") for kind in STORES)
-MAY_DECIDE = *OWN_FOLDERS, "sim.importers.", "sim.scenario._builder.types.", *MAELSTROM
+MAY_DECIDE = *OWN_FOLDERS, "sim.importers.", "sim.scenario.builder.types.", *MAELSTROM
 """Besides the stores: what translates real products into scenario keys, and what is generated from the stores."""
 CLIENT_LIBRARY = "redis-py"
 """The name of a profile and of its transport, which are data."""
@@ -49,7 +49,7 @@ def test_no_code_outside_its_folder_names_a_store() -> None:
         for module, path in modules().items()
         if module not in MAY_NAME and not module.startswith("sim.systems.registries.redis.")
         if not f"{module}.".startswith(CLIENTS)
-        if module != "sim.scenario._builder.types"  # generated from the stores' own declarations
+        if module != "sim.scenario.builder.types"  # generated from the stores' own declarations
         if re.search("|".join(owners), path.read_text("utf-8").lower())  # much faster than parsing every file
         for word in sorted(set(words_in(tree_of(path))) & owners.keys())
         if not (word == "kafka" and f"{module}.".startswith(MAELSTROM))

@@ -10,14 +10,14 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.search.challenges._course_folder import COURSE_FOLDER
+from sim.search.challenges.course_folder import COURSE_FOLDER
 from sim.search.challenges.definition import _bundled_files
-from sim.ui._site.content import read_entries
-from sim.ui._site.course import read_units, site_units
-from sim.ui._site.course_links import course_links
-from sim.ui._site.course_notebook import read_notebook
-from sim.ui._site.lesson import BUNDLED
-from sim.ui._site.markdown import Prose
+from sim.ui.site.content import read_entries
+from sim.ui.site.course import read_units, site_units
+from sim.ui.site.course_links import course_links
+from sim.ui.site.course_notebook import read_notebook
+from sim.ui.site.lesson import BUNDLED
+from sim.ui.site.markdown import Prose
 
 UNITS = """units:
   - title: Data

@@ -11,11 +11,11 @@ import pytest
 import sim
 from sim.search.challenges.definition import _bundled_files
 from sim.search.challenges.submissions import load_submission
-from sim.ui._site import challenges
-from sim.ui._site.choices import choices, with_choice
-from sim.ui._site.worker import SiteWorker
-from sim.ui.page.labels import value_label
-from sim.ui.page.session import Line
+from sim.ui.page.controls.labels import value_label
+from sim.ui.page.serving.session import Line
+from sim.ui.site import challenges
+from sim.ui.site.choices import choices, with_choice
+from sim.ui.site.worker import SiteWorker
 from tests.marks import slow_for
 from tests.search.challenges.solutions import REFERENCE
 

@@ -12,7 +12,7 @@ from urllib.request import ProxyHandler, build_opener
 import pytest
 
 import sim
-from sim.experiment._budget import Budget, parse_budget, sequential_budget
+from sim.experiment.running.budget import Budget, parse_budget, sequential_budget
 from sim.ui.cli import app
 from sim.ui.cli.commands import COMMANDS
 from tests.ui.cli.command import CachingRunner

@@ -10,12 +10,12 @@ import pytest
 from scipy.stats import poisson
 
 import sim
-from sim.ui._site.content import read_entries, stored_content
-from sim.ui._site.lesson import BUNDLED, read_lesson
-from sim.ui._site.lesson_media import formula_element
-from sim.ui._site.lesson_text import checked_steps
-from sim.ui._site.markdown import parse_blocks, plain_text, to_prose
-from sim.ui.page.session import Line
+from sim.ui.page.serving.session import Line
+from sim.ui.site.content import read_entries, stored_content
+from sim.ui.site.lesson import BUNDLED, read_lesson
+from sim.ui.site.lesson_media import formula_element
+from sim.ui.site.lesson_text import checked_steps
+from sim.ui.site.markdown import parse_blocks, plain_text, to_prose
 
 SCENARIO = """run: {duration: 5s, warmup: 1s, replications: 2}
 services: {api: {cpu: 30ms}}

@@ -14,8 +14,8 @@ import pytest
 import sim
 from sim.core.plugins import loaded_plugins
 from sim.scenario.gallery import gallery_scenarios, plugins_of
-from sim.ui._mcp.manual import search
-from sim.ui._mcp.worker import Worker, shorten
+from sim.ui.mcp.manual import search
+from sim.ui.mcp.worker import Worker, shorten
 from tests.platforms.features import HAS_SYMLINKS, needs_symlinks
 from tests.tidy.sources import ROOT, imports_of, python_files
 from tests.ui.cli.command import Command
@@ -54,8 +54,8 @@ def call(tool: str, *arguments: Any) -> dict[str, Any]:
 
 
 def test_the_server_uses_only_the_public_interface() -> None:
-    files = python_files("sim/ui/_mcp")
-    used = {name for file in files for name in imports_of(file) if not name.startswith("sim.ui._mcp")}
+    files = python_files("sim/ui/mcp")
+    used = {name for file in files for name in imports_of(file) if not name.startswith("sim.ui.mcp")}
     assert {"sim.run"} <= used <= {"sim", "sim.__file__", *(f"sim.{name}" for name in sim.__all__)}
     assert {name for file in files for name in re.findall(r"REPORT\.(\w+)", file.read_text("utf-8"))} <= {
         *vars(sim.report)
@@ -105,7 +105,7 @@ def test_a_scenario_reads_nothing_outside(source: str, outside: str) -> None:
 )
 @needs_symlinks
 def test_a_manifest_reads_nothing_outside(manifest: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    from sim.importers.fitting._inputs.sources import read_sources
+    from sim.importers.fitting.inputs.sources import read_sources
 
     Path("compose.yaml").write_text(manifest, "utf-8")
     opened, real_open = set[str](), Path.open
@@ -148,7 +148,7 @@ def test_no_plugin_is_loaded() -> None:
 
 def test_the_command_explains_what_it_lacks(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "is not a folder" in Command("mcp").refused("shop.yaml")
-    monkeypatch.setitem(sys.modules, "sim.ui._mcp.server", None)
+    monkeypatch.setitem(sys.modules, "sim.ui.mcp.server", None)
     assert "pip install" in Command("mcp").refused()
 
 

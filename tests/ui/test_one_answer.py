@@ -13,11 +13,11 @@ import sim
 from sim.answer import Overview
 from sim.experiment import Results
 from sim.scenario.gallery import gallery_scenarios
-from sim.ui.page._report_summary import summary_html
-from sim.ui.page.difference import change_verdict
-from sim.ui.page.headline import StateResults, headline
+from sim.ui.page.content.difference import change_verdict
+from sim.ui.page.content.headline import StateResults, headline
+from sim.ui.page.html_report.summary import summary_html
 from sim.ui.report import comparison_document, document
-from sim.ui.report.comments import comparison_comment
+from sim.ui.report.commands.comments import comparison_comment
 from tests.answer.recomputed import printed_text
 from tests.answer.test_gallery_figures import FAST_SCENARIOS, short_runs
 from tests.marks import slow_except

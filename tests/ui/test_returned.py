@@ -129,9 +129,9 @@ def test_a_page_is_controlled_like_a_process(
     in_cell: bool, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     pytest.importorskip("anywidget")
-    for module in "sim.ui._functions", "sim.ui._notebook.page":
+    for module in "sim.ui.functions", "sim.ui.notebook.page":
         monkeypatch.setattr(f"{module}.notebook_shell", lambda: SimpleNamespace(execution_count=1))
-    monkeypatch.setattr("sim.ui._notebook.page.MIN_SERVED_WAIT_S", 0.01)
+    monkeypatch.setattr("sim.ui.notebook.page.MIN_SERVED_WAIT_S", 0.01)
     with sim.play(scenario(), browser=in_cell) as page:
         assert hasattr(page, "scenario") == hasattr(page, "changes") == in_cell
         assert page.poll() is page.returncode is None

@@ -15,19 +15,19 @@ import pytest
 from typer.testing import CliRunner
 
 import sim
-from sim.core.compiled import _wasm, prebuilt
-from sim.core.compiled._wasm_memory import GAP_WORDS
+from sim.core.compiled import prebuilt, wasm
+from sim.core.compiled.wasm_memory import GAP_WORDS
 from sim.engine import Simulation
-from sim.kernel.state._wasm_tables import DENSE
 from sim.kernel.state.tables import TABLES, annex
-from sim.scenario._links import pack_link, unpack_link
-from sim.search.challenges._links import read_solution
+from sim.kernel.state.wasm_tables import DENSE
+from sim.scenario.links import pack_link, unpack_link
+from sim.search.challenges.links import read_solution
 from sim.search.challenges.submissions import load_submission
-from sim.ui._site import build, content, kernel, pool, programs, runtime
-from sim.ui._site.worker import SiteWorker
 from sim.ui.cli import app
-from sim.ui.page._canvas import Gesture, draw
-from sim.ui.page.link import LinkContent
+from sim.ui.page.editing.canvas import Gesture, draw
+from sim.ui.page.editing.link import LinkContent
+from sim.ui.site import build, content, kernel, pool, programs, runtime
+from sim.ui.site.worker import SiteWorker
 from tests.kernel import digests
 from tests.search.challenges.solutions import REFERENCE
 
@@ -123,7 +123,7 @@ def test_an_outdated_kernel_is_never_used_and_only_its_stale_units_are_compiled(
 
     monkeypatch.setattr(prebuilt, "FOLDER", tmp_path)
     monkeypatch.setenv("DSIM_CACHE_DIR", str(tmp_path))
-    monkeypatch.setattr(_wasm, "object_file", lambda ir: b"")
+    monkeypatch.setattr(wasm, "object_file", lambda ir: b"")
     monkeypatch.setattr(kernel, "current_hashes", lambda: hashes)
     monkeypatch.setattr(kernel, "find_linker", lambda: "linker")
     monkeypatch.setattr(kernel, "compile_units", compile_units)

@@ -97,16 +97,16 @@ NOTEBOOK_API = {
 """The names that notebooks import, by module. A class shows its constructor or fields, and the methods named here."""
 
 ARGUMENTS = {
-    "sim.search._counterexamples.result": ("Counterexamples", "Counterexample"),
+    "sim.search.counterexamples.result": ("Counterexamples", "Counterexample"),
     "sim.search.decisions.breaking_points": ("BreakingPoints",),
-    "sim.experiment._selection.selection": ("Selection",),
-    "sim.experiment._selection.sweeps": ("SweepSelection",),
-    "sim.experiment._selection.breakdown.breakdown": ("Breakdown",),
-    "sim.engine._recording.meters": ("ServiceMetrics", "Window"),
+    "sim.experiment.selection.selection": ("Selection",),
+    "sim.experiment.selection.sweeps": ("SweepSelection",),
+    "sim.experiment.selection.breakdown.breakdown": ("Breakdown",),
+    "sim.engine.recording.meters": ("ServiceMetrics", "Window"),
     "sim.engine.behaviours": ("Request",),
     "sim.engine.cluster": ("Cluster",),
     "sim.engine.observed.run": ("Counts", "LatencyStats", "Scope"),
-    "sim.systems._python.policies": ("RequestInfo", "Response", "Server"),
+    "sim.systems.python.policies": ("RequestInfo", "Response", "Server"),
 }
 """The classes of the objects that a user's own logic receives, or that methods return, by module."""
 

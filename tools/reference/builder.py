@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from sim.core.parameters import Parameterized
-from sim.scenario._yaml.python_messages import argument_name
-from sim.scenario._yaml.python_values import METHODS
+from sim.scenario.yaml.python_messages import argument_name
+from sim.scenario.yaml.python_values import METHODS
 from tools.reference.builder_types import FAMILIES, Types, class_name, entry_schema
 from tools.reference.keys import _below
 
@@ -57,12 +57,12 @@ def modules(schema: Any = None) -> dict[Path, str]:
     methods = BASE + textwrap.indent("\n".join(_methods(types)), "    ")
     functions = dict(sorted([*_steps(types), *_named_values(types)]))
     build = "\n\n".join([f"__all__ = {json.dumps([*functions])}\n", *functions.values()])
-    helpers = "from sim.scenario._builder.arguments import"
+    helpers = "from sim.scenario.builder.arguments import"
     imports = f"from abc import ABC, abstractmethod\n\n{helpers} UNCHANGED, given_keys"
     return {
         ROOT / "sim/build.py": _module(BUILD, f"\n{helpers} named_value, step_value", build, types),
-        ROOT / "sim/scenario/_builder/methods.py": _module("The typed methods of `System`.", imports, methods, types),
-        ROOT / "sim/scenario/_builder/types.py": MARK + types.module(),
+        ROOT / "sim/scenario/builder/methods.py": _module("The typed methods of `System`.", imports, methods, types),
+        ROOT / "sim/scenario/builder/types.py": MARK + types.module(),
     }
 
 
@@ -73,7 +73,7 @@ def _module(summary: str, imports: str, body: str, types: Types) -> str:
         f'{MARK}"""{summary}"""\n\nfrom __future__ import annotations\n\n'
         "from collections.abc import Mapping, Sequence\nfrom pathlib import Path\n"
         f"from typing import TYPE_CHECKING, Any, Literal, cast\n{imports}\n\n"
-        f"if TYPE_CHECKING:\n    from sim.scenario._builder.types import {', '.join(used)}\n\n\n{body}"
+        f"if TYPE_CHECKING:\n    from sim.scenario.builder.types import {', '.join(used)}\n\n\n{body}"
     )
 
 

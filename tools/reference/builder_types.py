@@ -22,7 +22,7 @@ from typing import Any, Literal, NewType, Protocol, TypeAlias, TypedDict
 
 import numpy as np
 
-from sim.core._user_code import Extension
+from sim.core.user_code import Extension
 
 
 class Graph(Protocol):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from sim.importers._formats import FORMATS, UNSUPPORTED
+from sim.importers.formats import FORMATS, UNSUPPORTED
 
 
 def formats_page() -> str:

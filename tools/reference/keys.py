@@ -20,7 +20,7 @@ from sim.model.filters import FILTERS
 from sim.model.forms import Form
 from sim.model.forms.base import example_value, fields_by_key
 from sim.model.forms.policy import RETRY
-from sim.scenario._defaults import field_default, parameter_default, version_defaults
+from sim.scenario.defaults import field_default, parameter_default, version_defaults
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.rollouts import STRATEGIES
 from sim.systems.scaling import SCALERS

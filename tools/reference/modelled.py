@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from sim.ui.page.simplified import Feature, features_by_subject
+from sim.ui.page.content.simplified import Feature, features_by_subject
 from tools.reference.markdown import page, table
 
 LONGEST_CELL = 130

@@ -7,8 +7,8 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from typing import get_args
 
-from sim.core._tuning import SettingKind, Tuning
 from sim.core.parameters import Parameter, Settings
+from sim.core.tuning import SettingKind, Tuning
 from sim.core.units import ascii_duration
 from sim.model import HealthCheck, Tcp, Threads
 from sim.model.balancing import POLICIES
@@ -16,8 +16,8 @@ from sim.model.filters import FILTERS
 from sim.model.limits import LIMITS
 from sim.model.machines import ContainerProbe, ReadinessProbe
 from sim.model.steps.batch import Batching
-from sim.search.causes._catalogue import Remedy, catalogue
-from sim.search.causes._settings import COUNTED_KINDS
+from sim.search.causes.catalogue import Remedy, catalogue
+from sim.search.causes.settings import COUNTED_KINDS
 from sim.systems.registries import REGISTRIES
 from sim.systems.stores import STORES
 from tools.reference.markdown import page, table

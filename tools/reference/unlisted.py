@@ -26,8 +26,8 @@ UNLISTED = {
     "sim.engine.observed.traces.Traced": """
         call_columns endpoints fewer halved_s notes request_columns root_calls slo_s span_columns tracing""",
     "sim.experiment.states.States": "model seen",
-    "sim.experiment.sweep.Sweep": "extras objectives",
-    "sim.importers._verification.result.Verification": "table",
+    "sim.experiment.sweeps.sweep.Sweep": "extras objectives",
+    "sim.importers.verification.result.Verification": "table",
     "sim.importers.fitting.fit.Fit": "agreements services",
     "sim.scenario.analysis.explanation.Explanation": """
         chaos_seed convergence_s directories drawn even_factor idle is_least is_steered most_factor outlook routed""",
@@ -40,7 +40,7 @@ UNLISTED = {
         finding_rows scenario_text screened screening_rows smallest_lead system timeline""",
     "sim.search.decisions.ranking.Ranking": "change_text effect_rows measure numbers screening",
     "sim.search.linting.lint.Lint": "budget budget_s max_runs options system work",
-    "sim.ui.page.structure.SystemLayout": "service_grouping",
+    "sim.ui.page.content.structure.SystemLayout": "service_grouping",
     # Plugins
     "sim.accounting.account.Account": """
         call_count call_scopes change_store culprit during_harm edges_by_callee exposure form harm_by_window
@@ -75,7 +75,7 @@ UNLISTED = {
         alone also at common_cause drawn example expand fault for_ given idle kind known_as later made model_config
         mtbf mttr names needs outages place_of problems rules schema_part shape shorthand some_of strikes
         target_kinds targets unfelt when whom""",
-    "sim.systems.stores.redis._data.client.Redis": "connection_pool get_encoder",
+    "sim.systems.stores.redis.data.client.Redis": "connection_pool get_encoder",
     "sim.systems.stores.store.Store": """
         cpu_counters deployed example exporter_port images is_single_threaded partitioned_operations queue_tag tools
         traced_as unanalysed_limits usual_call workloads""",

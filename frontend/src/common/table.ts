@@ -1,4 +1,4 @@
-// Tables of text, as `_report_html.py` writes them into a report.
+// Tables of text, as `html_report/markup.py` writes them into a report.
 
 import type { Reply, Table, Tables } from "../data/protocol";
 import { make } from "./dom";

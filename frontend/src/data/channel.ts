@@ -1,4 +1,4 @@
-// Numbered requests and their replies, for transports that pass messages. sim/ui/page/_channel.py answers them.
+// Numbered requests and their replies, for transports that pass messages. sim/ui/page/serving/channel.py answers them.
 
 import type { Reply } from "./protocol";
 

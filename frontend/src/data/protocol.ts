@@ -1,4 +1,4 @@
-// The JSON that the page exchanges with sim/ui/page/session.py. Stored reports and links use the same keys.
+// The JSON that the page exchanges with sim/ui/page/serving/session.py. Stored reports and links use the same keys.
 
 import type { Scenario } from "../generated/scenario";
 import type { View } from "../state/view";
@@ -65,7 +65,7 @@ export interface StoredFlow {
   histograms?: number[][];
 }
 
-/** Written by sim/ui/page/_stored_periods.py. */
+/** Written by sim/ui/page/html_report/stored_periods.py. */
 export interface StoredPeriods {
   edges_s: number[];
   runs: number;
@@ -210,7 +210,7 @@ export interface CallFlow extends Omit<Call, "name"> {
   tries: number;
 }
 
-/** A box of the view of machines, or a link. Written by sim/ui/report/_picture/parts.py. */
+/** A box of the view of machines, or a link. Written by sim/ui/report/picture/parts.py. */
 export interface MachinePart {
   kind: "region" | "zone" | "vertex" | "link" | "machine" | "instance" | "clients";
   name: string;
@@ -357,7 +357,7 @@ export interface DesignChart {
   values: (number | null)[];
 }
 
-/** A window of the event log. sim/engine/_log_entries.py describes the events. */
+/** A window of the event log. sim/engine/control/log_entries.py describes the events. */
 export interface StoredLog {
   from_s: number;
   until_s: number;

@@ -1,4 +1,4 @@
-// Computes the figures of a period from the sums that a report stores. The tables are those of `_flow_table.py`.
+// Computes the figures of a period from the sums that a report stores. The tables are those of `content/flow_table.py`.
 
 import { number, seconds } from "../common/drawing";
 import { groupBy } from "../common/lists";

@@ -37,7 +37,7 @@ export interface Routes {
 }
 
 export type RouteReply<R extends keyof Routes> = Promise<Reply<Routes[R]>>;
-/** Parsed by `PageRequest` in sim/ui/page/_dispatch.py. */
+/** Parsed by `PageRequest` in sim/ui/page/serving/dispatch.py. */
 export interface RequestBody extends Partial<Query> {
   file?: ScenarioFile | null;
   gesture?: Gesture;

@@ -1,4 +1,4 @@
-// Navigates the outline of the scenario schema, which sim/ui/page/_schema_outline.py provides as data.
+// Navigates the outline of the scenario schema, which sim/ui/page/editing/schema_outline.py provides as data.
 
 /** Numbers are indexes of other nodes. */
 export interface SchemaNode {

@@ -1,4 +1,4 @@
-// The anywidget module of `sim.play`; sim/ui/_notebook/widget.py is its other half.
+// The anywidget module of `sim.play`; sim/ui/notebook/widget.py is its other half.
 // The page runs in a frame, so that its styles and keys do not interfere with the notebook's.
 
 import type { ChannelReply } from "../data/channel";

@@ -1,4 +1,4 @@
-// The frame that lessons and challenges share. sim/ui/_site/pages.py writes its HTML.
+// The frame that lessons and challenges share. sim/ui/site/pages.py writes its HTML.
 
 import { timeSeriesCharts } from "../charts/time-series";
 import { make, setText } from "../common/dom";

@@ -1,4 +1,4 @@
-// The stored files of a site, and the messages between its pages and their worker. sim/ui/_site writes both.
+// The stored files of a site, and the messages between its pages and their worker. sim/ui/site writes both.
 
 import type { LatencyAxis } from "../charts/axis-limits";
 import type { Drawing, PictureView, ScenarioFile, ScenarioInfo, StoredRun, Table } from "../data/protocol";

@@ -30,7 +30,7 @@ operator.methodcaller = lambda name, /, *args, **kwargs: lambda target: getattr(
 sys.path.append("/app")
 from sim.core.startup import enable_garbage_collector, prepare_for_imports
 prepare_for_imports()
-from sim.ui._site.worker import SiteWorker
+from sim.ui.site.worker import SiteWorker
 enable_garbage_collector()
 lambda send, runs_code: SiteWorker(lambda number, reply: send(number, reply + chr(0xA0)), runs_code=runs_code).receive
 `;

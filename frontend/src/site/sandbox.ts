@@ -1,6 +1,6 @@
 // Starts the worker of a lab inside a sandboxed frame. The worker inherits the frame's Content-Security-Policy, which
 // allows no address at all, and has an opaque origin, so the site's storage is out of its reach too.
-// sim/ui/_site/pages.py writes the frame.
+// sim/ui/site/pages.py writes the frame.
 
 import { make } from "../common/dom";
 import { assetAddress, fetchAsset } from "./assets";

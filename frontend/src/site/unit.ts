@@ -1,4 +1,4 @@
-// Entry point of a unit of the course. sim/ui/_site/pages.py writes a template for each unit.
+// Entry point of a unit of the course. sim/ui/site/pages.py writes a template for each unit.
 
 import { make } from "../common/dom";
 import { showProgress } from "./gallery";

@@ -41,7 +41,7 @@ interface Editor {
   restore(step: UndoStep): void;
 }
 
-/** Whether a key holds for all variants, which are comparable only under the same load and faults. As in _canvas.py. */
+/** Whether a key holds for all variants, which are comparable only under the same load and faults. As in editing/canvas.py. */
 export const isCondition = (key: string) => key === "run.load" || key.split(".")[0] === "failures";
 
 export type PageEvent =

@@ -39,7 +39,7 @@ export type KeyValueStore = Pick<Storage, "getItem" | "setItem">;
 
 declare global {
   interface Window {
-    /** Replaces the browser's storage in a notebook, where sim/ui/_notebook/page.py reads the draft and the changes.
+    /** Replaces the browser's storage in a notebook, where sim/ui/notebook/page.py reads the draft and the changes.
      * It is global, because the canvas is a separate script. */
     kernelStorage?: KeyValueStore;
   }

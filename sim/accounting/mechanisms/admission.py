@@ -6,8 +6,8 @@ import math
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from sim.accounting._measured import MeasuredResource, holding_of, workers_holding
 from sim.accounting.account import Account
+from sim.accounting.measured import MeasuredResource, holding_of, workers_holding
 from sim.accounting.phrases import names
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (

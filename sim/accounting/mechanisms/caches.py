@@ -6,8 +6,8 @@ import math
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from sim.accounting._measured import MeasuredResource
 from sim.accounting.account import Account
+from sim.accounting.measured import MeasuredResource
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
     INHERENT,

@@ -5,9 +5,9 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from sim.accounting._measured import MeasuredResource, holding_of, workers_holding
-from sim.accounting._registries import change_registry
 from sim.accounting.account import Account
+from sim.accounting.measured import MeasuredResource, holding_of, workers_holding
+from sim.accounting.registries import change_registry
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
     CONTENDED,
@@ -25,7 +25,7 @@ from sim.accounting.resource import (
 from sim.accounting.settings import Edge, with_parameters
 from sim.core.units import ascii_duration, format_size
 from sim.model import CallPolicy, Ideal, Tcp
-from sim.scenario._resolution.discovery import declared_registries
+from sim.scenario.resolution.discovery import declared_registries
 
 _BACKOFF_CAPS_S = 10.0, 1.0
 NOTABLE_CORES = 0.2

@@ -8,20 +8,12 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from sim.accounting._measured import MeasuredResource
-from sim.accounting._registries import change_registry
-from sim.accounting._timers import (
-    round_duration,
-    setting_text,
-    setting_value,
-    stale_instances,
-    was_leaderless,
-    with_timers,
-)
 from sim.accounting.account import Account
 from sim.accounting.culprits import CUT_OFF
-from sim.accounting.mechanisms._probes import probe_load
+from sim.accounting.measured import MeasuredResource
 from sim.accounting.mechanisms.machines import _is_pinned, more_instances
+from sim.accounting.mechanisms.probes import probe_load
+from sim.accounting.registries import change_registry
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
     CONTENDED,
@@ -35,9 +27,17 @@ from sim.accounting.resource import (
     pressure,
 )
 from sim.accounting.settings import Edge, with_parameters
+from sim.accounting.timers import (
+    round_duration,
+    setting_text,
+    setting_value,
+    stale_instances,
+    was_leaderless,
+    with_timers,
+)
 from sim.core.units import ascii_duration
-from sim.model.steps._process import declared_calls_in
-from sim.scenario._resolution.discovery import DeclaredRegistry, declared_registries, registry_kinds
+from sim.model.steps.process import declared_calls_in
+from sim.scenario.resolution.discovery import DeclaredRegistry, declared_registries, registry_kinds
 
 DETECTION_TIMERS = (
     "ttl", "keep", "lease", "grace", "monitor", "period", "interval", "renew", "expected_renewal", "evict", "fetch",

@@ -6,10 +6,9 @@ import math
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from sim.accounting._measured import MeasuredResource
-from sim.accounting._timers import round_duration
 from sim.accounting.account import Account
 from sim.accounting.holders import declared_time_s
+from sim.accounting.measured import MeasuredResource
 from sim.accounting.mechanisms.machines import more_instances
 from sim.accounting.phrases import counted, duration
 from sim.accounting.registry import mechanism
@@ -25,10 +24,11 @@ from sim.accounting.resource import (
     pressure,
 )
 from sim.accounting.settings import change_parameters, scaled_time
+from sim.accounting.timers import round_duration
 from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration
-from sim.engine.observed._killed_jobs import KILLED_JOBS
 from sim.engine.observed.journal import PENDING, RESTARTED
+from sim.engine.observed.killed_jobs import KILLED_JOBS
 from sim.model import Service
 from sim.model.forms.scalar import to_inline_yaml
 from sim.systems.scaling.scaler import Autoscaling

@@ -9,8 +9,8 @@ from itertools import permutations
 from statistics import fmean
 from typing import Any
 
-from sim.accounting._measured import MeasuredResource
 from sim.accounting.account import Account
+from sim.accounting.measured import MeasuredResource
 from sim.accounting.mechanisms.detection import shorter_timers
 from sim.accounting.mechanisms.machines import more_instances
 from sim.accounting.phrases import duration
@@ -28,8 +28,8 @@ from sim.accounting.resource import (
 from sim.accounting.settings import WrittenStep, called_services
 from sim.core.units import ascii_duration, parse_count, parse_duration
 from sim.engine.observed.locks import LOCK_CONTENTION, LockContention
-from sim.experiment._selection.holders import majority
-from sim.experiment._selection.logged_locks import ROWS
+from sim.experiment.selection.holders import majority
+from sim.experiment.selection.logged_locks import ROWS
 from sim.model.steps.lock import LEASE_S
 
 MANY_ROWS = 100_000

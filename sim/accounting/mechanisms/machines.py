@@ -9,9 +9,9 @@ from typing import Any
 
 import numpy as np
 
-from sim.accounting._measured import MeasuredResource
 from sim.accounting.account import Account
 from sim.accounting.holders import cpu_holder, disk_holder
+from sim.accounting.measured import MeasuredResource
 from sim.accounting.phrases import counted
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
@@ -31,12 +31,12 @@ from sim.accounting.settings import Edge, change_parameters, scaled_time, unused
 from sim.core.names import Endpoint
 from sim.core.units import ascii_duration, format_size, plain_number
 from sim.engine.observed.incidents import OUT_OF_MEMORY
-from sim.experiment._selection.levels import requests_in_flight, throttled_share
+from sim.experiment.selection.levels import requests_in_flight, throttled_share
 from sim.model import EventLoop, Threads
-from sim.model._regional_counts import region_of_each
-from sim.scenario._variants.shards import group_of
-from sim.systems._sharding.router import maps_by_shard
-from sim.systems.stores._placement import PlacedStore
+from sim.model.nodes.regional_counts import region_of_each
+from sim.scenario.variants.shards import group_of
+from sim.systems.sharding.router import maps_by_shard
+from sim.systems.stores.placement import PlacedStore
 
 DEMAND_KEYS = ("read_cpu", "write_cpu", "cpu", "command", "batch_cpu")
 """The parameters in which stores declare their CPU time."""

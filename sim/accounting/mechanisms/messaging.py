@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from statistics import fmean
 from typing import Any, NamedTuple
 
-from sim.accounting._measured import MeasuredResource, holding_of
 from sim.accounting.account import Account
-from sim.accounting.mechanisms._retries import OUTCOMES
+from sim.accounting.measured import MeasuredResource, holding_of
+from sim.accounting.mechanisms.retries import OUTCOMES
 from sim.accounting.mechanisms.stores import spread_keys
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
@@ -26,14 +26,14 @@ from sim.accounting.resource import (
 from sim.accounting.settings import change_parameters
 from sim.core.names import Endpoint
 from sim.core.units import ascii_duration, format_size
-from sim.engine.measures._messages import dropped_by_queue
-from sim.engine.observed._flow_scopes import flows_of_run
-from sim.experiment._selection.distinct import SKEWED
+from sim.engine.measures.messages import dropped_by_queue
+from sim.engine.observed.flow_scopes import flows_of_run
+from sim.experiment.selection.distinct import SKEWED
 from sim.model import Threads
-from sim.model.steps._crash import Crash
+from sim.model.steps.crash import Crash
 from sim.model.steps.fail import Fail
 from sim.model.steps.step import walk_steps
-from sim.scenario._variants.shards import group_of
+from sim.scenario.variants.shards import group_of
 
 
 class _Subscription(NamedTuple):

@@ -6,11 +6,10 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
-from sim.accounting._measured import MeasuredResource
-from sim.accounting._timers import round_duration
 from sim.accounting.account import Account
 from sim.accounting.holders import link_holder
-from sim.accounting.mechanisms._placement import colocations
+from sim.accounting.measured import MeasuredResource
+from sim.accounting.mechanisms.placement import colocations
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
     CONTENDED,
@@ -25,12 +24,13 @@ from sim.accounting.resource import (
     pressure,
 )
 from sim.accounting.settings import Edge, scaled_time
+from sim.accounting.timers import round_duration
 from sim.core.units import ascii_duration, format_bit_rate, format_size, parse_bandwidth, parse_size
-from sim.experiment._selection.levels import link_names
+from sim.experiment.selection.levels import link_names
 from sim.model import Service, Udp
-from sim.model.links import DEFAULT_BUFFER_S, _default_buffer_bytes, _interface_ends
-from sim.model.steps._body import BodyTransfer
-from sim.scenario._sections.links import is_unlimited
+from sim.model.network.links import DEFAULT_BUFFER_S, _default_buffer_bytes, _interface_ends
+from sim.model.steps.body import BodyTransfer
+from sim.scenario.sections.links import is_unlimited
 
 DISTANT_S = 0.005
 """The one-way latency from which a link is also tested as the reason why another resource is held for long."""

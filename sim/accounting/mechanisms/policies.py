@@ -6,10 +6,9 @@ import math
 from collections.abc import Iterator, Sequence
 from statistics import fmean
 
-from sim.accounting._measured import MeasuredResource
-from sim.accounting._timers import round_duration
 from sim.accounting.account import Account
 from sim.accounting.holders import backoff_s
+from sim.accounting.measured import MeasuredResource
 from sim.accounting.overload_text import BUSY, RETRIED
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
@@ -24,10 +23,11 @@ from sim.accounting.resource import (
     pressure,
 )
 from sim.accounting.settings import Edge
+from sim.accounting.timers import round_duration
 from sim.core.units import ascii_duration
-from sim.experiment._selection.machines import Machines
+from sim.experiment.selection.machines import Machines
 from sim.model import CallPolicy
-from sim.model.calls import TIME_LIMIT_KEYS
+from sim.model.policies.calls import TIME_LIMIT_KEYS
 
 SKEWED = 1.25
 """The ratio of the busiest instance's requests or utilization to the mean from which the load counts as skewed."""

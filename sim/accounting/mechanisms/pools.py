@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from sim.accounting._measured import MeasuredResource, workers_holding
 from sim.accounting.account import Account
+from sim.accounting.measured import MeasuredResource, workers_holding
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import CONTENDED, HELD, INHERENT, SATURATED, Relaxation, Resource, pressure
 from sim.accounting.settings import change_parameters

@@ -8,10 +8,9 @@ from functools import partial
 from statistics import fmean
 from typing import Any
 
-from sim.accounting._measured import MeasuredResource, has_hot_key
-from sim.accounting._timers import with_timers
 from sim.accounting.account import Account
 from sim.accounting.culprits import CUT_OFF
+from sim.accounting.measured import MeasuredResource, has_hot_key
 from sim.accounting.mechanisms.detection import shorter_timers
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import (
@@ -26,6 +25,7 @@ from sim.accounting.resource import (
     pressure,
 )
 from sim.accounting.settings import with_parameters
+from sim.accounting.timers import with_timers
 from sim.core.units import format_rate
 
 FAILOVER_TIMERS = (

@@ -9,14 +9,14 @@ from contextlib import suppress
 from statistics import fmean
 from typing import Any
 
-from sim.accounting._measured import MeasuredResource
-from sim.accounting._timers import round_duration
 from sim.accounting.account import Account
 from sim.accounting.holders import declared_time_s
+from sim.accounting.measured import MeasuredResource
 from sim.accounting.mechanisms.machines import DEMAND_KEYS, faster_store
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import HELD, INHERENT, LIKELY, POSSIBLE, STRUCTURAL, Changes, Relaxation, Resource
 from sim.accounting.settings import Edge, called_services, written_steps
+from sim.accounting.timers import round_duration
 from sim.core.errors import DsimError
 from sim.core.units import ascii_duration, format_share, parse_count
 from sim.model.steps import STEP_FORMS

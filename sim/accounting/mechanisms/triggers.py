@@ -7,8 +7,8 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from sim.accounting._measured import MeasuredResource
 from sim.accounting.account import Account
+from sim.accounting.measured import MeasuredResource
 from sim.accounting.phrases import names
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import POSSIBLE, SOURCE_OF_LOAD, Relaxation, Resource

@@ -22,10 +22,10 @@ from numba import types
 from numba.extending import intrinsic
 
 from sim.core.compiled import addresses, internals
-from sim.core.compiled._user_hooks import is_users, with_checks
 from sim.core.compiled.declarations import KernelSignature, declared
 from sim.core.compiled.internals import Entries
 from sim.core.compiled.target import raised
+from sim.core.compiled.user_hooks import is_users, with_checks
 
 
 def compile_entries(entries: Entries) -> bytes | list[int]:

@@ -2,7 +2,7 @@
 
   | optimization | what it saves | fallback |
   | --- | --- | --- |
-  | `pipeline` | run time (see `_hints`), unneeded compiler passes, and inlining in Python | Numba's pipeline |
+  | `pipeline` | run time (see `hints`), unneeded compiler passes, and inlining in Python | Numba's pipeline |
   | `options` | reference counting, and wrappers for Python | Numba's defaults |
   | `linking` | half of the compile time | each function is also optimized separately |
   | `objects` | compiling at each start, by caching object files | `numba.cfunc` |
@@ -26,7 +26,7 @@ import numba
 from llvmlite import ir as llvm_ir
 from numba import types
 
-from sim.core.compiled import _hints, _wasm
+from sim.core.compiled import hints, wasm
 from sim.core.compiled.declarations import DISABLED_INTERNALS, KernelSignature
 from sim.core.compiled.target import _emit_object_file, target_machine
 
@@ -132,20 +132,20 @@ def pipeline() -> Any:
 @cache
 def _hints_by_type(registered: int) -> dict[Any, Any]:
     """Return the usual values of fields for each of the first `registered` disjoint types, by Numba's type."""
-    disjoint: dict[Any, Any] = {numba.from_dtype(kind): {} for kind in _hints.disjoint_types[:registered]}
-    return disjoint | {numba.from_dtype(kind): usual for kind, usual in _hints.usual_values}
+    disjoint: dict[Any, Any] = {numba.from_dtype(kind): {} for kind in hints.disjoint_types[:registered]}
+    return disjoint | {numba.from_dtype(kind): usual for kind, usual in hints.usual_values}
 
 
 def _with_hints(builder: Any, access: Any, owner: Any, field: str | None = None) -> Any:
     """Add what is known to the load or store of a record's field or an array's element, and return its value."""
-    usual = _hints_by_type(len(_hints.disjoint_types)).get(owner)
+    usual = _hints_by_type(len(hints.disjoint_types)).get(owner)
     if usual is None or not isinstance(access, llvm_ir.LoadInstr | llvm_ir.StoreInstr):
         return access
     if not isinstance(owner.typeof(field) if field else owner.dtype, types.Number):
         return access
-    _hints.tag_access(access, f"byte {owner.offset(field)} of {owner.size}" if field else "element")
+    hints.tag_access(access, f"byte {owner.offset(field)} of {owner.size}" if field else "element")
     is_expected = field in usual and isinstance(access, llvm_ir.LoadInstr)
-    return _hints.expect(builder, access, usual[field]) if is_expected else access
+    return hints.expect(builder, access, usual[field]) if is_expected else access
 
 
 def _make_lowering_class() -> type:
@@ -174,7 +174,7 @@ def _make_lowering_class() -> type:
         def lower_call(self, result: Any, call: Any) -> Any:
             block, dispatcher = self.builder.block, getattr(self.typeof(call.func.name), "dispatcher", None)
             value = super().lower_call(result, call)
-            if dispatcher and _hints.inlined_calls.get(self.fndesc.qualname) == dispatcher.py_func.__name__:
+            if dispatcher and hints.inlined_calls.get(self.fndesc.qualname) == dispatcher.py_func.__name__:
                 calls = [one for one in block.instructions if isinstance(one, llvm_ir.CallInstr)]
                 calls[-1].attributes.add("alwaysinline")  # the check of its status ends the block
             return value
@@ -304,7 +304,7 @@ def linking() -> Any:
 
     def optimize_whole_unit(library: Any) -> None:
         """Make all functions but the entry points internal, so that LLVM may drop their unused status results."""
-        if _wasm.CROSS_COMPILING:  # it is optimized for its target later
+        if wasm.CROSS_COMPILING:  # it is optimized for its target later
             return
         module = library._final_module
         for function in module.functions:
@@ -424,9 +424,9 @@ def objects() -> Any:
             unit.add_llvm_module(llvm.parse_assembly("declare void @dsim_raise(ptr, i32)\n" + "".join(texts)))
             with patched_methods(only_optimized):
                 unit.finalize()
-            if _wasm.CROSS_COMPILING:
+            if wasm.CROSS_COMPILING:
                 assert linking(), "this version of Numba optimizes for the host's pointers"
-                return _wasm.object_file(unit.get_llvm_str())
+                return wasm.object_file(unit.get_llvm_str())
             return _emit_object_file(llvm.parse_assembly(unit.get_llvm_str() + _WRITABLE_DATA), machine)
 
     return object_file

@@ -2,7 +2,7 @@
 
 `kernel` records the types of a function. A `CompilationUnit` holds entry points. When the first is needed, the unit is
 loaded from an object file in the cache, or compiled by `sim.core.compiled.compiler` (which alone needs Numba) and kept
-there. The object files in `prebuilt` come before the cache. Both are identified by the unit's own hash (`_unit_hash`),
+there. The object files in `prebuilt` come before the cache. Both are identified by the unit's own hash (`unit_hash`),
 so an edit recompiles only the units that contain the edited code. The kernel calls policies and stores by address, and
 contains none of their code.
 """
@@ -20,11 +20,11 @@ from pathlib import Path
 from typing import Any
 
 from sim.core.cache import _evict_files, read_cached, writable_root, write_cached
-from sim.core.compiled import _wasm, prebuilt
-from sim.core.compiled._code_summaries import text_hash
-from sim.core.compiled._unit_hash import UnitHasher, current_generator_hash, generator_hash
+from sim.core.compiled import prebuilt, wasm
+from sim.core.compiled.code_summaries import text_hash
 from sim.core.compiled.declarations import BOUNDS_CHECKED, DISABLED_INTERNALS, INTERPRETED, KernelSignature, declared
 from sim.core.compiled.target import _HAS_NEAR_CALLS, raised, target_machine, target_processor  # noqa: F401 (re-exported)
+from sim.core.compiled.unit_hash import UnitHasher, current_generator_hash, generator_hash
 
 PACKAGE = Path(__file__).resolve().parents[2]
 CACHES_KEPT = 32
@@ -33,11 +33,11 @@ _CACHE_FOLDER_BYTES = 32 << 20
 """The size up to which a cache folder grows. All built-in units together take about 2 MB."""
 _KERNEL_MODULES = (
     "sim.core.distributions.sampling",
-    "sim.engine.loop",
+    "sim.engine.kernel_loop.loop",
     "sim.kernel.metrics.measure",
     "sim.kernel.metrics.windows",
-    "sim.kernel.resources._calendar_tuning",
-    "sim.kernel.rpc._shards",
+    "sim.kernel.resources.calendar_tuning",
+    "sim.kernel.rpc.shards",
     "sim.kernel.rpc.versions",
     "sim.kernel.state.requests",
     "sim.kernel.transport.control_messages",
@@ -124,7 +124,7 @@ class CompilationUnit:
     @property
     def needs_compiling(self) -> bool:
         """Whether using this unit would start the compiler."""
-        if INTERPRETED or _wasm.IN_BROWSER or self._addresses:
+        if INTERPRETED or wasm.IN_BROWSER or self._addresses:
             return False
         self._found_code = self._stored_code(self._hash(UnitHasher()))
         return not self._found_code
@@ -152,8 +152,8 @@ class CompilationUnit:
             from sim.core.compiled.addresses import address_in_python
 
             return {function: address_in_python(function) for function in self._entries}
-        if _wasm.IN_BROWSER:
-            return {function: _wasm.function_address(self._symbol(function)) for function in self._entries}
+        if wasm.IN_BROWSER:
+            return {function: wasm.function_address(self._symbol(function)) for function in self._entries}
         if self.compiles_only and not self.compiles_only(self.name):
             return dict.fromkeys(self._entries, 1)
         code = self._found_code or self._machine_code()
@@ -168,7 +168,7 @@ class CompilationUnit:
         if stored := self._stored_code(unit_hash):
             return stored
         self.before_compiling()
-        from sim.core.compiled._progress import reporting_progress
+        from sim.core.compiled.progress import reporting_progress
 
         with reporting_progress(self.name, hasher.functions, _progress_listener):
             code = self._compile(hasher)
@@ -236,7 +236,7 @@ def _environment_hash() -> str:
     """Return a hash of what machine code depends on besides the unit: the versions, the settings and the CPU."""
     from importlib.metadata import version  # a run of prebuilt code does without this slow import
 
-    processor = _wasm.TRIPLE if _wasm.CROSS_COMPILING else target_processor()
+    processor = wasm.TRIPLE if wasm.CROSS_COMPILING else target_processor()
     settings = sys.flags.optimize, BOUNDS_CHECKED, DISABLED_INTERNALS
     return text_hash(repr((version("numba"), sys.version, settings, processor)))[:20]
 

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Any
 
 from sim.core.distributions.base import DISTRIBUTIONS, Distribution
 from sim.core.distributions.composed import Hyperexponential, Mixture, Scaled, Shifted
-from sim.core.distributions.files import load_column
 from sim.core.distributions.percentiles import Buckets, Percentiles
 from sim.core.distributions.plain import Bimodal, Constant, Exponential, Pareto, Uniform, Weibull
 from sim.core.distributions.recorded import Empirical, Replay
 from sim.core.distributions.rows import DISTRIBUTION, DistributionTable, lower_distributions
 from sim.core.distributions.shaped import Erlang, Gamma, Lognormal, Normal
 from sim.core.parameters import Parameter
+from sim.core.tables.files import load_column
 
 if TYPE_CHECKING:
     from sim.core.distributions.sampling import draw_many, sample

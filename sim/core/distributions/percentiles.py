@@ -33,7 +33,7 @@ class QuantileCurve(Distribution):
 
     def quantile_points(self) -> np.ndarray:
         """Return the points as rows of (normal quantile, logarithm of the value)."""
-        from sim.core._scipy import special
+        from sim.core.scipy import special
 
         return np.column_stack([special.ndtri(np.array(self.shares)), np.log(self.values)])
 
@@ -48,7 +48,7 @@ class QuantileCurve(Distribution):
 
     def _moment(self, power: int) -> float:
         """Return E[X^power], as the sum of the pieces' partial lognormal moments."""
-        from sim.core._scipy import special
+        from sim.core.scipy import special
 
         total = 0.0
         for low, high, mu, sigma in self.lognormal_pieces():

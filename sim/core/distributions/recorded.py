@@ -9,9 +9,9 @@ from typing import Any, ClassVar, Self
 import numpy as np
 
 from sim.core.distributions.base import EMPIRICAL, REPLAY, CompiledDistribution, Distribution
-from sim.core.distributions.files import load_column
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameter, Parameters, Signature
+from sim.core.tables.files import load_column
 
 
 @dataclass(frozen=True)

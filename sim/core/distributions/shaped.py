@@ -54,14 +54,14 @@ class Normal(MeanParameterized):
         cv = self.sd / self.mean_value
         if cv < CUT_NEGLIGIBLE_CV:
             return self.mean_value, self.sd
-        from sim.core._scipy import brentq  # a quarter of a second
+        from sim.core.scipy import brentq  # a quarter of a second
 
         cut = brentq(lambda x: _truncated_normal_moments(x)[1] - cv, -1.0 / cv - 1.0, 40.0, xtol=1e-14, rtol=1e-14)
         sigma = self.mean_value / _truncated_normal_moments(cut)[0]
         return -cut * sigma, sigma
 
     def lower(self) -> CompiledDistribution:
-        from sim.core._scipy import special
+        from sim.core.scipy import special
 
         if self.sd == 0.0:
             return CompiledDistribution.constant(self.mean_value)
@@ -71,7 +71,7 @@ class Normal(MeanParameterized):
 
 def _truncated_normal_moments(cut: float) -> tuple[float, float]:
     """Return the mean and the coefficient of variation of Z - cut given Z > cut, for a standard normal Z."""
-    from sim.core._scipy import special
+    from sim.core.scipy import special
 
     hazard = math.sqrt(2.0 / math.pi) / float(special.erfcx(cut / math.sqrt(2.0)))
     mean = hazard - cut

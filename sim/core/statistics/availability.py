@@ -5,10 +5,10 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Sequence
 
-from sim.core.statistics._pooling import pooled_estimate
 from sim.core.statistics.estimate import NAN, Estimate, withheld_estimate
 from sim.core.statistics.inverse_cdf import beta_quantile
 from sim.core.statistics.means import CONFIDENCE
+from sim.core.statistics.pooling import pooled_estimate
 
 FEW = 10
 """Minimum total number of failures (or successes) for which their variance across replications is trusted."""

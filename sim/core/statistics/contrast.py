@@ -6,10 +6,10 @@ import math
 from dataclasses import dataclass
 
 from sim.core.equality import equal_nan
-from sim.core.statistics._special import stdtr
 from sim.core.statistics.availability import FEW, exact_binomial_interval
 from sim.core.statistics.estimate import NAN, Estimate
 from sim.core.statistics.means import CONFIDENCE, student_factor
+from sim.core.statistics.special import stdtr
 
 SMALLEST_P = 1e-15
 BISECTIONS = 60

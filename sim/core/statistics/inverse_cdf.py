@@ -28,7 +28,7 @@ def student_quantile(degrees: float, probability: float) -> float:
     # degrees / (degrees + T²) has the distribution Beta(degrees / 2, 1 / 2).
     x = beta_quantile(degrees / 2.0, 0.5, 2.0 * (1.0 - probability))
     if not 0.0 < x < 0.999:
-        from sim.core._scipy import special
+        from sim.core.scipy import special
 
         return float(special.stdtrit(degrees, probability))
     return math.sqrt(degrees * (1.0 - x) / x)
@@ -46,14 +46,14 @@ def beta_quantile(a: float, b: float, probability: float) -> float:
     if a + b > (_MAX_STEEP_SHAPE if is_steep else MAX_SHAPE):
         return _beta_quantile_by_scipy(a, b, probability)
     if is_steep:
-        from sim.core._scipy import special_for
+        from sim.core.scipy import special_for
 
         return float(special_for(evaluations=1).betaincinv(a, b, probability))
     return _solve_beta_quantile(a, b, probability)
 
 
 def _beta_quantile_by_scipy(a: float, b: float, probability: float) -> float:
-    from sim.core._scipy import special
+    from sim.core.scipy import special
 
     return float(special.betaincinv(a, b, probability))
 

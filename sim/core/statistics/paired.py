@@ -13,13 +13,13 @@ from dataclasses import replace
 
 import numpy as np
 
-from sim.core.statistics._pooling import pooled_value, pseudo_values
-from sim.core.statistics._special import stdtr
 from sim.core.statistics.availability import FEW
 from sim.core.statistics.contrast import Contrast, FailureCounts
 from sim.core.statistics.estimate import NAN
 from sim.core.statistics.means import ONE_REPLICATION
+from sim.core.statistics.pooling import pooled_value, pseudo_values
 from sim.core.statistics.quantiles import RESOLUTION, jackknife_error, leave_one_out_quantiles, pooled_quantile
+from sim.core.statistics.special import stdtr
 
 ROUNDING = 1e-12
 """Relative spread below which the differences between paired runs are treated as floating-point error."""

@@ -12,10 +12,10 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from sim.core.statistics._special import gammainccinv, gammaincinv
 from sim.core.statistics.estimate import Estimate, withheld_estimate
 from sim.core.statistics.means import CONFIDENCE, ONE_REPLICATION, student_factor
 from sim.core.statistics.quantiles import jackknife_error
+from sim.core.statistics.special import gammainccinv, gammaincinv
 
 
 def ratio_estimate(

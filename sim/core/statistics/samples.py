@@ -13,13 +13,13 @@ from typing import NamedTuple, Protocol, Self
 
 import numpy as np
 
-from sim.core._recent import RecentValues
-from sim.core.statistics._pooling import pooled_estimate
+from sim.core.recent import RecentValues
 from sim.core.statistics.availability import OTHER_ENDS, SUCCESS_ENDS, availability
 from sim.core.statistics.contrast import Contrast
 from sim.core.statistics.estimate import Estimate
 from sim.core.statistics.means import CONFIDENCE, mean_estimate
 from sim.core.statistics.paired import mean_contrast, pooled_contrast, quantile_contrast, share_contrast
+from sim.core.statistics.pooling import pooled_estimate
 from sim.core.statistics.quantiles import RESOLUTION, pooled_quantile
 
 FEW_OUTAGES = "the runs saw few of the random faults, so the interval allows for three more outages"

@@ -6,9 +6,9 @@ import math
 from collections.abc import Iterator
 from typing import Literal
 
-from sim.core.statistics._special import chdtri, stdtrit
 from sim.core.statistics.contrast import Contrast
 from sim.core.statistics.means import student_factor
+from sim.core.statistics.special import chdtri, stdtrit
 
 Verdict = Literal["differs", "equal", "undecided"]
 

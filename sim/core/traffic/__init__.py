@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from sim.core.traffic import _once  # noqa: F401 (registers itself)
+from sim.core.traffic import once  # noqa: F401 (registers itself)
 from sim.core.traffic.base import ARRIVAL, ARRIVALS, Arrivals, lower_arrivals
 from sim.core.traffic.cron import Cron
 from sim.core.traffic.every import Every
@@ -12,7 +12,7 @@ from sim.core.traffic.trace import Trace
 from sim.core.traffic.varying import Diurnal, Ramp, Spike, Steps
 
 # isort: split
-from sim.core.traffic._tables import rate_table as _rate_table  # noqa: F401 (registers itself; listed last)
+from sim.core.traffic.rate_tables import rate_table as _rate_table  # noqa: F401 (registers itself; listed last)
 
 __all__ = [
     "ARRIVAL",

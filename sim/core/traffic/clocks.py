@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.core.distributions.cells import CellError
-from sim.core.distributions.files import cell_error, load_table, read_quantities
 from sim.core.errors import DsimError
-from sim.core.traffic._dates import (
+from sim.core.tables.cells import CellError
+from sim.core.tables.files import cell_error, load_table, read_quantities
+from sim.core.traffic.dates import (
     HAS_UNIT,
     are_dates,
     are_serial_days,
@@ -20,7 +20,7 @@ from sim.core.traffic._dates import (
     stated_unit_s,
     unix_unit_s,
 )
-from sim.core.traffic._time_columns import (
+from sim.core.traffic.time_columns import (
     HOUR_S,
     MINUTE_S,
     compact_clock_times,

@@ -12,13 +12,13 @@ from typing import TYPE_CHECKING, Any, ClassVar
 import numpy as np
 
 from sim.core.distributions import Parameter
-from sim.core.distributions.files import _find_column, cell_error, line_hint, load_table, pick_column, read_quantities
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameters, Signature
-from sim.core.traffic._fields import read_field
-from sim.core.traffic._tables.rows import FileWarning, order_warnings
+from sim.core.tables.files import _find_column, cell_error, line_hint, load_table, pick_column, read_quantities
 from sim.core.traffic.base import TRACE, Arrivals, CompiledArrivals
 from sim.core.traffic.clocks import read_timestamps
+from sim.core.traffic.fields import read_field
+from sim.core.traffic.rate_tables.rows import FileWarning, order_warnings
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -71,7 +71,7 @@ class Trace(Arrivals):
 
     @classmethod
     def from_parameters(cls, **values: Any) -> Trace:
-        from sim.core.traffic._tables.detection import table_warning, table_warning_for_file
+        from sim.core.traffic.rate_tables.detection import table_warning, table_warning_for_file
 
         path, fields = values["file"], values.get("fields") or {}
         frame, column, times_s = _read_times(path, values["column"], values["unit"], values["from_zero"])
@@ -150,7 +150,7 @@ def _read_times(
     path: Path, column: str | None, unit_s: float | None, from_zero: bool
 ) -> tuple[pd.DataFrame, str, np.ndarray]:
     """Return a file's table, the column of its times, and these times in the order of the file."""
-    from sim.core.traffic._tables.detection import table_warning_for_file  # few scenarios name such a file
+    from sim.core.traffic.rate_tables.detection import table_warning_for_file  # few scenarios name such a file
 
     try:
         frame = load_table(path)

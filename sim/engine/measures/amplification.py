@@ -12,7 +12,7 @@ import math
 from sim.core.parameters import Parameter
 from sim.core.statistics import Estimate
 from sim.engine.measures.measure import Measure, MeasureInput, register
-from sim.engine.observed._more_windows import attempts_per_call
+from sim.engine.observed.more_windows import attempts_per_call
 from sim.engine.observed.run import CALLS, Run, Scope
 
 RETRYING = 1.5

@@ -6,9 +6,9 @@ import math
 from collections.abc import Sequence
 
 from sim.core.statistics import Averages, Shares
-from sim.engine.measures._estimator import value_of
+from sim.engine.measures.estimator import value_of
 from sim.engine.measures.measure import MARGIN, WINDOW_TARGET, Better, Measure, MeasureInput, Table, register
-from sim.engine.observed._clients import connected_shares
+from sim.engine.observed.clients import connected_shares
 from sim.engine.observed.run import Run, Scope
 from sim.engine.observed.windows import scope_outcome_windows
 

@@ -14,7 +14,7 @@ from sim.engine.measures.wording import change_clause
 from sim.engine.observed import journal
 from sim.engine.observed.outline import ServiceOutline
 from sim.engine.observed.run import CALLS, Run
-from sim.model.billing import HOURS_PER_MONTH, BilledNodes, Billing
+from sim.model.reporting.billing import HOURS_PER_MONTH, BilledNodes, Billing
 
 USAGE_FEES = ("providers", "estimated traffic", "egress")
 """The keys of `monthly_costs` that are paid per request."""

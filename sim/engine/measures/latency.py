@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from sim.core.statistics import Latencies
 from sim.core.statistics.quantiles import count_below
-from sim.engine.measures._histograms import shared_histogram
+from sim.engine.measures.histograms import shared_histogram
 from sim.engine.measures.measure import Measure, MeasureInput, Table, register
 from sim.engine.observed.run import Run
 

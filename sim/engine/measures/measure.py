@@ -16,13 +16,13 @@ from sim.core.parameters import Parameter
 from sim.core.statistics import Averages, Estimate, Samples
 from sim.core.units import format_duration, format_rate, format_share
 from sim.engine.measures.wording import change_clause, subject
-from sim.engine.observed._clients import ClientTime, client_time
-from sim.engine.observed._flow_periods import RESOLUTION
-from sim.engine.observed._flow_scopes import scope_of_flow
-from sim.engine.observed._random_outages import RandomOutages, unseen_share
+from sim.engine.observed.clients import ClientTime, client_time
+from sim.engine.observed.flow_periods import RESOLUTION
+from sim.engine.observed.flow_scopes import scope_of_flow
 from sim.engine.observed.outline import Outline, ServiceOutline
+from sim.engine.observed.random_outages import RandomOutages, unseen_share
 from sim.engine.observed.run import Run, Scope, ScopeKind, combine_scopes, span_name
-from sim.model.billing import Billing
+from sim.model.reporting.billing import Billing
 
 MARGIN = 0.05
 """Equivalence margin: a difference of up to this fraction of the baseline value counts as no difference."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Sequence
 
-from sim.core._recent import RecentValues
+from sim.core.recent import RecentValues
 from sim.core.statistics import Estimate, Shares
 from sim.engine.measures.measure import MARGIN, FlowKind, Measure, MeasureInput, register
 from sim.engine.measures.wording import change_clause

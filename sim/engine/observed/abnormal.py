@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from sim.core._scipy import special_for
+from sim.core.scipy import special_for
 from sim.core.statistics.availability import exact_binomial_interval
 
 SIGNIFICANCE = 1e-4

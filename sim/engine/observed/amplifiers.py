@@ -10,7 +10,7 @@ from typing import Any
 from sim.core.names import CallName, Endpoint
 from sim.core.traffic.keys import KEYS
 from sim.engine.observed.run import Run, Scope
-from sim.model._retry_servers import effective_retry_server
+from sim.model.policies.retry_servers import effective_retry_server
 
 ClientCalls = Sequence[tuple[Any, str, int, Mapping[str, Any]]]
 """All calls of a model, each as (`request` or `call`, client name, maximum client instances, call settings); see

@@ -7,10 +7,10 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 
 from sim.core.names import CallName, _FlowName
-from sim.engine.observed._more_windows import Columns, recorded
 from sim.engine.observed.collapse import split_windows
 from sim.engine.observed.impacts import consumed_backlogs
 from sim.engine.observed.incidents import incidents_of
+from sim.engine.observed.more_windows import Columns, recorded
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 

@@ -16,12 +16,12 @@ import numpy as np
 
 from sim.core.names import Endpoint
 from sim.core.traffic import Closed
-from sim.engine.observed._failure_origins import BARRED, ReasonLookup
+from sim.engine.observed.failure_origins import BARRED, ReasonLookup
 from sim.engine.observed.run import Blame
 from sim.engine.observed.traces import Traced, Tracing
 from sim.model import Model
-from sim.model._reasons import Reason, Reasons, identities, is_only
 from sim.model.machines import Threads
+from sim.model.reasons import Reason, Reasons, identities, is_only
 from sim.model.steps.transaction import TransactionSession
 
 SAMPLE = 1000

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from sim.core._recent import RecentValues
+from sim.core.recent import RecentValues
 from sim.engine.observed.impacts import Impact, flow_impacts
 from sim.engine.observed.incidents import OUT_OF_MEMORY, Incident, incidents_of
 from sim.engine.observed.outcomes import traffic_outcomes

@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 import numpy as np
 
 from sim.core.names import CallName, Endpoint
-from sim.engine.observed._more_windows import attempts_per_call, recorded_total
+from sim.engine.observed.more_windows import attempts_per_call, recorded_total
 from sim.engine.observed.run import Run
-from sim.model.steps._process import BACKGROUND
+from sim.model.steps.process import BACKGROUND
 
 KINDS = ("request", "call")
 

@@ -1,7 +1,7 @@
 """Risky connection settings (hazards) of a model, found without simulating.
 
-`sim.scenario.analysis.connections.connection_hazards` lists them for a model, and `sim.answer.connections` adds what
-runs showed.
+`sim.scenario.analysis.connections.connection_hazards` lists them for a model, and `sim.answer.findings.connections`
+adds what runs showed.
 """
 
 from __future__ import annotations

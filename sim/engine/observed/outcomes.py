@@ -8,8 +8,8 @@ from typing import NamedTuple
 import numpy as np
 
 from sim.core.names import _FlowName, _RegionalUsers
-from sim.engine.observed._flow_periods import totals_by_period
-from sim.engine.observed._period_table import CLIENT_TIME, DISCONNECTED_TIME, UNSENT, SeriesKey
+from sim.engine.observed.flow_periods import totals_by_period
+from sim.engine.observed.period_table import CLIENT_TIME, DISCONNECTED_TIME, UNSENT, SeriesKey
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import OutcomeWindows, scope_outcome_windows
 

@@ -13,9 +13,6 @@ from typing import Any
 
 from sim.core.equality import equal_nan
 from sim.core.names import BacklogName, Endpoint, _ShardName
-from sim.engine.observed._random_outages import RandomOutages
-from sim.engine.observed._regions import RegionOutline, outline_regions
-from sim.engine.observed._time_limits import attempt_limit_s, call_limit_s
 from sim.engine.observed.amplifiers import (
     CacheOutline,
     RetryOutline,
@@ -32,9 +29,12 @@ from sim.engine.observed.pools import (
     function_limits,
     reconnecting_services,
 )
+from sim.engine.observed.random_outages import RandomOutages
+from sim.engine.observed.regions import RegionOutline, outline_regions
+from sim.engine.observed.time_limits import attempt_limit_s, call_limit_s
 from sim.model import RESOLVERS, RunPlan
-from sim.model.billing import BILLING, Billing
 from sim.model.limits import LIMITS
+from sim.model.reporting.billing import BILLING, Billing
 from sim.model.system import RUN_PLAN
 
 STATIONARY = frozenset({"poisson", "constant", "renewal", "mmpp", "closed"})

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 from sim.model import RESOLVERS
-from sim.model.clients import closes_spare_connections
 from sim.model.filters.filter import Bound, client_bounds
+from sim.model.policies.clients import closes_spare_connections
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,19 +15,19 @@ import numpy as np
 from sim.core.compiled.histogram import BINS, quantile
 from sim.core.names import CallName
 from sim.core.timer_names import TimedEvent
-from sim.engine.observed import _processes
-from sim.engine.observed._failure_origins import FailureOrigin
-from sim.engine.observed._path_totals import PathTotals
-from sim.engine.observed._period_table import FlowPeriods
+from sim.engine.observed import processes
+from sim.engine.observed.failure_origins import FailureOrigin
 from sim.engine.observed.journal import JournalEntry
+from sim.engine.observed.path_totals import PathTotals
+from sim.engine.observed.period_table import FlowPeriods
 from sim.engine.observed.series import HasWindows, Series
 from sim.engine.observed.unrecorded import Unrecorded
-from sim.model._reasons import Reasons, reasons_from_data
+from sim.model.reasons import Reasons, reasons_from_data
 
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sim.engine.observed._instance_calls import InstanceCalls
+    from sim.engine.observed.instance_calls import InstanceCalls
     from sim.engine.observed.traces import AttemptSample, Traced
 
 ScopeKind = Literal[
@@ -319,11 +319,11 @@ class Run:
     unrecorded: frozenset[Unrecorded] = field(default=frozenset(), compare=False, repr=False, kw_only=True)
     """The measurements that the folder of a loaded run lacks. Their fields are empty or None."""
 
-    def recorded(self, name: str) -> _processes.Recorded:
+    def recorded(self, name: str) -> processes.Recorded:
         """Return the `count`, `sum`, `mean`, `min`, `p50`, `p95`, `p99` and `max` of the values that processes gave
         `self.record` under a name in the measured interval."""
-        lines = (line for line in self.journal if line[1:4] == (_processes.COMPONENT, _processes.RECORDED, name))
-        return _processes.RECORDED_VALUES.read(next((json.loads(line.detail) for line in lines), {}))
+        lines = (line for line in self.journal if line[1:4] == (processes.COMPONENT, processes.RECORDED, name))
+        return processes.RECORDED_VALUES.read(next((json.loads(line.detail) for line in lines), {}))
 
     def __repr__(self) -> str:
         cohorts = [scope.cohort for scope in self.scopes if scope.kind == "source"]

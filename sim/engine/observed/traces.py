@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from sim.core.compiled.draws import GOLDEN, MASK
-from sim.engine.observed._path_totals import PathFocus, PathTotals
+from sim.engine.observed.path_totals import PathFocus, PathTotals
 from sim.kernel.state import traces
 from sim.kernel.state.codes import CANCELLED, LOST, NONE, OK, OUTCOMES, REFUSED, SHED
 

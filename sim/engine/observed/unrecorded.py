@@ -1,6 +1,6 @@
 """The measurements that the folder of a run may lack, because the version that saved it did not record them.
 
-The loader marks them in `Run.unrecorded`; see `sim.experiment._storage.marking`. Readers ask for the mark, and never
+The loader marks them in `Run.unrecorded`; see `sim.experiment.storage.marking`. Readers ask for the mark, and never
 for a version.
 """
 

@@ -9,9 +9,9 @@ from sim.core.errors import DsimError
 from sim.core.traffic import Closed, Diurnal
 from sim.core.traffic.base import CLOSED, CONSTANT, EVERY, TRACE, lower_arrivals
 from sim.core.traffic.varying import PiecewiseLinearRate
-from sim.engine import loop
 from sim.engine.clock import Environment
-from sim.kernel.resources._calendar_tuning import empty_calendar
+from sim.engine.kernel_loop import loop
+from sim.kernel.resources.calendar_tuning import empty_calendar
 from sim.kernel.state.codes import ARRIVE
 from sim.kernel.state.events import KIND_MASK
 from sim.model import Model

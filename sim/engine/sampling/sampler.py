@@ -10,13 +10,13 @@ from heapq import heappop, heappush
 import numpy as np
 import simpy
 
-from sim.engine._recording.observe import MetricsObserver
-from sim.engine._recording.unanswered import open_calls
 from sim.engine.cluster import Cluster
-from sim.engine.observed._failure_origins import ReasonLookup
 from sim.engine.observed.blame import attribute_lost_time
+from sim.engine.observed.failure_origins import ReasonLookup
 from sim.engine.observed.run import Blame, SampledPeriod
 from sim.engine.observed.traces import AttemptSample, Traced
+from sim.engine.recording.observe import MetricsObserver
+from sim.engine.recording.unanswered import open_calls
 from sim.engine.sampling.load_curve import LoadCurve, retime_arrivals
 from sim.engine.sampling.steadiness import SteadinessMonitor
 from sim.engine.sampling.weighted_counters import WeightedCounters

@@ -11,10 +11,10 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from sim.engine._recording.observe import MetricsObserver
 from sim.engine.cluster import Cluster
 from sim.engine.observed.incidents import OUT_OF_MEMORY
 from sim.engine.observed.journal import RESTARTED
+from sim.engine.recording.observe import MetricsObserver
 from sim.kernel.state.codes import ALL, CANCELLED, OK, OUTCOMES, THREADS
 
 MOST_WEIGHT, BUSY_WEIGHT = 20, 5

@@ -12,9 +12,9 @@ from contextlib import contextmanager
 import numpy as np
 
 from sim.core.compiled.histogram import BINS, latency_bin_index
-from sim.engine._recording.observe import MetricsObserver
-from sim.kernel.state._flow_tables import FLOW_COUNTERS
+from sim.engine.recording.observe import MetricsObserver
 from sim.kernel.state.codes import COHORT, OK
+from sim.kernel.state.flow_tables import FLOW_COUNTERS
 from sim.kernel.state.tables import annex
 
 STAT_FIELDS = (

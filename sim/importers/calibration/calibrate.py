@@ -26,7 +26,7 @@ from sim.importers.calibration.parameters import CalibrationParameter, nearest_s
 from sim.importers.calibration.result import Calibration, ChangedValue, StageResult
 from sim.importers.calibration.search import CalibrationSolution, search_best_parameters, undetermined_key_groups
 from sim.importers.calibration.writing import write_calibration
-from sim.importers.loadtests._rate_limits import admitted_load
+from sim.importers.loadtests.rate_limits import admitted_load
 from sim.importers.loadtests.stage import Stage
 from sim.scenario import load_text
 from sim.scenario.analysis.ranges import saturation_range

@@ -13,10 +13,10 @@ from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io, IoRemainder
 from sim.model.steps.step import walk_steps
 from sim.scenario import Scenario
-from sim.scenario._editing.changes import ComparedVariant
-from sim.scenario._variants.patch import value_at_dotted_key
-from sim.scenario._variants.unknowns import Unknown, key_path
 from sim.scenario.analysis.latency import usable_cores
+from sim.scenario.editing.changes import ComparedVariant
+from sim.scenario.variants.patch import value_at_dotted_key
+from sim.scenario.variants.unknowns import Unknown, key_path
 
 MAX_SERVICES = 6
 """Maximum number of services whose `cpu_scale` and `io_scale` calibration varies, in addition to the bottleneck

@@ -13,11 +13,11 @@ from sim.core.units import format_rate
 from sim.importers.calibration.calibrate import calibrate
 from sim.importers.calibration.result import Calibration, ChangedValue
 from sim.importers.calibration.single_service import NOTE, single_service_scenario
-from sim.importers.loadtests._rate_limits import admitted_load
+from sim.importers.loadtests.rate_limits import admitted_load
 from sim.importers.loadtests.reading import NEEDED, read_load_tests
 from sim.importers.loadtests.stage import Stage
 from sim.scenario import scenario_of
-from sim.scenario._editing.editing import edited_scenario
+from sim.scenario.editing.editing import edited_scenario
 from sim.scenario.loader import ScenarioLike
 
 Progress = Callable[[str, float], None]

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from sim.scenario._variants.unknowns import Unknown
+from sim.scenario.variants.unknowns import Unknown
 
 RESOLUTION = 0.01
 """Relative difference between neighbouring candidates of a continuous value."""

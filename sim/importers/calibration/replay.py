@@ -9,7 +9,7 @@ from dataclasses import replace
 from sim.core.distributions.plain import Constant, Uniform
 from sim.core.errors import DsimError
 from sim.core.traffic import Arrivals, Closed, ConstantRate, Cron, Every, Poisson
-from sim.core.traffic._once import OneJob
+from sim.core.traffic.once import OneJob
 from sim.engine import simulate
 from sim.engine.observed.run import Run, Scope, combine_scopes
 from sim.importers.calibration.evidence import StageObservation, StageStatistics

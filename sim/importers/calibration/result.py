@@ -7,13 +7,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sim.core.errors import DsimError, ScenarioErrors
-from sim.experiment._storage.folder import write_atomically
 from sim.experiment.display import _PrintsAnswer
+from sim.experiment.storage.folder import write_atomically
 from sim.importers.calibration.evidence import StageStatistics
 from sim.importers.loadtests.stage import Stage
 from sim.scenario import Scenario, load_text
-from sim.scenario._editing.editing import text_for_other_folder
 from sim.scenario.analysis.ranges import SaturationRange
+from sim.scenario.editing.editing import text_for_other_folder
 
 if TYPE_CHECKING:
     import pandas as pd

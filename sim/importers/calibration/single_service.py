@@ -9,7 +9,7 @@ import numpy as np
 
 from sim.core.units import format_duration, format_rate, format_share
 from sim.importers.calibration.evidence import LoadTestEvidence, typical_latency_s
-from sim.importers.loadtests._rate_limits import admitted_load
+from sim.importers.loadtests.rate_limits import admitted_load
 from sim.importers.loadtests.stage import Stage
 from sim.model.forms.parameters import as_identifier
 

@@ -9,8 +9,8 @@ from sim.importers.calibration.evaluation import Point
 from sim.importers.calibration.narrowing import ParameterExtremes
 from sim.importers.calibration.parameters import CalibrationParameter
 from sim.scenario import Scenario
-from sim.scenario._editing.editing import Edit, edited_scenario, parse_value
-from sim.scenario._variants.unknowns import CORNERS, key_path
+from sim.scenario.editing.editing import Edit, edited_scenario, parse_value
+from sim.scenario.variants.unknowns import CORNERS, key_path
 
 NARROW = "a load test that reaches saturation"
 _ABOUT = {

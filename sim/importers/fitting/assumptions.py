@@ -9,15 +9,15 @@ from difflib import SequenceMatcher
 
 from sim.core.numbers import format_configured_duration
 from sim.core.words import listed, truncate_names
-from sim.importers.fitting._cpu.cpu_plan import CpuPlan
-from sim.importers.fitting._cpu.cpu_range import format_percentage
-from sim.importers.fitting._limits.capacities import ObservedCapacity, ObservedLimits
-from sim.importers.fitting._limits.policies import InferredPolicy
-from sim.importers.fitting._profiles import default_timeout
-from sim.importers.fitting._spans.traffic import TracedTraffic
-from sim.importers.fitting._writing.yaml_text import Path
+from sim.importers.fitting.cpu.cpu_plan import CpuPlan
+from sim.importers.fitting.cpu.cpu_range import format_percentage
+from sim.importers.fitting.limits.capacities import ObservedCapacity, ObservedLimits
+from sim.importers.fitting.limits.policies import InferredPolicy
+from sim.importers.fitting.profiles import default_timeout
+from sim.importers.fitting.spans.traffic import TracedTraffic
+from sim.importers.fitting.writing.yaml_text import Path
 from sim.importers.known import Basis, Fact, SystemPart, UncertainRange
-from sim.model.calls import TIME_LIMIT_KEYS
+from sim.model.policies.calls import TIME_LIMIT_KEYS
 
 SMALLEST_STORE_POOL = 5
 """The fewest connections that a database is assumed to have."""

@@ -10,10 +10,10 @@ import numpy as np
 from sim.core.errors import DsimError
 from sim.core.numbers import format_quantity
 from sim.engine import simulate
-from sim.importers.fitting._cpu.cpu_metrics import entry_for_part, resample_rates
-from sim.importers.fitting._spans.periods import Period
 from sim.importers.fitting.agreement import entry_latency_shares_within_spans, simulated_statistics
+from sim.importers.fitting.cpu.cpu_metrics import entry_for_part, resample_rates
 from sim.importers.fitting.description import FitOptions, describe_traces
+from sim.importers.fitting.spans.periods import Period
 from sim.importers.known import SystemFacts
 from sim.importers.monitoring.loads import combine_loads
 from sim.importers.telemetry.spans import MISSING, SpanTable

@@ -11,50 +11,50 @@ import numpy as np
 
 from sim.core.numbers import format_quantity
 from sim.core.words import listed, truncate_names
-from sim.importers._plausibility import unit_doubts
-from sim.importers.fitting._cpu.cpu_range import add_core_contention
-from sim.importers.fitting._cpu.replicas import group_processes
-from sim.importers.fitting._from_metrics.arrivals import peak_rate_note, significant_variation
-from sim.importers.fitting._from_metrics.connections import MAX_QUERIES, add_database_connections
-from sim.importers.fitting._from_metrics.database_times import add_measured_databases
-from sim.importers.fitting._from_metrics.graph import CallGraph
-from sim.importers.fitting._from_metrics.proxy_caches import add_proxy_caches, note_omitted_caches
-from sim.importers.fitting._from_metrics.sketch import MetricsScenarioBuilder
-from sim.importers.fitting._from_traces.background import BackgroundMerger
-from sim.importers.fitting._from_traces.background_conflicts import MergeConflicts
-from sim.importers.fitting._from_traces.functions import describe_functions
-from sim.importers.fitting._from_traces.gathering import build_recording
-from sim.importers.fitting._from_traces.proxies import add_proxies
-from sim.importers.fitting._from_traces.quorum_stores import keep_measured_quorum_stores, replace_with_quorum_stores
-from sim.importers.fitting._from_traces.scenario import TraceScenarioBuilder
-from sim.importers.fitting._from_traces.transactions import add_transactions, note_unused_lock_timeouts
-from sim.importers.fitting._inputs.corrections import Correction, apply_corrections
-from sim.importers.fitting._inputs.joining import join_sources
-from sim.importers.fitting._inputs.reconciliation import complete_from_load_tests, warn_of_unused_counters
-from sim.importers.fitting._limits.instances import split_slow_instances
-from sim.importers.fitting._limits.waiting import find_limits
-from sim.importers.fitting._spans import clocks
-from sim.importers.fitting._spans.detached_roots import with_detached_roots_attached
-from sim.importers.fitting._spans.periods import MIN_RATE_RATIO, Period, steady_periods
-from sim.importers.fitting._spans.probes import only_probes_warning
-from sim.importers.fitting._spans.recording import Recording
-from sim.importers.fitting._spans.shared_sidecars import without_shared_sidecars
-from sim.importers.fitting._spans.trace_supplements import (
+from sim.importers.fitting.agreement import entry_latency_shares_within_spans
+from sim.importers.fitting.assumptions import Assumption, with_timeouts_of_profiles
+from sim.importers.fitting.cpu.cpu_range import add_core_contention
+from sim.importers.fitting.cpu.replicas import group_processes
+from sim.importers.fitting.from_metrics.arrivals import peak_rate_note, significant_variation
+from sim.importers.fitting.from_metrics.connections import MAX_QUERIES, add_database_connections
+from sim.importers.fitting.from_metrics.database_times import add_measured_databases
+from sim.importers.fitting.from_metrics.graph import CallGraph
+from sim.importers.fitting.from_metrics.proxy_caches import add_proxy_caches, note_omitted_caches
+from sim.importers.fitting.from_metrics.sketch import MetricsScenarioBuilder
+from sim.importers.fitting.from_traces.background import BackgroundMerger
+from sim.importers.fitting.from_traces.background_conflicts import MergeConflicts
+from sim.importers.fitting.from_traces.functions import describe_functions
+from sim.importers.fitting.from_traces.gathering import build_recording
+from sim.importers.fitting.from_traces.proxies import add_proxies
+from sim.importers.fitting.from_traces.quorum_stores import keep_measured_quorum_stores, replace_with_quorum_stores
+from sim.importers.fitting.from_traces.scenario import TraceScenarioBuilder
+from sim.importers.fitting.from_traces.transactions import add_transactions, note_unused_lock_timeouts
+from sim.importers.fitting.inputs.corrections import Correction, apply_corrections
+from sim.importers.fitting.inputs.joining import join_sources
+from sim.importers.fitting.inputs.reconciliation import complete_from_load_tests, warn_of_unused_counters
+from sim.importers.fitting.limits.instances import split_slow_instances
+from sim.importers.fitting.limits.waiting import find_limits
+from sim.importers.fitting.merging import SettingsMerger
+from sim.importers.fitting.spans import clocks
+from sim.importers.fitting.spans.detached_roots import with_detached_roots_attached
+from sim.importers.fitting.spans.periods import MIN_RATE_RATIO, Period, steady_periods
+from sim.importers.fitting.spans.probes import only_probes_warning
+from sim.importers.fitting.spans.recording import Recording
+from sim.importers.fitting.spans.shared_sidecars import without_shared_sidecars
+from sim.importers.fitting.spans.trace_supplements import (
     apply_route_mix_from_counters,
     disagreement_warnings,
     prefers_counter_to_traces,
     request_rate_from_counters,
 )
-from sim.importers.fitting._spans.traffic import TracedTraffic, estimate_traffic, format_rough_duration, rate_text
-from sim.importers.fitting._spans.untagged_stores import with_store_calls
-from sim.importers.fitting._writing.writer import ScenarioWriter, ServiceSummaryRow, WrittenScenario
-from sim.importers.fitting._writing.yaml_text import count_with_noun
-from sim.importers.fitting.agreement import entry_latency_shares_within_spans
-from sim.importers.fitting.assumptions import Assumption, with_timeouts_of_profiles
-from sim.importers.fitting.merging import SettingsMerger
+from sim.importers.fitting.spans.traffic import TracedTraffic, estimate_traffic, format_rough_duration, rate_text
+from sim.importers.fitting.spans.untagged_stores import with_store_calls
+from sim.importers.fitting.writing.writer import ScenarioWriter, ServiceSummaryRow, WrittenScenario
+from sim.importers.fitting.writing.yaml_text import count_with_noun
 from sim.importers.known import Basis, Fact, RequestTimes, SystemFacts, SystemPart
 from sim.importers.loadtests.stage import Stage
 from sim.importers.monitoring.loads import are_all_probes
+from sim.importers.plausibility import unit_doubts
 from sim.importers.telemetry.spans import SpanTable
 
 

@@ -16,17 +16,21 @@ from pathlib import Path
 from tempfile import mkdtemp
 from typing import TYPE_CHECKING
 
-from sim.core._confinement import allow_own_folder
+from sim.core.confinement import allow_own_folder
 from sim.core.errors import DsimError
 from sim.core.units import UnitError, parse_duration, parse_rate, parse_share
-from sim.experiment._storage.folder import write_atomically
 from sim.experiment.display import NotebookDisplay
+from sim.experiment.storage.folder import write_atomically
 from sim.importers.calibration.calibrate import _require_success, calibrate
 from sim.importers.calibration.files import calibrate_without_scenario
 from sim.importers.calibration.result import Calibration
-from sim.importers.fitting._corrected_values import correct_values
-from sim.importers.fitting._from_metrics.entry_points import EntryPoint
-from sim.importers.fitting._inputs.corrections import (
+from sim.importers.fitting.agreement import RecordedVersusSimulated, compare_with_recording
+from sim.importers.fitting.assumptions import Assumption, assumptions_after_calibration, open_assumptions
+from sim.importers.fitting.backtest import Backtest, backtest_metrics, backtest_traces
+from sim.importers.fitting.corrected_values import correct_values
+from sim.importers.fitting.description import FitOptions, SystemDescription, describe_metrics, describe_traces
+from sim.importers.fitting.from_metrics.entry_points import EntryPoint
+from sim.importers.fitting.inputs.corrections import (
     Correction,
     format_corrections,
     parse_corrections,
@@ -34,21 +38,17 @@ from sim.importers.fitting._inputs.corrections import (
     saved_file,
     with_saved,
 )
-from sim.importers.fitting._inputs.sources import NEEDED, Sources, read_sources
-from sim.importers.fitting._writing.names import to_valid_identifier
-from sim.importers.fitting._writing.writer import ServiceSummaryRow
-from sim.importers.fitting.agreement import RecordedVersusSimulated, compare_with_recording
-from sim.importers.fitting.assumptions import Assumption, assumptions_after_calibration, open_assumptions
-from sim.importers.fitting.backtest import Backtest, backtest_metrics, backtest_traces
-from sim.importers.fitting.description import FitOptions, SystemDescription, describe_metrics, describe_traces
-from sim.importers.loadtests._rate_limits import admitted_load
+from sim.importers.fitting.inputs.sources import NEEDED, Sources, read_sources
+from sim.importers.fitting.writing.names import to_valid_identifier
+from sim.importers.fitting.writing.writer import ServiceSummaryRow
+from sim.importers.loadtests.rate_limits import admitted_load
 from sim.importers.monitoring.server import ADDRESS
 from sim.importers.telemetry.reading import NoSpansError, read_spans
 from sim.importers.telemetry.spans import SpanTable
 from sim.model.forms.base import unknown
 from sim.scenario import Scenario, load_text
-from sim.scenario._variants.unknowns import key_path
 from sim.scenario.analysis.ranges import SaturationRange, saturation_range
+from sim.scenario.variants.unknowns import key_path
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -6,18 +6,18 @@ import math
 from dataclasses import replace
 from typing import Any
 
-from sim.core._shell import quote_argument
 from sim.core.names import Endpoint
 from sim.core.numbers import format_configured_duration
+from sim.core.shell import quote_argument
 from sim.core.words import listed, truncate_names
 from sim.core.words import service_name_stem as plain_name
-from sim.importers.fitting._from_metrics.database_times import BUSY_CORES
-from sim.importers.fitting._inputs.joining import merge_by_strongest_evidence
-from sim.importers.fitting._products import add_registry, add_worker_profiles
-from sim.importers.fitting._profiles import reconcile_with_profile
-from sim.importers.fitting._writing.yaml_text import CommentedValue, Path, count_with_noun, without_comments
+from sim.importers.fitting.from_metrics.database_times import BUSY_CORES
+from sim.importers.fitting.inputs.joining import merge_by_strongest_evidence
+from sim.importers.fitting.products import add_registry, add_worker_profiles
+from sim.importers.fitting.profiles import reconcile_with_profile
+from sim.importers.fitting.writing.yaml_text import CommentedValue, Path, count_with_noun, without_comments
 from sim.importers.known import Basis, Fact, FittedHandler, Keys, SystemFacts, SystemPart
-from sim.importers.manifests._calls.calls import parse_manifest_duration
+from sim.importers.manifests.calls.calls import parse_manifest_duration
 from sim.model.forms.scalar import to_inline_yaml
 
 TIME_TOLERANCE = 0.15

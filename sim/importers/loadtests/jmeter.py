@@ -18,10 +18,10 @@ from xml.parsers import expat
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._jmeter_transactions import find_transactions
-from sim.importers.loadtests._rate_limits import mark_rate_limited
-from sim.importers.loadtests._rows import DroppedRows, Text, text_chunks, with_notes
+from sim.importers.loadtests.jmeter_transactions import find_transactions
+from sim.importers.loadtests.rate_limits import mark_rate_limited
 from sim.importers.loadtests.requests import LoadTestRequests, cut_into_stages
+from sim.importers.loadtests.rows import DroppedRows, Text, text_chunks, with_notes
 from sim.importers.loadtests.stage import Stage
 from sim.importers.loadtests.table import CsvTable, _read_batches, find_header
 

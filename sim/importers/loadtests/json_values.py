@@ -8,9 +8,9 @@ from collections.abc import Iterator
 from datetime import UTC
 from typing import Any
 
-from sim.core._time_texts import parse_iso_date
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rows import DroppedRows
+from sim.core.time_texts import parse_iso_date
+from sim.importers.loadtests.rows import DroppedRows
 
 _SPACE = re.compile(r"\s*")
 

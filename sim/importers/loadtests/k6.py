@@ -14,10 +14,10 @@ import msgspec
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rate_limits import mark_rate_limited
-from sim.importers.loadtests._rows import DroppedRows, Text, parse_lines
 from sim.importers.loadtests.json_values import timestamp_s
+from sim.importers.loadtests.rate_limits import mark_rate_limited
 from sim.importers.loadtests.requests import LoadTestRequests, cut_into_stages
+from sim.importers.loadtests.rows import DroppedRows, Text, parse_lines
 from sim.importers.loadtests.stage import Stage
 from sim.importers.loadtests.table import CsvTable, _read_batches, find_header
 

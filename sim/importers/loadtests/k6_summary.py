@@ -10,10 +10,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rows import DroppedRows, unsent_notes
 from sim.importers.loadtests.durations import parse_seconds
 from sim.importers.loadtests.json_values import parse_json_values
 from sim.importers.loadtests.k6 import NO_REQUESTS
+from sim.importers.loadtests.rows import DroppedRows, unsent_notes
 from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed, think_time_s
 
 Metrics = Mapping[str, Mapping[str, float]]

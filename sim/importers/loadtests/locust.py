@@ -17,9 +17,9 @@ from dataclasses import replace
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._locust_events import EndpointHistory, EventCounts, StageWithoutTimers, row_types
-from sim.importers.loadtests._rows import DroppedRows, Text
+from sim.importers.loadtests.locust_events import EndpointHistory, EventCounts, StageWithoutTimers, row_types
 from sim.importers.loadtests.requests import _FEWEST_REQUESTS, MIN_REQUESTS
+from sim.importers.loadtests.rows import DroppedRows, Text
 from sim.importers.loadtests.segments import MIN_BINS, steady_user_count_periods
 from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed, think_time_s
 from sim.importers.loadtests.table import CsvTable, _read_batches, find_header, read_table

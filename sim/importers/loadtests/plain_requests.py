@@ -7,8 +7,6 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from sim.importers.loadtests._rate_limits import mark_rate_limited
-from sim.importers.loadtests._rows import DroppedRows, Text, with_notes
 from sim.importers.loadtests.columns import (
     durations_s,
     find_unique_column,
@@ -17,7 +15,9 @@ from sim.importers.loadtests.columns import (
     unread_columns_note,
 )
 from sim.importers.loadtests.plain_stages import USERS, is_header_of_stages
+from sim.importers.loadtests.rate_limits import mark_rate_limited
 from sim.importers.loadtests.requests import LoadTestRequests, cut_into_stages
+from sim.importers.loadtests.rows import DroppedRows, Text, with_notes
 from sim.importers.loadtests.stage import Stage
 from sim.importers.loadtests.table import CsvTable, _read_batches, find_header
 

@@ -10,7 +10,6 @@ from itertools import pairwise
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rows import DroppedRows, with_notes
 from sim.importers.loadtests.columns import (
     durations_s,
     find_unique_column,
@@ -18,6 +17,7 @@ from sim.importers.loadtests.columns import (
     split_unit,
     unread_columns_note,
 )
+from sim.importers.loadtests.rows import DroppedRows, with_notes
 from sim.importers.loadtests.stage import Stage, think_time_s
 from sim.importers.loadtests.table import CsvTable, _read_batches, find_header
 

@@ -9,19 +9,19 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from sim.core._confinement import is_readable
-from sim.core._memory import paused_garbage_collection
+from sim.core.confinement import is_readable
 from sim.core.encodings import encoding_of
 from sim.core.errors import DsimError
-from sim.importers._formats import LOAD_TEST, formats_of, tool_names, unsupported_reason
-from sim.importers._plausibility import unit_doubts
+from sim.core.memory import paused_garbage_collection
+from sim.importers.formats import LOAD_TEST, formats_of, tool_names, unsupported_reason
 from sim.importers.input_limits import LOAD_TEST_SIZE
 from sim.importers.loadtests import locust
-from sim.importers.loadtests._locust_events import TAKEN_AS_REQUESTS, StageWithoutTimers
-from sim.importers.loadtests._rate_limits import mark_rate_limited
-from sim.importers.loadtests._rows import with_notes
+from sim.importers.loadtests.locust_events import TAKEN_AS_REQUESTS, StageWithoutTimers
+from sim.importers.loadtests.rate_limits import mark_rate_limited
+from sim.importers.loadtests.rows import with_notes
 from sim.importers.loadtests.stage import Stage
 from sim.importers.loadtests.table import read_table
+from sim.importers.plausibility import unit_doubts
 from sim.importers.telemetry.documents import STANDARD_INPUT, TextLines, first_bytes, unpacked_chunks
 
 _STATUS_429 = re.compile(r"(?<![\w/.-])429\b")

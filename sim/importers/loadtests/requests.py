@@ -10,7 +10,7 @@ from itertools import groupby, pairwise
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rows import unsent_notes, with_notes
+from sim.importers.loadtests.rows import unsent_notes, with_notes
 from sim.importers.loadtests.segments import MIN_BINS, Period, steady_rate_periods, steady_user_count_periods
 from sim.importers.loadtests.stage import QUANTILES, Stage, think_time_s
 

@@ -14,12 +14,12 @@ from operator import itemgetter
 
 import numpy as np
 
-from sim.core._time_texts import is_formatted_duration
-from sim.core.distributions.cells import CellError, read_cells
-from sim.core.distributions.layouts import SEPARATORS
 from sim.core.errors import DsimError
-from sim.core.traffic._dates import read_dates
-from sim.importers.loadtests._rows import DroppedRows, NoRowsError, Text, text_chunks
+from sim.core.tables.cells import CellError, read_cells
+from sim.core.tables.layouts import SEPARATORS
+from sim.core.time_texts import is_formatted_duration
+from sim.core.traffic.dates import read_dates
+from sim.importers.loadtests.rows import DroppedRows, NoRowsError, Text, text_chunks
 
 MAX_TITLE_ROWS = 12
 MISSING = frozenset(("", "-", "–", "—", "n/a", "#n/a", "na", "nan", "null", "none"))

@@ -17,11 +17,11 @@ import msgspec
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rate_limits import mark_rate_limited
-from sim.importers.loadtests._rows import DroppedRows, Text, parse_lines, read_runs, text_chunks
 from sim.importers.loadtests.durations import parse_seconds
 from sim.importers.loadtests.json_values import parse_json_values, timestamp_s
+from sim.importers.loadtests.rate_limits import mark_rate_limited
 from sim.importers.loadtests.requests import LoadTestRequests, cut_into_stages
+from sim.importers.loadtests.rows import DroppedRows, Text, parse_lines, read_runs, text_chunks
 from sim.importers.loadtests.stage import MOSTLY_SUCCESSFUL, QUANTILES, Stage, drop_latencies_if_many_failed
 
 _MIN_REQUESTS_PER_WORKER = 15

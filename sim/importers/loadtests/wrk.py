@@ -10,8 +10,8 @@ from dataclasses import replace
 from functools import partial
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._rows import read_runs, with_notes
 from sim.importers.loadtests.durations import parse_seconds
+from sim.importers.loadtests.rows import read_runs, with_notes
 from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed, think_time_s
 
 _START = re.compile(r"^[^\S\n]*(\d+) threads and (\d+) connections", re.MULTILINE)

@@ -16,8 +16,8 @@ from sim.core.errors import DsimError
 from sim.core.words import listed, truncate_names
 from sim.importers.known import SystemFacts
 from sim.importers.monitoring import families
-from sim.importers.monitoring._runtimes import runtime_gauges, runtime_label
 from sim.importers.monitoring.families import CLOCKS, FILE, PROCESS, Metric, classify_metric
+from sim.importers.monitoring.runtimes import runtime_gauges, runtime_label
 from sim.importers.monitoring.series import MetricSeries
 
 MIN_SCRAPE_INTERVAL_S = 2.0

@@ -12,7 +12,7 @@ from collections.abc import Collection, Mapping
 from functools import lru_cache
 from typing import Literal, NamedTuple
 
-from sim.importers.monitoring._log_entries import cluster_name
+from sim.importers.monitoring.log_entries import cluster_name
 from sim.importers.telemetry.labels import route_template
 from sim.importers.telemetry.redaction import without_credentials
 from sim.systems.stores import STORES, Store

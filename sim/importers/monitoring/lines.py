@@ -16,16 +16,16 @@ from typing import Any, Final, cast
 
 import msgspec
 
-from sim.core._time_texts import parse_iso_date
-from sim.importers._formats import LOG, detectors_and_readers, formats_of
-from sim.importers.monitoring._caddy import parse_console_line
-from sim.importers.monitoring._json_layouts import (
+from sim.core.time_texts import parse_iso_date
+from sim.importers.formats import LOG, detectors_and_readers, formats_of
+from sim.importers.monitoring.caddy import parse_console_line
+from sim.importers.monitoring.json_layouts import (
     _flat_layout,
     _known_values,
     _parse_custom_fields,
     _parse_flat_json,
 )
-from sim.importers.monitoring._log_entries import (
+from sim.importers.monitoring.log_entries import (
     NO_STATUS,
     AccessLogLine,
     LineFields,

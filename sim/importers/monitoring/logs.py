@@ -13,7 +13,7 @@ from typing import Any
 
 import numpy as np
 
-from sim.core._memory import paused_garbage_collection
+from sim.core.memory import paused_garbage_collection
 from sim.core.units import format_duration
 from sim.importers.input_limits import LOG_SIZE, MAX_LINE_LENGTH
 from sim.importers.known import (
@@ -26,10 +26,6 @@ from sim.importers.known import (
     SystemFacts,
     SystemPart,
 )
-from sim.importers.monitoring._log_entries import AccessLogLine, LineFields
-from sim.importers.monitoring._log_format.layout import LogLayout
-from sim.importers.monitoring._log_notes import assumption_notes, status_warnings, unit_warnings
-from sim.importers.monitoring._queries import QueryShapes
 from sim.importers.monitoring.latency import (
     QUICK_S,
     TICK_S,
@@ -39,6 +35,10 @@ from sim.importers.monitoring.latency import (
 )
 from sim.importers.monitoring.lines import _LineParser
 from sim.importers.monitoring.loads import OTHER, kept_routes
+from sim.importers.monitoring.log_entries import AccessLogLine, LineFields
+from sim.importers.monitoring.log_format.layout import LogLayout
+from sim.importers.monitoring.log_notes import assumption_notes, status_warnings, unit_warnings
+from sim.importers.monitoring.queries import QueryShapes
 from sim.importers.telemetry.documents import TextLines
 from sim.importers.telemetry.labels import METHODS, path_template
 from sim.importers.telemetry.redaction import without_credentials

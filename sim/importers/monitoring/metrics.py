@@ -22,7 +22,6 @@ from sim.importers.known import (
     SystemPart,
 )
 from sim.importers.monitoring import cpu, families
-from sim.importers.monitoring._runtimes import common_language
 from sim.importers.monitoring.counting import SeriesIncrease
 from sim.importers.monitoring.latency import latency_from_buckets, latency_from_quantiles
 from sim.importers.monitoring.loads import (
@@ -33,6 +32,7 @@ from sim.importers.monitoring.loads import (
     rate_or_count,
     sum_rate_series,
 )
+from sim.importers.monitoring.runtimes import common_language
 from sim.importers.monitoring.spelling import intended_label
 
 _USERS = re.compile(r"load-?gen|locust|fortio|^k6\b|traffic-?gen", re.IGNORECASE)

@@ -7,17 +7,17 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
-from sim.core._memory import paused_garbage_collection
 from sim.core.errors import DsimError
+from sim.core.memory import paused_garbage_collection
 from sim.core.words import listed, truncate_names
-from sim.importers._formats import LOG, UnrecognizedFileError, formats_of, unsupported_reason
+from sim.importers.formats import LOG, UnrecognizedFileError, formats_of, unsupported_reason
 from sim.importers.input_limits import MAX_LINE_LENGTH, METRICS_SIZE
 from sim.importers.known import SystemFacts, SystemPart
-from sim.importers.monitoring._log_format.option import parse_log_format
 from sim.importers.monitoring.counting import Scrape, SeriesIncrease, series_increases
 from sim.importers.monitoring.cpu import machine_cores, without_exporters
 from sim.importers.monitoring.families import classify_metric, is_wanted
 from sim.importers.monitoring.lines import _has_guessed_layout, _has_unread_numbers, parse_log_line
+from sim.importers.monitoring.log_format.option import parse_log_format
 from sim.importers.monitoring.logs import AccessLogs, Router
 from sim.importers.monitoring.metrics import read_metrics
 from sim.importers.monitoring.series import SAMPLE, ScrapeDamage, parse_exposition, parse_query_result

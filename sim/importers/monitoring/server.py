@@ -19,10 +19,10 @@ from sim.core.errors import DsimError
 from sim.core.words import listed
 from sim.importers.input_limits import METRICS_SIZE
 from sim.importers.monitoring import families
-from sim.importers.monitoring._runtimes import Gauges, runtime_gauges, runtime_label
 from sim.importers.monitoring.counting import Scrape, SeriesIncrease
 from sim.importers.monitoring.credentials import TOKEN, read_credentials
 from sim.importers.monitoring.families import Metric
+from sim.importers.monitoring.runtimes import Gauges, runtime_gauges, runtime_label
 from sim.importers.monitoring.series import MetricSeries, ScrapeDamage, parse_exposition, parse_query_result
 
 ADDRESS = re.compile(r"https?://", re.IGNORECASE)

@@ -22,10 +22,10 @@ from itertools import chain
 from pathlib import Path
 from typing import IO, Any, cast
 
-from sim.core._confinement import check_readable
+from sim.core.confinement import check_readable
 from sim.core.encodings import encoding_of
 from sim.core.errors import DsimError
-from sim.importers._formats import TRACE, tool_names
+from sim.importers.formats import TRACE, tool_names
 from sim.importers.input_limits import MAX_JSON_DEPTH, TRACES_SIZE, SizeLimit
 
 STANDARD_INPUT = "-"

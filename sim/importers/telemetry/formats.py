@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from sim.importers._formats import TRACE, detectors_and_readers
+from sim.importers.formats import TRACE, detectors_and_readers
 from sim.importers.telemetry import otlp
 from sim.importers.telemetry.labels import (
     CONSUMER,

@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from types import GeneratorType
 
-from sim.core._memory import paused_garbage_collection
 from sim.core.errors import DsimError
-from sim.importers._formats import TRACE, tool_names
+from sim.core.memory import paused_garbage_collection
+from sim.importers.formats import TRACE, tool_names
 from sim.importers.telemetry.documents import STANDARD_INPUT, MalformedJsonError, TruncatedFileError, stream_documents
 from sim.importers.telemetry.formats import read_document
 from sim.importers.telemetry.otlp import decode_message

@@ -3,10 +3,10 @@
 - `queues`: What all brokers share, and the interface to their own rules.
 - `go_channels`: Channels between the workers of an instance.
 - `completion`: A request is done when all work that it has caused is done.
-- `_request_starts`: When completed requests began, for the jobs that they still cause.
-- `_deliveries`, `_work_items`: Count each message, and each item of a channel, for its flow.
-- `_repeats`: The messages that wait for another delivery, by age.
-- `_jobs`: The instructions with which the handlers of background work begin.
-- `_stopping`: What a consumer does with its jobs after SIGTERM.
-- `_batches`: Collect items, run a handler once for all, and end them together.
+- `request_starts`: When completed requests began, for the jobs that they still cause.
+- `deliveries`, `work_items`: Count each message, and each item of a channel, for its flow.
+- `repeats`: The messages that wait for another delivery, by age.
+- `jobs`: The instructions with which the handlers of background work begin.
+- `stopping`: What a consumer does with its jobs after SIGTERM.
+- `batches`: Collect items, run a handler once for all, and end them together.
 """

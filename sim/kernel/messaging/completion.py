@@ -10,10 +10,10 @@ from __future__ import annotations
 
 from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.jit import f8, i8, kernel, void
-from sim.kernel.messaging._request_starts import remember_start
-from sim.kernel.metrics import _periods
-from sim.kernel.state._flow_tables import FIRST_BATCH_INDEX
+from sim.kernel.messaging.request_starts import remember_start
+from sim.kernel.metrics import periods
 from sim.kernel.state.codes import ERROR, NONE, OK
+from sim.kernel.state.flow_tables import FIRST_BATCH_INDEX
 from sim.kernel.state.lists import singly_linked_list
 from sim.kernel.state.rows import allocate_row, free_row
 from sim.kernel.state.tables import CAPACITY, STATE, annex
@@ -64,7 +64,7 @@ def start_completion_tracking(S, call_row):
     """Start tracking the end-to-end completion of a new request."""
     call = S.call[call_row]
     _new_origin(S, call.source, call.index, call.measured, S.now)
-    _periods.begin_work(S, S.source[call.source].done, call.source, call.measured, S.now)
+    periods.begin_work(S, S.source[call.source].done, call.source, call.measured, S.now)
 
 
 @kernel(void, STATE, i8, i8)
@@ -84,7 +84,7 @@ def finish_completion_tracking(S, row):
     origin = S.origin[row]
     if origin.index < FIRST_BATCH_INDEX:
         stat = S.source[origin.source].done
-        _periods.end_work(S, stat, origin.source, origin.measured, origin.started, origin.failed)
+        periods.end_work(S, stat, origin.source, origin.measured, origin.started, origin.failed)
     remember_start(S, row)
     message = origin.messages
     while message != NONE:

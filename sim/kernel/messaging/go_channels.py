@@ -16,7 +16,7 @@ import numpy as np
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import CompilationUnit, b1, f8, i8, kernel, u8, void
 from sim.core.compiled.keys import step_key
-from sim.kernel.messaging._work_items import accept_work_item, count_work_item
+from sim.kernel.messaging.work_items import accept_work_item, count_work_item
 from sim.kernel.resources.processors import update_accounting
 from sim.kernel.rpc.call_completion import resume_task
 from sim.kernel.state import codes

@@ -29,9 +29,7 @@ from __future__ import annotations
 
 from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.jit import CompilationUnit, f8, i8, kernel, void
-from sim.kernel.messaging import _stopping
-from sim.kernel.messaging._deliveries import count_delivery, flow_of
-from sim.kernel.messaging._request_starts import start_of_request
+from sim.kernel.messaging import stopping
 from sim.kernel.messaging.completion import (
     find_completion_tracker,
     finish_async_part,
@@ -39,16 +37,18 @@ from sim.kernel.messaging.completion import (
     record_tracked_request_outcome,
     start_completion_tracking,
 )
-from sim.kernel.rpc._shards import queue_offset
+from sim.kernel.messaging.deliveries import count_delivery, flow_of
+from sim.kernel.messaging.request_starts import start_of_request
 from sim.kernel.rpc.calls import new_call_for_step
-from sim.kernel.state import _payloads, codes
-from sim.kernel.state._tracing import trace_if
+from sim.kernel.rpc.shards import queue_offset
+from sim.kernel.state import codes, payloads
 from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import HOOK, call_compiled_unit, state_at
 from sim.kernel.state.rows import allocate_row
 from sim.kernel.state.tables import CAPACITY, STATE, annex
 from sim.kernel.state.traces import COPIED, PUBLISHED
+from sim.kernel.state.tracing import trace_if
 
 UNCONFIRMED = -2 - CAPACITY["message"]
 """Value of `call.ticket` for a call that publishes a message without waiting for confirmation. For a delivery, that
@@ -148,7 +148,7 @@ def publish_message(S, task_row):
     message.kept = task.kept
     if task.path or task.source == NONE:
         call_compiled_unit(S, S.tracer, PUBLISHED, m, task_row)
-    message.bytes = _payloads.request_bytes(S, task_row)
+    message.bytes = payloads.request_bytes(S, task_row)
     annex(S).delivery[m].sent = start_of_request(S, message.origin, task.source, task.index, S.now)
     annex(S).delivery[m].payload = max(task.carries, 0)
     annex(S).delivery[m].job = S.edge[task.edge].job
@@ -242,7 +242,7 @@ def notify_shutdown(S, instance):
     for c in range(S.consumers):
         if S.consumer[c].instance == instance:
             call_broker_hook(S, S.consumer[c].queue, codes.SIGN_OFF, c, 0)
-            _stopping.begin_stop(S, c)
+            stopping.begin_stop(S, c)
     for b in range(S.brokers):
         if S.instance[S.broker[b].instance].service == S.instance[instance].service:
             call_compiled_unit(S, S.broker[b].rules, codes.SHUT_DOWN, b, instance)
@@ -273,8 +273,8 @@ def handle_queue_operation(address, row, key, value, unused, operation):
         call_compiled_unit(S, S.broker[row % BROKERS].rules, operation, row, value)
     elif operation == codes.SIGN_OFF:
         notify_shutdown(S, row)
-    elif operation == codes.SIGNED_OFF and value == _stopping.STOP_TIMEOUT:
-        _stopping.interrupt_jobs(S, row)
+    elif operation == codes.SIGNED_OFF and value == stopping.STOP_TIMEOUT:
+        stopping.interrupt_jobs(S, row)
     elif operation == codes.CHECK_LIVENESS:
         check_liveness(S)
     elif operation == codes.UPDATE_AGES:

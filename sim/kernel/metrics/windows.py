@@ -8,12 +8,12 @@ from sim.core.compiled.addresses import counts_at, floats_at, integers_at, make_
 from sim.core.compiled.histogram import BINS, BINS_PER_OCTAVE
 from sim.core.compiled.jit import KERNEL, f8, i8, kernel, u4s, u8, void
 from sim.core.compiled.row_types import row
-from sim.kernel.metrics import _periods
-from sim.kernel.metrics._components import record_components
+from sim.kernel.metrics import periods
+from sim.kernel.metrics.components import record_components
 from sim.kernel.metrics.measure import flush_pending_bins
-from sim.kernel.state._link_tables import READ_GAUGES
 from sim.kernel.state.codes import ALL, CANCELLED, OK, UPDATE_AGES
 from sim.kernel.state.hooks import call_compiled_unit, histogram_bins, state_at
+from sim.kernel.state.link_tables import READ_GAUGES
 from sim.kernel.state.request_tables import OUTCOME_COUNT
 from sim.kernel.state.tables import STATE
 
@@ -236,7 +236,7 @@ def close_window(S, series):
     series.window += 1
     floats_at(series.ends_s, series.windows + 1)[series.window] = S.now
     if S.periods.series and (series.window % S.periods.windows == 0 or series.window == series.windows):
-        _periods.close_period(S)
+        periods.close_period(S)
 
 
 @KERNEL.entry(void, u8)

@@ -22,14 +22,14 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, f8, i8, kernel, void
-from sim.kernel.replication import _heartbeats, append_entries, messages, proposals, replicas
+from sim.kernel.replication import append_entries, heartbeats, messages, proposals, replicas
 from sim.kernel.replication.epochs import copy_position, find_common_prefix, is_same_position
 from sim.kernel.resources.io_jobs import start_io_job
 from sim.kernel.state import codes
-from sim.kernel.state._observations import LOG_DELIVERED, observe
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import HOOK, state_at
+from sim.kernel.state.observations import LOG_DELIVERED, observe
 from sim.kernel.state.rows import is_instance_up, signal_control_plane
 from sim.kernel.state.tables import STATE, annex
 
@@ -269,8 +269,8 @@ def send_heartbeats(S, r):
     for other in range(group.first, group.first + group.count):
         row = messages.peer_row(S, r, other)
         if other != r and group.has_daemons:
-            _heartbeats.check_follower(S, r, row)
-        elif other != r and (S.peer[row].match.index < replica.last.index or _heartbeats.has_waiting_reads(S, r)):
+            heartbeats.check_follower(S, r, row)
+        elif other != r and (S.peer[row].match.index < replica.last.index or heartbeats.has_waiting_reads(S, r)):
             S.peer[row].heartbeat = 1
             proposals.schedule_member_loop(S, r)
 
@@ -426,7 +426,7 @@ def handle_raft_log_operation(address, row, key, value, bytes_, operation):
         if is_instance_up(S, S.replica[row].instance):
             replicas.become_follower(S, row, np.int64(key) - 1, value)
     elif operation == codes._HEARTBEAT_REPLY:
-        _heartbeats.resend_to_follower(S, row, value)
+        heartbeats.resend_to_follower(S, row, value)
     elif operation == codes.HAND_OVER:
         S.replica[row].handing = value
     elif S.replica[row].generation != max(value, ~value) or not is_instance_up(S, S.replica[row].instance):

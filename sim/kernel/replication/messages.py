@@ -13,11 +13,11 @@ import numpy as np
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import f8, i8, kernel, u8, void
 from sim.kernel.rpc.latency import instance_latency
-from sim.kernel.state._observations import LOG_SENT, observe
 from sim.kernel.state.codes import DATA, NONE, PEER_MESSAGE, SEND_PEER_MESSAGE, SIGNAL_COMMAND
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.lists import doubly_linked_list, fifo_list
+from sim.kernel.state.observations import LOG_SENT, observe
 from sim.kernel.state.rows import allocate_row, free_row, queue_signal
 from sim.kernel.state.tables import STATE, annex
 

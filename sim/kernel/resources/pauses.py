@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.resources.processors import core_demand, update_accounting, update_core_demand
-from sim.kernel.state import _path_codes, codes
+from sim.kernel.state import codes, path_codes
 from sim.kernel.state.codes import (
     ARRIVE,
     DATA,
@@ -87,7 +87,7 @@ def defer_if_paused(S, kind, slot, generation):
     if kind == DELIVER:
         trace_event(S, STALLED, slot, 0)
     if kind in (DELIVER, REPLY, codes.STEP):
-        trace_event(S, _path_codes.TASK_WAITS, slot, _path_codes.PAUSED)
+        trace_event(S, path_codes.TASK_WAITS, slot, path_codes.PAUSED)
     return True
 
 

@@ -14,8 +14,8 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
-from sim.kernel.state import _path_codes
-from sim.kernel.state._calendar import add_to_calendar, remove_from_calendar
+from sim.kernel.state import path_codes
+from sim.kernel.state.calendar import add_to_calendar, remove_from_calendar
 from sim.kernel.state.codes import CPU_WAIT, NONE, ON_CPU, THREADS
 from sim.kernel.state.events import earliest_child, is_earlier, next_event_order
 from sim.kernel.state.hooks import distribution_data
@@ -410,7 +410,7 @@ def start_burst(S, row, work):
     it may."""
     task = S.task[row]
     task.finish = work
-    trace_event(S, _path_codes.BURST_BEGINS, row, 0)
+    trace_event(S, path_codes.BURST_BEGINS, row, 0)
     instance = S.instance[task.instance]
     if instance.burst_slots > 0 and instance.running >= instance.burst_slots:
         update_accounting(S, task.instance)

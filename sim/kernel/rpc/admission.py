@@ -7,7 +7,7 @@ import numpy as np
 from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
-from sim.kernel.metrics._flows import count_wait
+from sim.kernel.metrics.flows import count_wait
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.resources.memory import check_memory_limits
 from sim.kernel.resources.processors import (
@@ -20,9 +20,9 @@ from sim.kernel.resources.processors import (
     update_speed,
 )
 from sim.kernel.rpc import resends, tied_requests
-from sim.kernel.rpc._size_limits import refuses_message
 from sim.kernel.rpc.responses import drop_response, send_response
-from sim.kernel.state import _client_tables, _link_tables, codes, traces
+from sim.kernel.rpc.size_limits import refuses_message
+from sim.kernel.state import client_tables, codes, link_tables, traces
 from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule, wake_task
 from sim.kernel.state.hooks import call_compiled_unit
@@ -243,7 +243,7 @@ def _has_no_connection_slot(S, row):
     """Return whether a request would open a long-lived connection beyond its server's limit."""
     if annex(S).slots[S.task[row].instance].limit == 0:
         return False
-    return call_by_address(S.clients_unit, address_of(S), row, np.uint64(0), 0, 0.0, _client_tables.ARRIVED) != 0
+    return call_by_address(S.clients_unit, address_of(S), row, np.uint64(0), 0, 0.0, client_tables.ARRIVED) != 0
 
 
 @kernel(b1, STATE, i8, inline=True)
@@ -272,7 +272,7 @@ def _waits_for_upload(S, row):
     """Return whether the proxy that forwards a request has not received all of it yet."""
     if S.links_unit == 0 or not annex(S).edge_messages[S.task[row].edge].is_forwarded:
         return False
-    return call_by_address(S.links_unit, address_of(S), row, np.uint64(0), 0, 0.0, _link_tables.HOLD_REQUEST) != 0
+    return call_by_address(S.links_unit, address_of(S), row, np.uint64(0), 0, 0.0, link_tables.HOLD_REQUEST) != 0
 
 
 @kernel(void, STATE, i8, inline=True)

@@ -8,17 +8,16 @@ from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import i8, kernel, void
 from sim.core.compiled.keys import PHASE_WORD, RECORD_WORD, THINK_SALT
 from sim.core.distributions import sample
-from sim.kernel.metrics import _answers, _periods
+from sim.kernel.metrics import answers, periods
 from sim.kernel.metrics.measure import _count_for_caller, count_outcome
 from sim.kernel.resources.timeouts import stop_deadline_timer, stop_timer, timeout_list_for_attempt
-from sim.kernel.rpc import _same_server, caches, filters, versions
+from sim.kernel.rpc import caches, filters, same_server, versions
 from sim.kernel.rpc.channels import notify_response
 from sim.kernel.rpc.client_queues import count_attempt_ended, count_call_ended, leave_client_queue, schedule_attempt
 from sim.kernel.rpc.latency import attempt_latency
-from sim.kernel.state import _client_tables, _path_codes, _payloads, codes, traces
-from sim.kernel.state._effect_tables import ANSWERED, ATTEMPT_FAILED
-from sim.kernel.state._tracing import trace_if
+from sim.kernel.state import client_tables, codes, path_codes, payloads, traces
 from sim.kernel.state.codes import DATA, NONE, OK
+from sim.kernel.state.effect_tables import ANSWERED, ATTEMPT_FAILED
 from sim.kernel.state.events import schedule, wake_task
 from sim.kernel.state.hooks import call_compiled_unit, distribution_data
 from sim.kernel.state.lists import singly_linked_list
@@ -32,6 +31,7 @@ from sim.kernel.state.rows import (
     signal_operation_ended,
 )
 from sim.kernel.state.tables import CAPACITY, STATE, annex
+from sim.kernel.state.tracing import trace_if
 
 SPOOL_LIMIT = CAPACITY["spool"] - 1
 """Number of recorded requests at which the buffer must be drained."""
@@ -46,7 +46,7 @@ def resume_task(S, row, succeeded):
     if succeeded:
         task.pc += 1
     elif S.step[task.pc].optional:
-        if S.step[task.pc].optional == _answers.OPTIONAL_REPLY:
+        if S.step[task.pc].optional == answers.OPTIONAL_REPLY:
             task.lacks_reply = 1
         task.pc += 1
     else:
@@ -120,11 +120,11 @@ def finish_request(S, call_row, outcome):
     call = S.call[call_row]
     if S.periods.series:
         edge = S.edge[call.edge]
-        series = _periods.series_of(S, edge.stat, call.source)
-        _periods.count_in_period(S, series, outcome, call.measured, call.started, edge.slo)
+        series = periods.series_of(S, edge.stat, call.source)
+        periods.count_in_period(S, series, outcome, call.measured, call.started, edge.slo)
     call_compiled_unit(S, S.queues, codes.ANSWERED, call_row, outcome)
     call_compiled_unit(S, S.effects_unit, ANSWERED, call_row, outcome)
-    call_compiled_unit(S, S.clients_unit, _client_tables.ANSWERED, call_row, outcome)
+    call_compiled_unit(S, S.clients_unit, client_tables.ANSWERED, call_row, outcome)
     S.in_flight -= 1
     S.cohort_open -= call.measured
     if S.draining and S.cohort_open == 0:
@@ -142,13 +142,13 @@ def finish_call(S, call_row, outcome):
     call = S.call[call_row]
     edge = S.edge[call.edge]
     if call.waits_at:
-        _same_server.end_assignment(S, call_row)
+        same_server.end_assignment(S, call_row)
     if edge.client_queue != NONE:
         count_call_ended(S, call_row)
     if edge.cache != NONE:
         caches.finish_cached_call(S, call_row, outcome)
     if (outcome != OK or S.now - call.started > edge.slo) and call.task == NONE and call.ticket == NONE:
-        call_compiled_unit(S, S.tracer, _path_codes.REQUEST_HARMED, call_row, outcome)
+        call_compiled_unit(S, S.tracer, path_codes.REQUEST_HARMED, call_row, outcome)
     traces.trace_event(S, traces.OVER, call_row, outcome)
     count_outcome(S, edge.stat, outcome, call.measured, S.now - call.started, edge.slo, edge.other_bins)
     if call.message & 1 == 0:
@@ -164,7 +164,7 @@ def finish_call(S, call_row, outcome):
         S.task[call.task].awaits = NONE
         S.task[call.task].result = outcome
         if S.has_payloads:
-            _payloads.return_from_call(S, call_row, outcome)
+            payloads.return_from_call(S, call_row, outcome)
         if S.carries_versions:
             versions.receive_version(S, call_row, call.version)
         resume_task(S, call.task, outcome == OK)
@@ -208,16 +208,16 @@ def end_attempt(S, call_row, row, failure):
     edge.attempt[outcome] += 1
     call.answerer = row
     if S.has_payloads:
-        _payloads.return_from_attempt(S, call_row, row, outcome)
+        payloads.return_from_attempt(S, call_row, row, outcome)
     if outcome != OK:
         call_compiled_unit(S, S.effects_unit, ATTEMPT_FAILED, call_row, outcome)
     else:
-        call_compiled_unit(S, S.clients_unit, _client_tables.ATTEMPT_SUCCEEDED, call_row, row)
+        call_compiled_unit(S, S.clients_unit, client_tables.ATTEMPT_SUCCEEDED, call_row, row)
     if row != NONE:
         if S.carries_versions and outcome == OK:
             call.version = S.task_versions[row].response
         if S.answer_counters and outcome == OK:
-            _answers.count_answer(S, row)
+            answers.count_answer(S, row)
         is_probe = call.task == NONE and call.ticket > NONE
         if outcome != codes.CANCELLED and not is_probe:
             _count_for_caller(S, S.task[row].stat, outcome)
@@ -232,8 +232,8 @@ def end_attempt(S, call_row, row, failure):
         wait_s = filters.next_attempt_delay(S, call_row, failure) if may_go_on else filters.NO_OTHER
         if outcome != OK and wait_s >= 0.0:
             count_retry(S, call_row, 1)
-            if _same_server.returns_to_server(S, call_row):
-                _same_server.stay_assigned(S, call_row)
+            if same_server.returns_to_server(S, call_row):
+                same_server.stay_assigned(S, call_row)
             schedule_attempt(S, call_row, wait_s)
             return
         if outcome != OK and wait_s != filters.CANCEL_OTHERS and call.first_attempt != NONE:
@@ -257,7 +257,7 @@ def cancel_call(S, call_row, notify):
     edge = S.edge[call.edge]
     cancel_attempts(S, call_row, notify)
     if call.waits_at:
-        _same_server.end_assignment(S, call_row)
+        same_server.end_assignment(S, call_row)
     if edge.client_queue != NONE:
         count_call_ended(S, call_row)
     if edge.cache != NONE:

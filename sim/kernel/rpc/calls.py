@@ -15,7 +15,7 @@ from sim.core.compiled.jit import f8, i8, kernel, u8, void
 from sim.core.compiled.keys import MIRROR, step_key
 from sim.kernel.metrics.measure import count_offered_request
 from sim.kernel.resources.timeouts import apply_clock_drift, start_deadline_timer, start_timer, timeout_list_for_attempt
-from sim.kernel.rpc import _read_timeouts, _same_server, _shards, caches, filters, functions, tied_requests
+from sim.kernel.rpc import caches, filters, functions, read_timeouts, same_server, shards, tied_requests
 from sim.kernel.rpc.call_completion import end_attempt, finish_call
 from sim.kernel.rpc.channels import _ZERO, pick_ready_server, pick_server, reset_channel
 from sim.kernel.rpc.client_queues import (
@@ -26,14 +26,14 @@ from sim.kernel.rpc.client_queues import (
     wait_in_client_queue,
 )
 from sim.kernel.rpc.latency import attempt_latency
-from sim.kernel.state import _client_tables, _path_codes, _payloads, codes, traces
-from sim.kernel.state._observations import COMMIT_SENT, observe
-from sim.kernel.state._tracing import trace_if
+from sim.kernel.state import client_tables, codes, path_codes, payloads, traces
 from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import call_compiled_unit
+from sim.kernel.state.observations import COMMIT_SENT, observe
 from sim.kernel.state.rows import count_retry, new_call, new_task
 from sim.kernel.state.tables import STATE, annex
+from sim.kernel.state.tracing import trace_if
 
 NEVER = np.inf
 
@@ -64,7 +64,7 @@ def send_attempt(S, call_row, endpoint, attempt_key):
     call = S.call[call_row]
     edge = S.edge[call.edge]
     if call.waits_at:
-        _same_server.end_assignment(S, call_row)
+        same_server.end_assignment(S, call_row)
     row = new_task(S)
     call.endpoint = endpoint
     if call.first_attempt == NONE:
@@ -83,7 +83,7 @@ def send_attempt(S, call_row, endpoint, attempt_key):
     task.call = call_row
     task.carries = call.message
     if S.has_payloads:
-        _payloads.pass_arguments(annex(S).call_payload[call_row], annex(S).task_payload[row])
+        payloads.pass_arguments(annex(S).call_payload[call_row], annex(S).task_payload[row])
     task.edge = call.edge
     service = S.service[edge.service]
     task.picked = endpoint
@@ -120,7 +120,7 @@ def send_attempt(S, call_row, endpoint, attempt_key):
     if edge.hooks & filters.AVOIDS:
         filters.mark_server_tried(S, call_row, endpoint)
     if S.read_timeouts:
-        _read_timeouts.reset_progress(S, row)
+        read_timeouts.reset_progress(S, row)
     if edge.route != codes.BY_NETWORK:
         deliver_in_process(S, row)
     elif S.transport_unit:
@@ -129,7 +129,7 @@ def send_attempt(S, call_row, endpoint, attempt_key):
     else:
         schedule(S, S.now + attempt_latency(S, row, 0), DATA, codes.DELIVER, row, task.generation)
     if S.read_timeouts and edge.read_timeout:
-        _read_timeouts.start_read_timer(S, row)
+        read_timeouts.start_read_timer(S, row)
     elif edge.timer != NONE:
         task.deadline = S.now + apply_clock_drift(S, task.client_instance, edge.timeout)
         if task.deadline <= call.due:
@@ -156,8 +156,8 @@ def choose_server(S, call_row, attempt_key):
     if call.waits_at:
         return call.waits_at - 1
     if S.clients_unit and call.source != NONE and annex(S).client_class[call.source].over != NONE:
-        pinned = call_by_address(S.clients_unit, address_of(S), call_row, _ZERO, 0, 0.0, _client_tables.FIND_SERVER)
-        if pinned != _client_tables.UNPINNED:
+        pinned = call_by_address(S.clients_unit, address_of(S), call_row, _ZERO, 0, 0.0, client_tables.FIND_SERVER)
+        if pinned != client_tables.UNPINNED:
             return pinned
     if S.channel[call.channel].connects_ahead:
         return pick_ready_server(S, call_row, attempt_key)
@@ -192,7 +192,7 @@ def start_attempt(S, call_row):
             return
     answer = cold_start_wait(S, call_row) if S.service[edge.service].holds_for else 0.0
     if answer > 0.0:
-        trace_if(S, call.path, _path_codes.CALL_WAITS, call_row, _path_codes.COLD_START)
+        trace_if(S, call.path, path_codes.CALL_WAITS, call_row, path_codes.COLD_START)
         schedule_attempt(S, call_row, answer)
         return
     if answer == 0.0 and edge.hooks & filters.ADMITS:
@@ -203,7 +203,7 @@ def start_attempt(S, call_row):
     if is_invocation and answer == 0.0 and call.depth <= S.depth_limit:
         endpoint = functions.claim_instance(S, call_row)
         if endpoint == functions.STARTING:
-            trace_if(S, call.path, _path_codes.CALL_WAITS, call_row, _path_codes.COLD_START)
+            trace_if(S, call.path, path_codes.CALL_WAITS, call_row, path_codes.COLD_START)
             return
         if endpoint < 0:
             answer = -1.0 - (codes.SHED if endpoint == functions.THROTTLED else codes.TIMEOUT)
@@ -216,7 +216,7 @@ def start_attempt(S, call_row):
             if call.waits_at or edge.hooks & filters.KEYED or (edge.hooks & filters.STICKS and is_only):
                 wanted = endpoint
     if answer > 0.0:
-        trace_if(S, call.path, _path_codes.CALL_WAITS, call_row, _path_codes.CLIENT_LIMIT)
+        trace_if(S, call.path, path_codes.CALL_WAITS, call_row, path_codes.CLIENT_LIMIT)
         if edge.client_queue == NONE:
             schedule_attempt(S, call_row, answer)
         else:
@@ -269,7 +269,7 @@ def new_call_for_step(S, task_row):
     call.fresh = step_key(task.fresh, step.salt, task.visit)
     call.kept = step_key(task.kept, step.salt, task.visit)
     if S.has_payloads:
-        _payloads.pass_arguments(annex(S).task_payload[task_row], annex(S).call_payload[row])
+        payloads.pass_arguments(annex(S).task_payload[task_row], annex(S).call_payload[row])
     traces.trace_event(S, traces.CALLED, row, task_row)
     return row
 
@@ -282,14 +282,14 @@ def mirror_call(S, call_row):
         return
     mirror = np.int64(edge.mirror)
     if edge.mirror_routes:
-        shard = _shards.owner_of_key(S, S.service[S.edge[mirror].service].shard_map, call.key)
+        shard = shards.owner_of_key(S, S.service[S.edge[mirror].service].shard_map, call.key)
         mirror = S.arena[edge.mirror_routes - 1 + shard]
     row = new_call(S, call.client, call.source, mirror)
     copy = S.call[row]
     copy.ticket = codes.MIRRORED
-    trace_if(S, call.path, _path_codes.CALL_MIRRORED, row, call_row)
+    trace_if(S, call.path, path_codes.CALL_MIRRORED, row, call_row)
     if S.has_payloads:
-        _payloads.pass_arguments(annex(S).call_payload[call_row], annex(S).call_payload[row])
+        payloads.pass_arguments(annex(S).call_payload[call_row], annex(S).call_payload[row])
     copy.measured = call.measured
     copy.depth = call.depth
     copy.index = call.index
@@ -301,9 +301,9 @@ def mirror_call(S, call_row):
     copy.attempt = 0
     copy.first_attempt = NONE
     count_offered_request(S, S.edge[mirror].stat, copy.measured)
-    wait_s = _shards.direct_call_wait_s(S, row)
+    wait_s = shards.direct_call_wait_s(S, row)
     if wait_s > 0.0:
-        trace_if(S, copy.path, _path_codes.CALL_WAITS, row, _path_codes.RESHARDING)
+        trace_if(S, copy.path, path_codes.CALL_WAITS, row, path_codes.RESHARDING)
     schedule_attempt(S, row, wait_s)
 
 
@@ -322,14 +322,14 @@ def start_call(S, call_row):
         if role == caches.ANSWERED:
             finish_call(S, call_row, OK)
         if role != caches.LEADS:
-            trace_if(S, call.path, _path_codes.CALL_WAITS, call_row, _path_codes.COALESCED)
+            trace_if(S, call.path, path_codes.CALL_WAITS, call_row, path_codes.COALESCED)
             return
     if S.edge[call.edge].mirror != NONE:
         mirror_call(S, call_row)
     if S.reshards:
-        wait_s = _shards.direct_call_wait_s(S, call_row)
+        wait_s = shards.direct_call_wait_s(S, call_row)
         if wait_s > 0.0:
-            trace_if(S, call.path, _path_codes.CALL_WAITS, call_row, _path_codes.RESHARDING)
+            trace_if(S, call.path, path_codes.CALL_WAITS, call_row, path_codes.RESHARDING)
             schedule_attempt(S, call_row, wait_s)
             return
     start_attempt(S, call_row)

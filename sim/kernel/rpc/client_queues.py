@@ -8,10 +8,10 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import f8, i8, kernel, void
-from sim.kernel.metrics import _meters
+from sim.kernel.metrics import meters
 from sim.kernel.resources.timeouts import apply_clock_drift
-from sim.kernel.rpc._read_timeouts import longest_silence_s
 from sim.kernel.rpc.filters import KEEPS_SLOT, first_filter_cell
+from sim.kernel.rpc.read_timeouts import longest_silence_s
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
@@ -77,8 +77,8 @@ def count_attempt_sent(S, call_row):
         return
     waiter.has_slot = S.edge[S.call[call_row].edge].hooks & KEEPS_SLOT != 0
     S.cell[client_queue_cell(S, call_row)].out += 1
-    _meters.change_level(S, _limit_meter(S, call_row), _meters.HELD, 1)
-    _meters.count_use(S, _limit_meter(S, call_row))
+    meters.change_level(S, _limit_meter(S, call_row), meters.HELD, 1)
+    meters.count_use(S, _limit_meter(S, call_row))
 
 
 @kernel(void, STATE, i8, i8)
@@ -88,7 +88,7 @@ def count_attempt_ended(S, call_row, server):
         return
     queue = S.cell[client_queue_cell(S, call_row)]
     queue.out -= 1
-    _meters.change_level(S, _limit_meter(S, call_row), _meters.HELD, -1)
+    meters.change_level(S, _limit_meter(S, call_row), meters.HELD, -1)
     wake_next_waiter(S, queue.first, server)
 
 
@@ -112,7 +112,7 @@ def wait_in_client_queue(S, call_row, wait_s, server):
         queue = S.cell[client_queue_cell(S, call_row)]
         waiter.since = max(S.now, 1e-300)
         queue.waiting += 1
-        _meters.change_level(S, _limit_meter(S, call_row), _meters.WAITING, 1)
+        meters.change_level(S, _limit_meter(S, call_row), meters.WAITING, 1)
         append(queue, annex(S).waiter, call_row)
     elif waiter.server not in (NONE, server):  # its session has moved, so others may have too
         wake_next_waiter(S, waiter.after, waiter.server)
@@ -131,7 +131,7 @@ def leave_client_queue(S, call_row):
         wake_next_waiter(S, waiter.after, waiter.server)
     waiter.since = 0.0
     queue.waiting -= 1
-    _meters.change_level(S, _limit_meter(S, call_row), _meters.WAITING, -1)
+    meters.change_level(S, _limit_meter(S, call_row), meters.WAITING, -1)
     remove(queue, annex(S).waiter, call_row)
 
 

@@ -12,7 +12,7 @@ from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.core.compiled.keys import VERSION_WORD
-from sim.kernel.rpc import _server_lists as lists
+from sim.kernel.rpc import server_lists as lists
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.rows import _forget_tried_servers, allocate_row
 from sim.kernel.state.tables import CAPACITY, STATE, annex

@@ -12,9 +12,9 @@ import numpy as np
 
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.core.compiled.row_types import row
-from sim.kernel.rpc._read_timeouts import longest_silence_s
 from sim.kernel.rpc.channels import reset_channel
 from sim.kernel.rpc.client_queues import leave_client_queue, schedule_attempt
+from sim.kernel.rpc.read_timeouts import longest_silence_s
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import arena_records

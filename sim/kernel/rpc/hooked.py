@@ -17,18 +17,18 @@ from typing import Any, ClassVar, NamedTuple
 
 import numpy as np
 
-from sim.core._user_files import is_user_file
-from sim.core.compiled._code_summaries import GENERATED_SOURCE
-from sim.core.compiled._user_hooks import fingerprint, is_users
+from sim.core.compiled.code_summaries import GENERATED_SOURCE
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import CompilationUnit, kernel
 from sim.core.compiled.keys import LIMIT
 from sim.core.compiled.row_types import row
+from sim.core.compiled.user_hooks import fingerprint, is_users
 from sim.core.errors import PluginError
-from sim.kernel.rpc._server_lists import view_identity
+from sim.core.user_files import is_user_file
 from sim.kernel.rpc.client_queues import count_in_flight, count_other_waiters, count_queued_ahead, time_queued_s
 from sim.kernel.rpc.filters import _PEERS, SCRATCH, SCRATCH_START, _filter_inputs, attempt_server_ordinal
 from sim.kernel.rpc.hash_tables import find_table, lookup_tables, table_servers
+from sim.kernel.rpc.server_lists import view_identity
 from sim.kernel.state.codes import CONNECT_TIMEOUT, ERROR, NONE, OUTCOMES, TIMEOUT
 from sim.kernel.state.hooks import HOOK, arena_records, cache_entries, load_report_table, state_at
 from sim.kernel.state.requests import request_key, request_labels, request_priority

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.rpc.latency import attempt_latency
-from sim.kernel.state import _path_codes, codes
+from sim.kernel.state import codes, path_codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import call_compiled_unit
@@ -57,8 +57,8 @@ def resend_request(S, row):
         return
     task.state, resend.sent = codes.FLYING, S.now
     if has_host_returned:
-        trace_event(S, _path_codes.PACKET_LOST, row, 0)
-        trace_event(S, _path_codes.TASK_WAITS, row, _path_codes.NETWORK)
+        trace_event(S, path_codes.PACKET_LOST, row, 0)
+        trace_event(S, path_codes.TASK_WAITS, row, path_codes.NETWORK)
     if S.transport_unit:
         call_compiled_unit(S, S.transport_unit, codes.SEND_REQUEST, row, codes.OK)
     else:

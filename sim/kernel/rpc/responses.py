@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from sim.core.compiled.jit import i8, kernel, void
-from sim.kernel.rpc._size_limits import refuses_message
 from sim.kernel.rpc.latency import attempt_latency
+from sim.kernel.rpc.size_limits import refuses_message
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule

@@ -16,9 +16,9 @@ from sim.kernel.rpc.call_completion import cancel_attempts, cancel_call, cancel_
 from sim.kernel.rpc.channels import reset_channel
 from sim.kernel.rpc.filters import reset_filter_state
 from sim.kernel.rpc.responses import drop_response, send_response
-from sim.kernel.state import _client_tables, _path_codes, _payloads, _reactions, codes
-from sim.kernel.state._effect_tables import TASK_KILLED
+from sim.kernel.state import client_tables, codes, path_codes, payloads, reactions
 from sim.kernel.state.codes import NONE, OK
+from sim.kernel.state.effect_tables import TASK_KILLED
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.rows import detach_from_instance, free_task, signal_control_plane
 from sim.kernel.state.tables import STATE, annex
@@ -55,7 +55,7 @@ def cancel_current_step(S, row):
         update_accounting(S, task.instance)
         S.instance[task.instance].held_back -= 1
     elif task.state == codes.IN_CALL:
-        only_closes = S.service[S.instance[task.instance].service].caller_reaction == _reactions.STOP
+        only_closes = S.service[S.instance[task.instance].service].caller_reaction == reactions.STOP
         if only_closes and not S.edge[S.call[task.awaits].edge].recalls:
             cancel_attempts(S, task.awaits, 0)
         cancel_call(S, task.awaits, 1)
@@ -107,7 +107,7 @@ def handle_cancel(S, row):
         return
     reaction = S.service[S.instance[task.instance].service].caller_reaction
     has_started = task.state != codes.QUEUED and task.state != codes.HELD_BACK
-    if reaction == _reactions.CONTINUE or (reaction == _reactions.SKIP_QUEUED and has_started):
+    if reaction == reactions.CONTINUE or (reaction == reactions.SKIP_QUEUED and has_started):
         return
     cancel_branches(S, row)
     cancel_current_step(S, row)
@@ -153,11 +153,11 @@ def end_branch(S, row, succeeded):
     detach_from_instance(S, row)
     if parent != NONE:
         unlink_branch(S, row)
-        trace_event(S, _path_codes.BRANCH_ENDS, row, succeeded)
+        trace_event(S, path_codes.BRANCH_ENDS, row, succeeded)
         if succeeded and S.task[row].lacks_reply:
             S.task[parent].lacks_reply = 1
         if S.has_payloads:
-            _payloads.return_from_branch(S, row, succeeded)
+            payloads.return_from_branch(S, row, succeeded)
         if S.carries_versions and succeeded and S.task[row].key == S.task[parent].key:  # a version is of one key
             S.task_versions[parent].received = S.task_versions[row].received
             versions.add_to_response(S, parent, S.task_versions[row].response)
@@ -204,7 +204,7 @@ def end_task(S, row, succeeded):
 def kill_task(S, row, silent):
     """Kill a task whose instance has crashed."""
     task = S.task[row]
-    trace_event(S, _path_codes.TASK_DIES, row, 0)
+    trace_event(S, path_codes.TASK_DIES, row, 0)
     call_compiled_unit(S, S.effects_unit, TASK_KILLED, row, 0)
     if task.state == codes.IN_CALL:
         if not silent and S.edge[S.call[task.awaits].edge].is_watched:  # the host closes the process's connections
@@ -268,7 +268,7 @@ def crash_instance(S, host, silent):
     for cell in range(instance.cells, instance.cells + S.service[instance.service].cell_count):
         reset_filter_state(S, cell)
     clear_caches(S, host)
-    call_compiled_unit(S, S.clients_unit, _client_tables.CRASHED, host, min(silent, 1))
+    call_compiled_unit(S, S.clients_unit, client_tables.CRASHED, host, min(silent, 1))
     call_compiled_unit(S, S.transport_unit, codes.DIED, host, silent)
     if S.service[instance.service].go_channel_count:
         call_compiled_unit(S, S.go_channels, codes.CLEAR_CHANNELS, host, 0)

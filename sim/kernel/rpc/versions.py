@@ -15,7 +15,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import KERNEL, i8, kernel, u8, void
-from sim.kernel.metrics._flows import count_read, count_read_of
+from sim.kernel.metrics.flows import count_read, count_read_of
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import state_at
 from sim.kernel.state.requests import _key_in_table, _table_of

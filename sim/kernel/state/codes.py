@@ -69,7 +69,7 @@ REQUEST, RESPONSE, CANCELLATION, RESETTING, GOAWAY, PING, PONG, PROBE, PROBED, S
 keep-alive probe and its reply; both halves of a handshake; a DNS lookup; a message between members of a replica
 group."""
 _PARCEL = 13
-"""The packet kind of `sim.kernel.transport._parcels`."""
+"""The packet kind of `sim.kernel.transport.parcels`."""
 
 CLOSED_IDLE, TOO_MANY, NO_SESSION, DEAD_END, GIVEN_UP, NO_ADDRESS, SLOW_LOOKUP, NO_PORT, BACKLOG_FULL = range(9)
 _BACKING_OFF = 9
@@ -136,10 +136,10 @@ ALARM = 24  # a broker's own event (`sim.kernel.messaging.queues.schedule_broker
 LOAD_PROBE = 25  # load report events: a client's probe reaches a server
 LOAD_REPORT = 26  # a load report reaches a client
 _DEPARTURE = 27  # a packet has passed the shared resources of its path
-_TRANSFER_DUE = 28  # events of `sim.kernel._links`: a transfer may end, or its window may grow
+_TRANSFER_DUE = 28  # events of `sim.kernel.links`: a transfer may end, or its window may grow
 _DRAINED = 29  # a resource has sent its backlog
 _STREAM_FREE = 30  # the transfer of a replication stream has ended
-_ARRIVAL = 31  # a planned message is delivered (`sim.kernel.transport._fast_path`)
+_ARRIVAL = 31  # a planned message is delivered (`sim.kernel.transport.fast_path`)
 
 (
     SEND_REQUEST,

@@ -13,7 +13,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
-from sim.kernel.state._calendar import add_to_calendar
+from sim.kernel.state.calendar import add_to_calendar
 from sim.kernel.state.codes import DATA, READY, STEP
 from sim.kernel.state.tables import CAPACITY, STATE
 

@@ -12,9 +12,9 @@ import numpy as np
 
 from sim.core.compiled import addresses
 from sim.core.compiled.jit import f8, i8, kernel, u8, void
-from sim.kernel.state._observations import LOG_CHANGED, observe
 from sim.kernel.state.codes import PEER_MESSAGE, PROPOSE, READ_INDEX
 from sim.kernel.state.metric_tables import LOAD_STATS, REPORT
+from sim.kernel.state.observations import LOG_CHANGED, observe
 from sim.kernel.state.service_tables import ENTRY
 from sim.kernel.state.tables import STATE
 

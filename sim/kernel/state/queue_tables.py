@@ -25,9 +25,9 @@ QUEUE = row(
     ("limit", "i4"),  # failed deliveries after which a message is not put back; -1: none
     ("shard", "i4"),  # 1 + the service of the shard that consumes it, and gets only its own keys; 0: none
     ("dead_letters", "i4"),  # queue row; -1: they are dropped
-    ("repeats", "i4"),  # messages that wait for another delivery (`sim.kernel.messaging._repeats`)
+    ("repeats", "i4"),  # messages that wait for another delivery (`sim.kernel.messaging.repeats`)
     ("oldest_repeat", "i4"),
-    ("meter", "i4"),  # of the messages that cannot be delivered yet (`sim.kernel.metrics._meters`)
+    ("meter", "i4"),  # of the messages that cannot be delivered yet (`sim.kernel.metrics.meters`)
     ("aged", "f8"),  # s, when the age of its oldest message was last integrated
     ("held_excess_area", "f8"),  # integral of the deliveries that consumers hold, minus the messages that do not wait
     ("deliveries", "i8"),
@@ -62,7 +62,7 @@ CONSUMER = row(
     ("backoff_power", "i4"),  # retry n waits (n - 1) to this power s longer; 0: it does not
     ("acks_early", "i4"),  # 1: it acknowledges a message when its job begins
     ("acks_failures", "i4"),  # 1: a message that it gives up does not go to the dead letters
-    ("on_stop", "i4"),  # `sim.kernel.messaging._stopping.FINISH` …
+    ("on_stop", "i4"),  # `sim.kernel.messaging.stopping.FINISH` …
     ("stopping", "i4"),  # 1 + the crash count of the last process that got SIGTERM and gives messages back
     ("first_sharer", "i4"),  # 1 + the first of its instance's consumers that share their prefetch; 0: it has its own
     ("next_sharer", "i4"),  # 1 + the one whose queue is served after its own; 0: none
@@ -118,8 +118,8 @@ _DELIVERY = row(
     ("is_repeat", "i4"),  # 1: its next delivery is a redelivery
     ("has_started", "i4"),  # 1: a handler has begun to work on it
     ("is_acknowledged", "i4"),  # not 0: its present delivery was acknowledged when the job began
-    ("item", "i4"),  # of its request (`sim.kernel._effects.items`)
-    ("payload", "i4"),  # the message of the process that published it (`sim.kernel.state._payloads`); 0: none
+    ("item", "i4"),  # of its request (`sim.kernel.effects.items`)
+    ("payload", "i4"),  # the message of the process that published it (`sim.kernel.state.payloads`); 0: none
 )
 
 ORIGIN = row(

@@ -18,7 +18,7 @@ TASK = row(
     ("client_instance", "i4"),  # sending instance; -1: a source
     ("stat", "i4"),  # server-side stat row (instance × endpoint)
     ("pc", "i4"),  # program row of the step that it runs or waits in
-    ("path", "i4"),  # the newest node of its critical path (`sim.kernel._paths`); 0: it is not traced
+    ("path", "i4"),  # the newest node of its critical path (`sim.kernel.paths`); 0: it is not traced
     ("awaits", "i4"),  # call that it waits for; a blocked sender and its work item point at each other
     ("next", "i4"),  # free list; worker queue; loop queue; siblings in the pairing heap; cancel worklist
     ("previous", "i4"),  # the same, backwards (pairing heap: parent of a first child)
@@ -62,7 +62,7 @@ TASK = row(
     ("stream_next", "i4"),  # attempts bound to one connection
     ("stream_previous", "i4"),
     ("recalled", "i4"),  # 1: its cancel message arrived before its request
-    ("lacks_reply", "i2"),  # 1: an optional step has failed (`sim.kernel.metrics._answers`)
+    ("lacks_reply", "i2"),  # 1: an optional step has failed (`sim.kernel.metrics.answers`)
     ("tied", "i2"),  # state of a tied copy: `sim.kernel.rpc.tied_requests.UNNOTIFIED` …
     ("found", "i4"),  # result of its last lookup in a shared cache: 0, or codes.FOUND_FRESH …
     # in a scatter or broadcast: the number of branches, and in each of them the ordinal of its callee
@@ -74,7 +74,7 @@ CALL = row(
     ("path", "i4"),  # as for a task
     ("client", "i4"),  # instance that sends it; -1: a source
     ("ticket", "i4"),  # number by which the control plane waits for it; -1
-    ("message", "i4"),  # number of the data that it carries (`sim.kernel.rpc._messages`); -1: none
+    ("message", "i4"),  # number of the data that it carries (`sim.kernel.rpc.messages`); -1: none
     ("pinned", "i4"),  # ordinal of the server of all its attempts; -1: the balancer picks
     ("answerer", "i4"),  # task row of the attempt that ended last
     ("first_attempt", "i4"),  # task row of the oldest attempt that it waits for, linked by sibling_next; -1
@@ -110,19 +110,19 @@ _PAYLOAD = row(
     ("children", "i4"),  # the calls and branches that have got its arguments
     ("items", "i4"),  # the size of the batch for which it works; 1 outside batches
     ("flow", "i4"),  # the edge that counts the flow to which it belongs; -1
-    ("item", "i4"),  # the piece of its request for which it works (`sim.kernel._effects.items`); 0: the whole
+    ("item", "i4"),  # the piece of its request for which it works (`sim.kernel.effects.items`); 0: the whole
     ("request_bytes", "f8"),  # 0: no content
     ("reply_bytes", "f8"),
     ("version", "i8"),  # that a task has read in Cassandra
 )
-"""The data of a task or a call (`sim.kernel.state._payloads`)."""
+"""The data of a task or a call (`sim.kernel.state.payloads`)."""
 
 _PROGRESS = row(
     ("moved", "f8"),  # s, when one of its bytes last moved, or when it got its connection
     ("carrier", "i4"),  # 1 + the attempt whose continuous flow carries its bytes now; 0: none
     ("carrier_generation", "i4"),
 )
-"""What the read timeout of an attempt depends on (`sim.kernel.transport._progress`)."""
+"""What the read timeout of an attempt depends on (`sim.kernel.transport.progress`)."""
 
 _RESEND = row(
     ("generation", "i4"),  # of the attempt; the row is stale if that differs

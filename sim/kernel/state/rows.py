@@ -5,13 +5,13 @@ from __future__ import annotations
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.core.compiled.keys import BRANCH
-from sim.kernel.state import _payloads
-from sim.kernel.state._tracing import trace_if
+from sim.kernel.state import payloads
 from sim.kernel.state.codes import DATA, FREE, GONE, NONE, SEVERED, SIGNAL_ENDED, UNTIMED
 from sim.kernel.state.events import schedule
 from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.traces import PART
+from sim.kernel.state.tracing import trace_if
 
 add_resident, remove_resident = doubly_linked_list(
     "first_resident", "last_resident", "resident_next", "resident_previous"
@@ -57,7 +57,7 @@ def new_task(S):
     task.holds_worker = 0
     task.operation = NONE
     if S.has_payloads:
-        _payloads.clear_payload(annex(S).task_payload[row], NONE)
+        payloads.clear_payload(annex(S).task_payload[row], NONE)
     if S.carries_versions:
         S.task_versions[row].response = 0
     return row
@@ -89,7 +89,7 @@ def new_call(S, client, source, edge):
     call.message = NONE
     call.pinned = NONE
     if S.has_payloads:
-        _payloads.clear_payload(annex(S).call_payload[row], edge)
+        payloads.clear_payload(annex(S).call_payload[row], edge)
     call.endpoint = NONE
     call.user = NONE
     call.held = 0
@@ -173,7 +173,7 @@ def new_subtask(S, origin):
     task.fresh = owner.fresh
     task.kept = owner.kept
     if S.has_payloads:
-        _payloads.pass_arguments(annex(S).task_payload[origin], annex(S).task_payload[row])
+        payloads.pass_arguments(annex(S).task_payload[origin], annex(S).task_payload[row])
     if S.effects_unit:
         annex(S).task_context[row] = 0
     trace_if(S, owner.path, PART, row, origin)

@@ -120,8 +120,8 @@ SERVICE = row(
     ("canary_share", "f8"),  # of the other requests that go there too
     ("cache", "i4"),  # shared caches: first row of its instances' caches
     ("is_cache", "i4"),
-    ("caller_reaction", "i4"),  # `sim.kernel.state._reactions.UNDECLARED` …
-    ("shard_map", "i4"),  # of a shard: arena offset of its map (`sim.kernel.rpc._shards`)
+    ("caller_reaction", "i4"),  # `sim.kernel.state.reactions.UNDECLARED` …
+    ("shard_map", "i4"),  # of a shard: arena offset of its map (`sim.kernel.rpc.shards`)
     ("shard_number", "i4"),  # of a shard: 1 + its ordinal; 0: it is none
     ("go_channel_count", "i4"),  # Go channels per instance
     ("limits", "i4"),  # first row in limit, in the order in which they are asked
@@ -262,5 +262,5 @@ LISTING = row(
     ("start", "i4"),
     ("count", "i4"),
     ("mark", "u8"),  # hash of these servers (`sim.kernel.rpc.hash_tables`); 0: not computed yet
-    ("identity", "u8"),  # see `sim.kernel.rpc._server_lists`; 0: unknown
+    ("identity", "u8"),  # see `sim.kernel.rpc.server_lists`; 0: unknown
 )

@@ -1,6 +1,6 @@
 """The kernel's whole state: a nested record of tables at fixed capacities, and its annex.
 
-Each field is declared once, here or in one of the `*_tables.py` modules, with unit and meaning. Row numbers refer to
+Each field is declared once, here or in one of the `*tables.py` modules, with unit and meaning. Row numbers refer to
 rows of the table named; -1 is none. Untouched pages cost nothing: the record takes much address
 space and little memory (docs/reference/performance.md).
 Tables that would overflow stop the kernel before the event that needs the room (status FULL), never in its middle.
@@ -14,22 +14,22 @@ from typing import Any
 
 import numpy as np
 
-from sim.core._memory import reserve_zeroed
-from sim.core.compiled import _hints, _wasm
+from sim.core.compiled import hints, wasm
 from sim.core.compiled.addresses import make_adjacent_record_accessor
 from sim.core.compiled.row_types import record_type, row
 from sim.core.distributions import DISTRIBUTION
-from sim.kernel.state import _link_tables
-from sim.kernel.state._calendar_tables import CALENDAR, CALENDAR_TABLES
-from sim.kernel.state._client_tables import CLIENT_CLASS, MAX_TENANTS, SESSION, SLOTS, TENANT, UPSTREAM
-from sim.kernel.state._common_path import INLINED_CALLS, USUAL_IN_STATE, USUAL_IN_TABLES
-from sim.kernel.state._effect_tables import BLOCK, EFFECT_TOTALS, EFFECTS, MAX_EFFECTS
-from sim.kernel.state._flow_tables import COLLECTOR, DELIVERY_CALL, FLOW, JOB, REPEAT, REQUEST_START
-from sim.kernel.state._period_tables import PERIOD_CELL, PERIOD_WAIT, PERIODS
-from sim.kernel.state._plan_tables import MAX_PIECES, PIECE, PLAN
+from sim.core.memory import reserve_zeroed
+from sim.kernel.state import link_tables
+from sim.kernel.state.calendar_tables import CALENDAR, CALENDAR_TABLES
+from sim.kernel.state.client_tables import CLIENT_CLASS, MAX_TENANTS, SESSION, SLOTS, TENANT, UPSTREAM
 from sim.kernel.state.codes import PENDING
+from sim.kernel.state.common_path import INLINED_CALLS, USUAL_IN_STATE, USUAL_IN_TABLES
+from sim.kernel.state.effect_tables import BLOCK, EFFECT_TOTALS, EFFECTS, MAX_EFFECTS
+from sim.kernel.state.flow_tables import COLLECTOR, DELIVERY_CALL, FLOW, JOB, REPEAT, REQUEST_START
 from sim.kernel.state.log_tables import EPOCH, GROUP, PEER, PEER_MESSAGE, PROPOSAL, REPLICA
 from sim.kernel.state.metric_tables import RECORD, SIGNAL, STAT
+from sim.kernel.state.period_tables import PERIOD_CELL, PERIOD_WAIT, PERIODS
+from sim.kernel.state.plan_tables import MAX_PIECES, PIECE, PLAN
 from sim.kernel.state.queue_tables import _DELIVERY, BROKER, CONSUMER, MESSAGE, ORIGIN, QUEUE
 from sim.kernel.state.request_tables import (
     _NAMED_KEY,
@@ -80,7 +80,7 @@ from sim.kernel.state.transport_tables import (
 )
 from sim.kernel.state.version_tables import _STALE_HIT, _VERSION_ORIGIN, TASK_VERSIONS, WRITE, WRITE_INDEX
 
-ATTEMPTS, TASKS, NODES, SOURCES = 1 << 17, _wasm.table_rows(1 << 20), 1 << 17, 1 << 12
+ATTEMPTS, TASKS, NODES, SOURCES = 1 << 17, wasm.table_rows(1 << 20), 1 << 17, 1 << 12
 """Capacities of the kernel's tables for instances, tasks, nodes and traffic classes. ATTEMPTS is also an offset in the
 timer heap `armed`: entries from it upwards are call attempts that end at their call's deadline."""
 
@@ -111,9 +111,9 @@ STATE_FIELDS = (
     ("ties", "i8"),  # 1: some calls send tied copies
     ("carries_versions", "i8"),  # 1: responses carry versions, because caches may hold the data of a checked store
     ("reshards", "i8"),  # 1: keys have begun to move between shards
-    ("effects_unit", "u8"),  # address of `sim.kernel._effects.entry.handle_effect_operation`; 0: there are none
-    ("clients_unit", "u8"),  # address of `sim.kernel._clients.entry.handle_client_operation`; 0: not needed
-    ("tracer", "u8"),  # address of `sim.kernel._paths.entry.handle_event`; 0: nothing is traced
+    ("effects_unit", "u8"),  # address of `sim.kernel.effects.entry.handle_effect_operation`; 0: there are none
+    ("clients_unit", "u8"),  # address of `sim.kernel.clients.entry.handle_client_operation`; 0: not needed
+    ("tracer", "u8"),  # address of `sim.kernel.paths.entry.handle_event`; 0: nothing is traced
     ("tracing", "u8"),  # address of the record of traced requests (`sim.kernel.state.traces.TRACE`)
     ("same_node", "i8"),  # distribution of a message within a node; -1: as the zones say
     ("zones", "i8"),
@@ -124,9 +124,9 @@ STATE_FIELDS = (
     ("ready_length", "i8"),
     ("armed_length", "i8"),
     ("calendar", CALENDAR),
-    ("is_observed", "i8"),  # `sim.kernel.state._observations`
+    ("is_observed", "i8"),  # `sim.kernel.state.observations`
     ("observations", "i8"),
-    ("cached_lists", "i8"),  # `sim.kernel.rpc._server_lists`
+    ("cached_lists", "i8"),  # `sim.kernel.rpc.server_lists`
     ("cached_mask", "i8"),
     ("cached_members", "i8"),
     ("paused", "i8"),  # pauses in force
@@ -192,7 +192,7 @@ STATE_FIELDS = (
     ("given_request", "i8", (3,)),  # 1 + the source, index and measured flag of the next background operation; 0: none
     ("given_item", "i8", (2,)),  # the item of that operation, and the number of the child item that it starts, or 0
     ("answer_counters", "i8"),  # used entries of answer_counts
-    ("has_payloads", "i8"),  # 1: calls and tasks carry payloads (`sim.kernel.state._payloads`)
+    ("has_payloads", "i8"),  # 1: calls and tasks carry payloads (`sim.kernel.state.payloads`)
     ("lookup_key", "u8"),  # from which the hashes of all servers come
     (
         "time_series",
@@ -208,17 +208,17 @@ STATE_FIELDS = (
     ("effects", EFFECTS),
     ("session_count", "i8"),  # users that may have a long-lived connection
     ("tried_servers", ROWS),
-    ("jobs_unit", "u8"),  # address of `sim.kernel.messaging._jobs.handle_job_operation`; 0: there are none
+    ("jobs_unit", "u8"),  # address of `sim.kernel.messaging.jobs.handle_job_operation`; 0: there are none
     ("batches", "i8"),  # started so far
     ("periods", PERIODS),
     ("request_starts", WRITE_INDEX),
-    ("links_unit", "u8"),  # address of `sim.kernel._links.entry.handle_link_operation`; 0: no bandwidth or window
-    ("network", _link_tables.NETWORK),
-    ("path", _link_tables.PATH),
+    ("links_unit", "u8"),  # address of `sim.kernel.links.entry.handle_link_operation`; 0: no bandwidth or window
+    ("network", link_tables.NETWORK),
+    ("path", link_tables.PATH),
     ("resources", ROWS),
     ("transfers", ROWS),
     ("crossings", ROWS),
-    ("needs_packets", "i8"),  # 1: no message takes the fast path (`sim.kernel.transport._fast_path`)
+    ("needs_packets", "i8"),  # 1: no message takes the fast path (`sim.kernel.transport.fast_path`)
     ("planned_packets", "i8"),  # rows that expanding all plans would take
     ("pieces", PIECE, (MAX_PIECES,)),
 )
@@ -292,7 +292,7 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "cached_list": (LISTING, 1 << 15),
     **CALENDAR_TABLES,
     "held": (HELD, 1 << 21),  # events deferred for paused processes, in order
-    "route": ("i4", 1 << 24),  # next link by site × site; see `sim.kernel.transport._routes`
+    "route": ("i4", 1 << 24),  # next link by site × site; see `sim.kernel.transport.routes`
     "connection": (CONNECTION, 1 << 20),
     "proposal": (PROPOSAL, 1 << 20),
     "time_wait": (TIME_WAIT, 1 << 20),  # by pool
@@ -310,14 +310,14 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "tenant": (TENANT, MAX_TENANTS),
     "task_payload": (_PAYLOAD, TASKS),
     "call_payload": (_PAYLOAD, TABLES["call"][1]),
-    "edge_sizing": ("i4", TABLES["edge"][1]),  # see `sim.kernel.state._payloads`
-    "task_context": ("i4", TASKS),  # see `sim.kernel._effects.log`
+    "edge_sizing": ("i4", TABLES["edge"][1]),  # see `sim.kernel.state.payloads`
+    "task_context": ("i4", TASKS),  # see `sim.kernel.effects.log`
     "call_entry": ("i4", TASKS),  # the first log entry of a user's request, by its call
     "effect_bucket": ("i4", 1 << 20),  # newest entry of the effect log, by a hash of its request
     "item_bucket": ("i4", 1 << 20),  # likewise the newest item, by a hash of its identity
     "edge_item": ("i4", 1 << 16),  # the item number of a delivery; for a call of code, 1 if it is an item; 0: none
     "edge_answers": ("i4", 1 << 16),  # offset of the callee's counters in answer_counts; -1: it has no optional step
-    "answer_counts": ("i8", 1 << 20),  # by handler, client group and `sim.kernel.metrics._answers.COLUMNS`
+    "answer_counts": ("i8", 1 << 20),  # by handler, client group and `sim.kernel.metrics.answers.COLUMNS`
     "handler_entry": ("i4", 1 << 18),  # by stat row: program row of an endpoint in its instance's version
     "named_key": (_NAMED_KEY, 1 << 12),
     "stale_hit": (_STALE_HIT, 1),
@@ -333,7 +333,7 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "delivery_call": (DELIVERY_CALL, TABLES["call"][1]),
     "job": (JOB, TASKS),
     "collector": (COLLECTOR, 1 << 17),
-    "period_cell": (PERIOD_CELL, 1 << 18),  # by period and series (`sim.kernel.metrics._periods`)
+    "period_cell": (PERIOD_CELL, 1 << 18),  # by period and series (`sim.kernel.metrics.periods`)
     "period_bins": ("u4", 1 << 26),
     "period_start": ("f8", 1 << 14),  # s
     "period_flow": (FLOW, 1 << 18),  # by period and `position`: the counters of each flow when the period ended
@@ -347,31 +347,31 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "path_resource": ("i4", 1 << 13),
     "node_interface": ("i4", NODES),  # 1 + the first of its two resources; 0: none
     "instance_interface": ("i4", ATTEMPTS),
-    "resource": (_link_tables.RESOURCE, 1 << 18),
-    "transfer": (_link_tables.TRANSFER, 1 << 17),
+    "resource": (link_tables.RESOURCE, 1 << 18),
+    "transfer": (link_tables.TRANSFER, 1 << 17),
     "transfer_heap": ("i4", 1 << 17),
     "demand": ("f8", 1 << 17),  # bytes/s of each transfer of the resource that is being balanced
-    "crossing": (_link_tables.CROSSING, 1 << 21),
-    "usage": (_link_tables.USAGE, 1 << 20),
+    "crossing": (link_tables.CROSSING, 1 << 21),
+    "usage": (link_tables.USAGE, 1 << 20),
     "usage_bucket": ("i4", 1 << 16),
-    "envelope": (_link_tables.ENVELOPE, TABLES["packet"][1]),
+    "envelope": (link_tables.ENVELOPE, TABLES["packet"][1]),
     "plan": (PLAN, 1 << 17),  # by packet; the packets in later rows do without
-    "peer_stream": (_link_tables.PEER_STREAM, TABLES["peer"][1]),
+    "peer_stream": (link_tables.PEER_STREAM, TABLES["peer"][1]),
     "task_transfer": ("i4", TASKS),  # 1 + the transfer of its request or response; 0: none
     "task_paced": ("f8", TASKS),  # s, when its rate limit has let the packets of its message pass that TCP has sent
-    "path_window": (_link_tables.PATH_WINDOW, 1 << 18),
-    "edge_messages": (_link_tables.EDGE_MESSAGES, TABLES["edge"][1]),
+    "path_window": (link_tables.PATH_WINDOW, 1 << 18),
+    "edge_messages": (link_tables.EDGE_MESSAGES, TABLES["edge"][1]),
     "progress": (_PROGRESS, TASKS),
-    "body": (_link_tables.BODY, 1 << 17),  # row 0 stays empty
+    "body": (link_tables.BODY, 1 << 17),  # row 0 stays empty
     "task_body": ("i4", TASKS),  # the row of its body, unless another task has claimed that since
     "resend": (_RESEND, TASKS),
-    "disk_job": (_link_tables.DISK_JOB, TASKS),
+    "disk_job": (link_tables.DISK_JOB, TASKS),
 }
 """Tables in a second record directly after the state, because NumPy limits a record to 2 GiB: `annex(S).connection`."""
-if _wasm.IS_TARGET:
-    from sim.kernel.state import _wasm_tables
+if wasm.IS_TARGET:
+    from sim.kernel.state import wasm_tables
 
-    TABLES, ANNEXED = _wasm_tables.shrink(TABLES), _wasm_tables.shrink(ANNEXED)
+    TABLES, ANNEXED = wasm_tables.shrink(TABLES), wasm_tables.shrink(ANNEXED)
 CAPACITY: dict[str, int] = {name: count for name, (_, count) in (TABLES | ANNEXED).items()}
 
 PAGE, CACHE_LINE = 4096, 64
@@ -402,9 +402,9 @@ STATE = staggered_layout(STATE_FIELDS, TABLES)
 ANNEX = staggered_layout((), ANNEXED, len(TABLES) + 1)
 annex = make_adjacent_record_accessor(STATE, ANNEX)
 # The arena's words are also accessed as records, so they get no alias class.
-_hints.disjoint_types += [kind for top in (STATE, ANNEX) for kind in _hints.nested_types(top) if kind != STATE["arena"]]
-_hints.inlined_calls |= INLINED_CALLS
-_hints.usual_values += [(STATE, USUAL_IN_STATE), *((TABLES[name][0], usual) for name, usual in USUAL_IN_TABLES.items())]
+hints.disjoint_types += [kind for top in (STATE, ANNEX) for kind in hints.nested_types(top) if kind != STATE["arena"]]
+hints.inlined_calls |= INLINED_CALLS
+hints.usual_values += [(STATE, USUAL_IN_STATE), *((TABLES[name][0], usual) for name, usual in USUAL_IN_TABLES.items())]
 
 
 SMALL_PAGE_BYTES = 2 << 20
@@ -419,8 +419,8 @@ def _allocate_state() -> np.ndarray:
     ones it waits for the processor's page tables. So the start of each table has small pages, and the rest large ones.
     """
     size = STATE.itemsize + ANNEX.itemsize
-    if _wasm.IN_BROWSER:
-        return np.frombuffer(_wasm_tables.allocate(STATE, ANNEX), STATE, 1)
+    if wasm.IN_BROWSER:
+        return np.frombuffer(wasm_tables.allocate(STATE, ANNEX), STATE, 1)
     return np.frombuffer(reserve_zeroed(size, _huge_page_ranges()), STATE, 1)
 
 

@@ -2,7 +2,7 @@
 
 The calls and attempts of traced requests are numbered from 1 as they start. This number is their *mark*; a branch or a
 queued message inherits the mark of the attempt that created it. Trace state is a separate record. A mark is valid only
-while its row has a `path` (`sim.kernel._paths`), so a request that is not traced pays one comparison per trace point.
+while its row has a `path` (`sim.kernel.paths`), so a request that is not traced pays one comparison per trace point.
 """
 
 from __future__ import annotations

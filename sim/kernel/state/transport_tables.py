@@ -85,7 +85,7 @@ LISTENER = row(  # an instance's connection limits and counts; a limit of 0 mean
     ("backlog", "i4"),  # of listen(2)
     ("in_setup", "i4"),  # connections whose `accept_cpu` is not done
     ("in_pause", "i4"),  # connections that arrived during the current pause
-    ("meter", "i4"),  # of the accept queue (`sim.kernel.metrics._meters`)
+    ("meter", "i4"),  # of the accept queue (`sim.kernel.metrics.meters`)
     ("accept_cpu", "f8"),  # core-s for each new connection
     ("dropped_until", "f8"),  # s, when the last handshake that the accept queue dropped is retransmitted
 )
@@ -124,7 +124,7 @@ POOL = row(
     ("dial_cause", "i4"),  # why the last of them failed (`codes.CAUSES`); -1
     ("is_in_view", "i1"),  # scratch of `close_removed_servers`
     ("redial", "i4"),  # the connection that is planned or being opened, while there are failed dials
-    ("stalled_by", "i4"),  # why a handshake waits for its retransmission: a kind of `_path_codes`
+    ("stalled_by", "i4"),  # why a handshake waits for its retransmission: a kind of `path_codes`
     ("stalled_until", "f8"),  # s
     ("dials", "i8"),  # so far
     ("filled", "f8"),  # s, before which no connections are opened in advance again
@@ -233,12 +233,12 @@ PACKET = row(
     ("known", "i4"),  # 1: its acknowledgement has reached the sender
     ("delivered", "i4"),  # 1: it has been delivered in order
     ("waits", "i2"),  # 1: it waits for its retransmission timer
-    ("is_body", "i2"),  # 1: it is the part of a message that a proxy streams (`sim.kernel._links.proxies`)
+    ("is_body", "i2"),  # 1: it is the part of a message that a proxy streams (`sim.kernel.links.proxies`)
     ("begun", "i2"),  # 1: what is left of a message of which a part was sent
     ("is_planned", "i2"),  # 1: it is on the fast path, and has a row in `plan`
     ("tries", "i4"),  # sent before
     ("deaths", "i4"),  # responses: of the server with its host, when it was first sent
-    ("wait", "i4"),  # what it waits for: a kind of `_path_codes`
+    ("wait", "i4"),  # what it waits for: a kind of `path_codes`
     ("queued_s", "f8"),  # in buffers since it was sent; while it is in one, less the time of the clock
     ("bytes", "f8"),
     ("sent", "f8"),  # s

@@ -5,9 +5,9 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import b1, i8, kernel, void
-from sim.kernel.metrics import _meters
-from sim.kernel.rpc._read_timeouts import reset_progress
-from sim.kernel.state import _path_codes, codes
+from sim.kernel.metrics import meters
+from sim.kernel.rpc.read_timeouts import reset_progress
+from sim.kernel.state import codes, path_codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.lists import doubly_linked_list
@@ -15,10 +15,10 @@ from sim.kernel.state.rows import schedule_disconnect
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.traces import trace_event
 from sim.kernel.transport import listeners, packets
-from sim.kernel.transport._fast_path.expansion import expand_connection
-from sim.kernel.transport._fast_path.sending import send_on_connection
-from sim.kernel.transport._ports import enter_time_wait
 from sim.kernel.transport.congestion import shrink_window
+from sim.kernel.transport.fast_path.expansion import expand_connection
+from sim.kernel.transport.fast_path.sending import send_on_connection
+from sim.kernel.transport.ports import enter_time_wait
 from sim.kernel.transport.streams import BACK, OUT, abandon_packet, clear_backlog, retransmit_lost_segments
 
 put_first, unlink_connection = doubly_linked_list("last", "first", "previous", "next")
@@ -37,7 +37,7 @@ def bind_attempt(S, c, row):
     if S.read_timeouts:
         reset_progress(S, row)
     task.state = codes.FLYING
-    trace_event(S, _path_codes.TASK_WAITS, row, _path_codes.NETWORK)
+    trace_event(S, path_codes.TASK_WAITS, row, path_codes.NETWORK)
     task.connection = c
     task.stream_previous = NONE
     task.stream_next = connection.first_stream
@@ -45,7 +45,7 @@ def bind_attempt(S, c, row):
         S.task[connection.first_stream].stream_previous = row
     connection.first_stream = row
     connection.streams += 1
-    _meters.change_level(S, annex(S).flow[task.edge].pool_meter, _meters.HELD, 1)
+    meters.change_level(S, annex(S).flow[task.edge].pool_meter, meters.HELD, 1)
     if connection.streams >= S.transport[connection.transport].streams:
         mark_unavailable(S, pool_row, c)
     send_on_connection(S, c, row, codes.REQUEST)
@@ -62,7 +62,7 @@ def unbind_attempt(S, c, row):
     if task.stream_next != NONE:
         S.task[task.stream_next].stream_previous = task.stream_previous
     connection.streams -= 1
-    _meters.change_level(S, annex(S).flow[task.edge].pool_meter, _meters.HELD, -1)
+    meters.change_level(S, annex(S).flow[task.edge].pool_meter, meters.HELD, -1)
     task.connection = NONE
     if connection.listed and connection.streams == 0:
         S.pool[S.pool[connection.pool].keeper].idle += 1
@@ -104,7 +104,7 @@ def count_failure_cause(S, row, cause):
     """Count the connection-level cause of an attempt's failure, if it is known."""
     if cause != NONE:
         S.edge[S.task[row].edge].cause[cause] += 1
-        trace_event(S, _path_codes.CONNECTION_FAILS, row, cause)
+        trace_event(S, path_codes.CONNECTION_FAILS, row, cause)
 
 
 @kernel(void, STATE, i8)

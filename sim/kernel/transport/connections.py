@@ -23,7 +23,7 @@ from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.events import schedule
 from sim.kernel.state.rows import crash_count, is_instance_up
 from sim.kernel.state.tables import STATE, annex
-from sim.kernel.transport._backoff import cancel_backoff
+from sim.kernel.transport.backoff import cancel_backoff
 from sim.kernel.transport.connection_state import (
     abort_connection,
     bind_attempt,

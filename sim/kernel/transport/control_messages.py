@@ -11,10 +11,10 @@ import numpy as np
 from sim.core.compiled.addresses import floats_at, integers_at
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import KERNEL, f8, i8, kernel, u8, void
-from sim.kernel.state import _link_tables
+from sim.kernel.state import link_tables
 from sim.kernel.state.hooks import state_at
 from sim.kernel.state.tables import STATE, annex
-from sim.kernel.transport import _parcels, _routes
+from sim.kernel.transport import parcels, routes
 from sim.kernel.transport.packets import transit_time
 
 TICKS_PER_SECOND = 2.0**36
@@ -41,19 +41,19 @@ def message_time_entry_point(address, sender, receiver, bytes_, pair, moment):
 def _idle_transmission_time(address, sender, receiver, sender_instance, receiver_instance, bytes_):
     """Return the part of `message_time` that a parcel replaces, or -1 if the message needs none."""
     S = state_at(address)
-    if not _parcels.has_limited_path(S, sender, receiver, sender_instance, receiver_instance, bytes_):
+    if not parcels.has_limited_path(S, sender, receiver, sender_instance, receiver_instance, bytes_):
         return -1.0
-    return _routes.transmission_time(S, sender, receiver, bytes_)
+    return routes.transmission_time(S, sender, receiver, bytes_)
 
 
 @kernel(void, STATE, i8, i8, i8, f8)
 def _send_control_parcel(S, sender, receiver, operation, bytes_):
     """Send a parcel whose arrival ends an operation. Each end has its location in the lower half, and 1 + its instance
     in the upper half."""
-    p = _parcels.new_parcel(S, sender & _LOWER_HALF, receiver & _LOWER_HALF, bytes_, _link_tables.CONTROL_PLANE)
+    p = parcels.new_parcel(S, sender & _LOWER_HALF, receiver & _LOWER_HALF, bytes_, link_tables.CONTROL_PLANE)
     annex(S).envelope[p].sender_instance = (sender >> 32) - 1
     annex(S).envelope[p].receiver_instance = (receiver >> 32) - 1
-    _parcels.send_parcel(S, p, 0.0, _link_tables.SIGNAL, operation, 0)
+    parcels.send_parcel(S, p, 0.0, link_tables.SIGNAL, operation, 0)
 
 
 @KERNEL.entry(i8, u8, u8, i8, u8, i8, f8)

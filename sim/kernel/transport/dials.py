@@ -6,20 +6,20 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
-from sim.kernel.metrics import _meters
+from sim.kernel.metrics import meters
 from sim.kernel.rpc import channels
-from sim.kernel.state import _path_codes, codes
+from sim.kernel.state import codes, path_codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.rows import allocate_row, crash_count
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.traces import trace_event
-from sim.kernel.transport import _tracing, listeners, packets
-from sim.kernel.transport._fast_path.handshakes import send_handshake, set_connect_timer
-from sim.kernel.transport._ports import has_free_port
+from sim.kernel.transport import listeners, packets, tracing
 from sim.kernel.transport.connection_state import count_failure_cause
+from sim.kernel.transport.fast_path.handshakes import send_handshake, set_connect_timer
 from sim.kernel.transport.listeners import DIAL_SALT
+from sim.kernel.transport.ports import has_free_port
 
 NEVER = np.inf
 LOOKUP_S = 5.0
@@ -35,18 +35,18 @@ def remove_from_connection_queue(S, pool_row, row):
     """Remove an attempt from its pool's wait queue."""
     remove_waiting(S.pool[pool_row], S.task, row)
     S.pool[pool_row].waiting -= 1
-    _meters.change_level(S, annex(S).flow[S.task[row].edge].pool_meter, _meters.WAITING, -1)
+    meters.change_level(S, annex(S).flow[S.task[row].edge].pool_meter, meters.WAITING, -1)
     S.task[row].connection = NONE
 
 
 @kernel(void, STATE, i8, i8)
 def wait_for_connection(S, pool_row, row):
     S.task[row].state = codes.DIALLING
-    trace_event(S, _path_codes.TASK_WAITS, row, _tracing.wait_of_pool(S, pool_row))
+    trace_event(S, path_codes.TASK_WAITS, row, tracing.wait_of_pool(S, pool_row))
     S.edge[S.task[row].edge].unsent += 1
     append_waiting(S.pool[pool_row], S.task, row)
     S.pool[pool_row].waiting += 1
-    _meters.change_level(S, annex(S).flow[S.task[row].edge].pool_meter, _meters.WAITING, 1)
+    meters.change_level(S, annex(S).flow[S.task[row].edge].pool_meter, meters.WAITING, 1)
 
 
 @kernel(void, STATE, i8, i8, i8, i8)
@@ -164,7 +164,7 @@ def _start_dial(S, c, timeout_s):
         send_handshake(S, p)
     set_connect_timer(S, c)
     if packet.kind == codes.LOOKUP:
-        _tracing.trace_dial(S, c, _path_codes.DNS_LOOKUP)
+        tracing.trace_dial(S, c, path_codes.DNS_LOOKUP)
 
 
 @kernel(i8, STATE, i8, i8, i8, u8)

@@ -15,32 +15,32 @@ import numpy as np
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, void
 from sim.core.compiled.keys import NETWORK_OUT
-from sim.kernel.metrics._meters import measure_accept_queue
+from sim.kernel.metrics.meters import measure_accept_queue
 from sim.kernel.rpc.filters import attempt_server_ordinal
-from sim.kernel.state import _link_tables, _path_codes, codes
+from sim.kernel.state import codes, link_tables, path_codes
 from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import HOOK, call_compiled_unit, state_at
 from sim.kernel.state.rows import crash_count, schedule_disconnect
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import (
-    _backoff,
-    _neighbours,
-    _progress,
-    _ready_servers,
-    _routes,
-    _tracing,
+    backoff,
     connection_state,
     connections,
     dials,
     handshakes,
     lifetimes,
     listeners,
+    neighbours,
     packets,
+    progress,
+    ready_servers,
+    routes,
     streams,
+    tracing,
 )
-from sim.kernel.transport._fast_path import expansion, sending
-from sim.kernel.transport._fast_path.handshakes import end_handshake_plan, expand_handshakes, set_connect_timer
+from sim.kernel.transport.fast_path import expansion, sending
+from sim.kernel.transport.fast_path.handshakes import end_handshake_plan, expand_handshakes, set_connect_timer
 
 
 @kernel(i8, STATE, i8)
@@ -175,7 +175,7 @@ def receive_packet(S, p):
     packet = S.packet[p]
     task, generation = packet.task, packet.task_generation
     if S.read_timeouts:
-        _progress.note_arrival(S, p)
+        progress.note_arrival(S, p)
     if packet.kind == codes._PARCEL:
         packets._finish_parcel(S, p, True)
     elif packet.kind == codes.PEER_PACKET:
@@ -239,7 +239,7 @@ def handle_retransmission_timer(S, p):
         packets.discard_packet(S, p)
         schedule_disconnect(S, row)
     else:
-        _progress.end_flow(S, packet.task)
+        progress.end_flow(S, packet.task)
         packet.tries += 1
         packets.send_packet(S, p)
 
@@ -248,11 +248,11 @@ def handle_retransmission_timer(S, p):
 def fire_connection_timer(S, c):
     """Handle a connection's timer for ARP, connecting, back-off or its lifetime, unless that has been rescheduled."""
     if annex(S).connection[c].state == codes.OPENING and S.now == annex(S).connection[c].alarm:
-        _neighbours.end_resolution(S, c)
+        neighbours.end_resolution(S, c)
     elif annex(S).connection[c].state == codes.OPENING:
-        _backoff.fail_dial(S, c, codes.CONNECT_TIMEOUT)
+        backoff.fail_dial(S, c, codes.CONNECT_TIMEOUT)
     elif annex(S).connection[c].state == codes._PLANNED:
-        _backoff.redial(S, c)
+        backoff.redial(S, c)
     elif annex(S).connection[c].state == codes.OPEN and S.now >= annex(S).connection[c].alarm:
         lifetimes.check_lifetime(S, c)
 
@@ -264,7 +264,7 @@ def resume_packet(S, p):
     if c != NONE and annex(S).connection[c].setup_packet == p:
         handshakes.resume_handshake(S, p)
     else:
-        _tracing.trace_wait(S, p, _path_codes.NETWORK)
+        tracing.trace_wait(S, p, path_codes.NETWORK)
         packets.propagate_over_link(S, p)
 
 
@@ -274,8 +274,8 @@ def _keep_what_is_left(S, p):
     since only a loss there needs a timeout. UDP can lose any datagram, and a `first_come` link sends all bytes."""
     packet, envelope, rules = S.packet[p], annex(S).envelope[p], S.transport[S.packet[p].transport]
     whole_bytes = packet.bytes
-    if envelope.stage == _link_tables.TRANSFERRED and rules.kind != codes.UDP:
-        packet.bytes = min(packet.bytes, _routes.first_window_bytes(S, packet.transport))
+    if envelope.stage == link_tables.TRANSFERRED and rules.kind != codes.UDP:
+        packet.bytes = min(packet.bytes, routes.first_window_bytes(S, packet.transport))
     packets.count_segments(S, p, packet.transport)
     if envelope.has_first_come and not envelope.is_stream:
         packet.bytes = whole_bytes
@@ -286,13 +286,13 @@ def _keep_what_is_left(S, p):
 def _depart(S, p):
     """Continue with a packet that has passed the shared resources of its path, or whose transfer was interrupted."""
     packet, envelope = S.packet[p], annex(S).envelope[p]
-    _tracing.trace_wait(S, p, _path_codes.NETWORK)
-    if envelope.stage != _link_tables.WAITED and (packet.connection == NONE or envelope.is_stream):
+    tracing.trace_wait(S, p, path_codes.NETWORK)
+    if envelope.stage != link_tables.WAITED and (packet.connection == NONE or envelope.is_stream):
         _keep_what_is_left(S, p)
     if envelope.is_stream:
         expansion.expand_connection(S, packet.connection)
         streams._return_to_backlog(S, p)
-    elif envelope.stage == _link_tables.INTERRUPTED:
+    elif envelope.stage == link_tables.INTERRUPTED:
         packets.lose_packet(S, p)
     else:
         c, kind = packet.connection, packet.kind
@@ -327,7 +327,7 @@ def handle_transport_operation(address, row, key, value, unused, operation):
         send_response(S, row)
     elif operation == codes.RELEASE_CONNECTION:
         if S.links_unit and annex(S).task_transfer[row]:
-            call_compiled_unit(S, S.links_unit, _link_tables.ABORT, row, 0)
+            call_compiled_unit(S, S.links_unit, link_tables.ABORT, row, 0)
         pool = attempt_connection_pool(S, row)
         if pool != NONE:
             connections.release_connection(S, pool, row, value)
@@ -354,9 +354,9 @@ def handle_transport_operation(address, row, key, value, unused, operation):
     elif operation == codes.FIND_CONNECTED:
         return connections.connected_server(S, row)
     elif operation == codes.CONNECT_AHEAD:
-        return _ready_servers.connect_ahead(S, row, value, key)
+        return ready_servers.connect_ahead(S, row, value, key)
     elif operation == codes.CLOSE_REMOVED:
-        _ready_servers.close_removed_servers(S, row)
+        ready_servers.close_removed_servers(S, row)
     elif operation == codes.STOPPING:
         lifetimes.drain_connections(S, row)
     elif operation == codes.DIED:
@@ -368,5 +368,5 @@ def handle_transport_operation(address, row, key, value, unused, operation):
         expand_handshakes(S)
         expansion.expand_all(S)
     elif operation == codes._CANCEL_BACKOFFS:
-        _backoff.cancel_backoffs(S, row, value)
+        backoff.cancel_backoffs(S, row, value)
     return 0

@@ -10,17 +10,15 @@ import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import f8, i8, kernel, void
-from sim.kernel.metrics import _meters
+from sim.kernel.metrics import meters
 from sim.kernel.resources.pauses import is_paused
-from sim.kernel.state import _path_codes, codes
+from sim.kernel.state import codes, path_codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.rows import crash_count, is_instance_up
 from sim.kernel.state.tables import STATE, annex
-from sim.kernel.transport import _neighbours, _tracing, lifetimes, listeners, packets
-from sim.kernel.transport._backoff import fail_dial, mark_ready
-from sim.kernel.transport._fast_path.handshakes import answer_handshake, send_handshake
-from sim.kernel.transport._setup_work import end_setup_work, start_setup_work
+from sim.kernel.transport import lifetimes, listeners, neighbours, packets, tracing
+from sim.kernel.transport.backoff import fail_dial, mark_ready
 from sim.kernel.transport.congestion import update_rtt
 from sim.kernel.transport.connections import serve_waiting_attempts, use_connection
 from sim.kernel.transport.dials import (
@@ -30,7 +28,9 @@ from sim.kernel.transport.dials import (
     is_single_use,
     remove_from_connection_queue,
 )
+from sim.kernel.transport.fast_path.handshakes import answer_handshake, send_handshake
 from sim.kernel.transport.listeners import DIAL_SALT
+from sim.kernel.transport.setup_work import end_setup_work, start_setup_work
 from sim.kernel.transport.streams import BACK, OUT, is_server_gone
 
 LOOKUP_ATTEMPTS = 2
@@ -72,7 +72,7 @@ def advance_dns_lookup(S, p):
             resolver.known_until, resolver.known_deaths = S.now + resolver.keep, connection.client_deaths
         packet.kind, packet.tries, connection.cause = codes.SYN, 0, NONE
         connection.flow[OUT].busy = S.now
-        _tracing.trace_dial_continues(S, c)
+        tracing.trace_dial_continues(S, c)
         send_handshake(S, p)
     elif packet.tries == resolver.tries:
         connection.cause = codes.NO_ADDRESS
@@ -122,7 +122,7 @@ def resume_handshake(S, p):
     connection = annex(S).connection[c]
     end_setup_work(S, c)
     S.listener[connection.server].in_setup -= is_at_server
-    _meters.measure_accept_queue(S, connection.server)
+    meters.measure_accept_queue(S, connection.server)
     if connection.state == codes.CLOSING:
         packets.free_packet(S, p)
     elif is_at_server:
@@ -140,7 +140,7 @@ def receive_handshake(S, p):
     connection = annex(S).connection[c]
     if packets.is_host_down(S, packet.receiver):
         if packet.kind == codes.SYN and connection.state == codes.OPENING and connection.rounds == 0:
-            _neighbours.await_resolution(S, c)
+            neighbours.await_resolution(S, c)
         packets.lose_packet(S, p)
     elif connection.state == codes.CLOSING:
         packets.free_packet(S, p)
@@ -174,8 +174,8 @@ def resend_handshake(S, p):
     packet = S.packet[p]
     c = packet.connection
     connection, rules = annex(S).connection[c], S.transport[packet.transport]
-    if packet.wait == _path_codes.FULL_ACCEPT_QUEUE:
-        _meters.change_level(S, S.listener[connection.server].meter, _meters.WAITING, -1)
+    if packet.wait == path_codes.FULL_ACCEPT_QUEUE:
+        meters.change_level(S, S.listener[connection.server].meter, meters.WAITING, -1)
     if connection.state == codes.CLOSING:
         packets.free_packet(S, p)
     elif connection.cause == codes.NO_PORT:
@@ -192,7 +192,7 @@ def resend_handshake(S, p):
             packet.kind = codes.SYN
             packet.tries = 0
             packet.known = 1
-            _tracing.trace_dial_continues(S, c)
+            tracing.trace_dial_continues(S, c)
             packets.send_packet(S, p)
         elif packet.tries < LOOKUP_ATTEMPTS:
             schedule(S, S.now + LOOKUP_S, DATA, codes.RESEND, p, packet.generation)

@@ -16,15 +16,15 @@ from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.state import codes
-from sim.kernel.state._bodies import body_under_way, has_backpressure
+from sim.kernel.state.bodies import body_under_way, has_backpressure
 from sim.kernel.state.codes import DATA, LATE, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.rows import crash_count
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import packets
-from sim.kernel.transport._fast_path.expansion import expand_connection
 from sim.kernel.transport.connection_state import abort_connection
 from sim.kernel.transport.connections import retire_connection
+from sim.kernel.transport.fast_path.expansion import expand_connection
 from sim.kernel.transport.streams import BACK, OUT, is_server_gone
 
 NEVER = np.inf

@@ -11,18 +11,18 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, i8, kernel, void
-from sim.kernel.metrics import _meters
-from sim.kernel.metrics._meters import measure_accept_queue, measure_connections
+from sim.kernel.metrics import meters
+from sim.kernel.metrics.meters import measure_accept_queue, measure_connections
 from sim.kernel.resources.pauses import is_paused
-from sim.kernel.state import _path_codes, codes
+from sim.kernel.state import codes, path_codes
 from sim.kernel.state.codes import LATE, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.rows import crash_count
 from sim.kernel.state.tables import STATE, annex
-from sim.kernel.transport import _tracing, packets
-from sim.kernel.transport._fast_path.handshakes import answer_handshake
-from sim.kernel.transport._setup_work import lose_setup_work, start_setup_work
+from sim.kernel.transport import packets, tracing
+from sim.kernel.transport.fast_path.handshakes import answer_handshake
+from sim.kernel.transport.setup_work import lose_setup_work, start_setup_work
 
 UNCOUNTED, DIALLED, ACCEPTED, SERVED = range(4)
 """States of a connection at the server's connection limit: not counted; being opened, and counted only by load
@@ -39,7 +39,7 @@ def send_syn_ack(S, p, is_taken):
     packet.ends = is_taken
     packet.key = derive(packet.key, DIAL_SALT)
     packet.known = 1 if packet.tries > 0 else packet.known
-    _tracing.trace_dial_continues(S, packet.connection)
+    tracing.trace_dial_continues(S, packet.connection)
     answer_handshake(S, p)
 
 
@@ -60,7 +60,7 @@ def assign_free_sessions(S, server):
         connection.cause = NONE
         if listener.accept_cpu > 0.0:
             listener.in_setup += 1
-            _tracing.trace_dial(S, S.packet[p].connection, _path_codes.ACCEPT_QUEUE)
+            tracing.trace_dial(S, S.packet[p].connection, path_codes.ACCEPT_QUEUE)
             start_setup_work(S, p, server, listener.accept_cpu)
         else:
             send_syn_ack(S, p, 1)
@@ -93,9 +93,9 @@ def _drop_handshake(S, p):
     listener.dropped_until = max(listener.dropped_until, resent_s)
     packets._ignore_packet(S, p)
     measure_accept_queue(S, connection.server)
-    _meters.count_use(S, listener.meter)
-    _meters.change_level(S, listener.meter, _meters.WAITING, 1)
-    _tracing.trace_stalled_dial(S, p, _path_codes.FULL_ACCEPT_QUEUE, resent_s)
+    meters.count_use(S, listener.meter)
+    meters.change_level(S, listener.meter, meters.WAITING, 1)
+    tracing.trace_stalled_dial(S, p, path_codes.FULL_ACCEPT_QUEUE, resent_s)
 
 
 @kernel(void, STATE, i8)

@@ -1,7 +1,7 @@
 """Packet forwarding over links, with loss and network faults.
 
 A packet is a message, or a piece of one, that travels as a unit. It first passes the shared bandwidths of its whole
-path (`sim.kernel._links`). On each link it may then lose segments, and takes the link's latency. The transmitter of a
+path (`sim.kernel.links`). On each link it may then lose segments, and takes the link's latency. The transmitter of a
 `first_come` link is modelled as an instance with one queue, on a node whose speed is the bandwidth in bytes per second.
 The packet is an I/O job there whose work is its size in bytes.
 """
@@ -20,15 +20,15 @@ from sim.kernel.resources.io_jobs import start_io_job
 from sim.kernel.rpc.latency import network_site, sample_zone_latency
 from sim.kernel.rpc.resends import doubled_timeout
 from sim.kernel.rpc.responses import drop_response
-from sim.kernel.state import _link_tables, _path_codes, codes
-from sim.kernel.state._bodies import body_row
+from sim.kernel.state import codes, link_tables, path_codes
+from sim.kernel.state.bodies import body_row
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import distribution_data
 from sim.kernel.state.rows import allocate_row, free_row, signal_operation_ended
 from sim.kernel.state.tables import NODES, STATE, annex
-from sim.kernel.transport import _routes, _tracing
-from sim.kernel.transport._routes import AT_ONCE, NO_ROUTE
+from sim.kernel.transport import routes, tracing
+from sim.kernel.transport.routes import AT_ONCE, NO_ROUTE
 
 SENDS, RECEIVES = 1, 2
 HOP_SALT, LOSS_SALT, JITTER_SALT, FAULT_SALT = (np.uint64(n << 48) for n in (1, 2, 3, 4))
@@ -62,7 +62,7 @@ def new_packet(S, kind, transport, sender, receiver, key, index):
     packet.waits = 0
     packet.is_body = 0
     packet.link = NONE
-    packet.wait = _path_codes.NETWORK
+    packet.wait = path_codes.NETWORK
     return p
 
 
@@ -207,7 +207,7 @@ def is_reachable(S, sender, receiver):
         return False
     at, goal = network_site(S, sender), network_site(S, receiver)
     while True:
-        link = _routes.next_link(S, at, goal, _routes.pair_key(S, sender, receiver))
+        link = routes.next_link(S, at, goal, routes.pair_key(S, sender, receiver))
         if link == AT_ONCE:
             return True
         if link == NO_ROUTE or is_link_down(S, link):
@@ -292,9 +292,9 @@ def _finish_parcel(S, p, is_complete):
     packet, envelope = S.packet[p], annex(S).envelope[p]
     if not is_complete and packet.task != NONE and S.task[packet.task].generation == packet.task_generation:
         S.task[packet.task].pc = codes.FAILED_PC
-    if envelope.event == _link_tables.SIGNAL:
+    if envelope.event == link_tables.SIGNAL:
         signal_operation_ended(S, envelope.slot, codes.OK if is_complete else codes.LOST)
-    elif envelope.event != _link_tables.NO_EVENT:
+    elif envelope.event != link_tables.NO_EVENT:
         schedule(S, S.now + envelope.delay, DATA, envelope.event, envelope.slot, envelope.generation)
     free_packet(S, p)
 
@@ -318,7 +318,7 @@ def lose_packet(S, p):
         discard_packet(S, p)
     else:
         schedule_retransmission(S, p)
-        _tracing.trace_loss(S, p, retransmission_timeout(S, p))
+        tracing.trace_loss(S, p, retransmission_timeout(S, p))
 
 
 # Hops ---------------------------------------------------------------------------------------------------------------
@@ -386,7 +386,7 @@ def enter_link(S, p):
         )
         schedule(S, S.now + time, DATA, codes.HOP, p, packet.generation)
         return
-    link = _routes.next_link_of_packet(S, p, packet.at, packet.goal)
+    link = routes.next_link_of_packet(S, p, packet.at, packet.goal)
     if link == NO_ROUTE or is_link_down(S, link):
         lose_packet(S, p)
         return
@@ -394,7 +394,7 @@ def enter_link(S, p):
     if link == AT_ONCE or S.link[link].station == NONE:
         propagate_over_link(S, p)
     else:
-        _tracing.trace_queueing(S, p, _path_codes.BANDWIDTH)
+        tracing.trace_queueing(S, p, path_codes.BANDWIDTH)
         start_io_job(S, p, packet.generation, S.link[link].station, codes.PACKET_PC, packet.bytes)
 
 
@@ -407,7 +407,7 @@ def _start_at_sender(S, p):
     packet.lost = 0
     packet.waits = 0
     packet.sent = S.now
-    _tracing.trace_wait(S, p, _path_codes.NETWORK)
+    tracing.trace_wait(S, p, path_codes.NETWORK)
     packet.queued_s = 0.0
 
 
@@ -422,7 +422,7 @@ def send_packet(S, p):
     """Send a packet from its sender. Every byte that crosses the network passes this function, or, as the bulk of a
     large TCP message, `streams.send_backlog`."""
     _start_at_sender(S, p)
-    if not _hand_to_links(S, _link_tables.SEND, p):
+    if not _hand_to_links(S, link_tables.SEND, p):
         enter_link(S, p)
 
 
@@ -464,7 +464,7 @@ def transit_time(S, sender, receiver, bytes_, key, index):
     A packet with the same key gets the same result. An empty message, such as an acknowledgement, has no random loss.
     """
     at, goal = network_site(S, sender), network_site(S, receiver)
-    sending_s = _routes.transmission_time(S, sender, receiver, bytes_) if S.links_unit != 0 and bytes_ > 0.0 else 0.0
+    sending_s = routes.transmission_time(S, sender, receiver, bytes_) if S.links_unit != 0 and bytes_ > 0.0 else 0.0
     if at == NONE or goal == NONE:
         return sending_s
     if S.transport_unit == 0 or sender == receiver:
@@ -475,7 +475,7 @@ def transit_time(S, sender, receiver, bytes_, key, index):
     packet, time = S.packet[p], sending_s
     packet.segments = math.ceil(bytes_ / S.transport[0].segment)
     while packet.hops == 0 or (at != goal and packet.link != AT_ONCE):
-        packet.link = _routes.next_link_of_packet(S, p, at, goal)
+        packet.link = routes.next_link_of_packet(S, p, at, goal)
         if packet.link == NO_ROUTE or is_link_down(S, packet.link):
             packet.lost = 1
             break

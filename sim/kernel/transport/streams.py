@@ -17,14 +17,14 @@ from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.core.compiled.keys import NETWORK_BACK, NETWORK_OUT
 from sim.kernel.rpc.responses import drop_response
-from sim.kernel.state import _link_tables, _payloads, codes
-from sim.kernel.state._bodies import body_bytes
+from sim.kernel.state import codes, link_tables, payloads
+from sim.kernel.state.bodies import body_bytes
 from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE, annex
-from sim.kernel.transport import _routes, _tracing, congestion, packets
+from sim.kernel.transport import congestion, packets, routes, tracing
 from sim.kernel.transport.congestion import grow_window, shrink_window, update_rtt
 
 OUT, BACK = 0, 1
@@ -48,11 +48,11 @@ def whole_message(S, row, kind):
     transport = S.channel[S.call[task.call].channel].transport
     if kind == codes.REQUEST:
         p = packets.new_packet(S, kind, transport, client, server, derive(task.fresh, NETWORK_OUT), task.index)
-        S.packet[p].bytes = np.ceil(_payloads.request_bytes(S, row))
+        S.packet[p].bytes = np.ceil(payloads.request_bytes(S, row))
     else:
         p = packets.new_packet(S, kind, transport, server, client, derive(task.fresh, NETWORK_BACK), task.index)
         S.packet[p].deaths = S.instance[task.instance].silent_deaths
-        S.packet[p].bytes = np.ceil(_payloads.response_bytes(S, row))
+        S.packet[p].bytes = np.ceil(payloads.response_bytes(S, row))
     S.packet[p].task = row
     S.packet[p].task_generation = task.generation
     return p
@@ -63,9 +63,9 @@ def streamed_bytes(S, row, kind):
     """Let proxies stream a message that is sent now, and return the bytes that do not travel with it."""
     edge = annex(S).edge_messages[S.task[row].edge]
     if kind == codes.REQUEST and edge.streams_uploads:
-        call_compiled_unit(S, S.links_unit, _link_tables.STREAM_UPLOAD, row, 0)
+        call_compiled_unit(S, S.links_unit, link_tables.STREAM_UPLOAD, row, 0)
     elif kind == codes.RESPONSE and edge.is_forwarded:
-        call_compiled_unit(S, S.links_unit, _link_tables.STREAM_DOWNLOAD, row, 0)
+        call_compiled_unit(S, S.links_unit, link_tables.STREAM_DOWNLOAD, row, 0)
     return body_bytes(S, row, kind)
 
 
@@ -80,7 +80,7 @@ def new_message(S, row, kind):
         S.packet[p].bytes -= streamed_bytes(S, row, kind)
     is_unbuffered = S.links_unit != 0 and annex(S).edge_messages[task.edge].is_unbuffered != 0
     if is_unbuffered and (kind == codes.REQUEST or task.result == OK):
-        S.packet[p].bytes = min(S.packet[p].bytes, _routes.first_window_bytes(S, transport))
+        S.packet[p].bytes = min(S.packet[p].bytes, routes.first_window_bytes(S, transport))
     if S.links_unit and annex(S).edge_messages[task.edge].max_rate > 0.0:
         annex(S).task_paced[row] = S.now
     packets.count_segments(S, p, transport)
@@ -168,14 +168,14 @@ def clear_backlog(S, c, direction):
 
 @kernel(i8, STATE, i8)
 def _offer_to_links(S, p):
-    """Return how a message goes on (`_link_tables.AS_PACKETS` …). All but the last window of a large one may become a
+    """Return how a message goes on (`link_tables.AS_PACKETS` …). All but the last window of a large one may become a
     transfer, which later messages can overtake."""
     c = S.packet[p].connection
-    if not S.links_unit or S.packet[p].bytes <= _routes.first_window_bytes(S, S.packet[p].transport):
-        return _link_tables.AS_PACKETS
+    if not S.links_unit or S.packet[p].bytes <= routes.first_window_bytes(S, S.packet[p].transport):
+        return link_tables.AS_PACKETS
     if follows_abandoned_packet(S, p) or (S.packet[p].kind == codes.REQUEST and is_server_gone(S, c)):
-        return _link_tables.AS_PACKETS
-    return packets._hand_to_links(S, _link_tables.START_STREAM, p)
+        return link_tables.AS_PACKETS
+    return packets._hand_to_links(S, link_tables.START_STREAM, p)
 
 
 @kernel(void, STATE, i8, i8)
@@ -194,9 +194,9 @@ def send_backlog(S, c, direction):
             drop_backlog_head(S, c, direction)
             continue
         sending = _offer_to_links(S, p)
-        if sending == _link_tables.AFTER_DEPARTURE:
+        if sending == link_tables.AFTER_DEPARTURE:
             break
-        if sending == _link_tables.AS_TRANSFER:
+        if sending == link_tables.AS_TRANSFER:
             take_message(flow, S.packet)
             connection.asked = 1  # a transfer has no packets in flight, but its connection is not idle
             continue
@@ -212,7 +212,7 @@ def send_backlog(S, c, direction):
         flow.busy = S.now
         S.packet[p].since = S.now
         packets.send_packet(S, p)
-    _tracing.trace_backlog(S, flow.backlog_head, direction)
+    tracing.trace_backlog(S, flow.backlog_head, direction)
 
 
 @kernel(i8, STATE, i8, i8, i8, inline=True)
@@ -239,7 +239,7 @@ def queue_message(S, c, p, direction):
     append_message(flow, S.packet, p)
     send_backlog(S, c, direction)
     if flow.backlog_head != NONE:  # it keeps this label until it is the first in the backlog
-        _tracing.trace_backlog(S, flow.backlog_tail, direction)
+        tracing.trace_backlog(S, flow.backlog_tail, direction)
 
 
 @kernel(void, STATE, i8)
@@ -359,11 +359,11 @@ def receive_data_packet(S, p):
         annex(S).connection[c].asked = 1
     annex(S).connection[c].flow[OUT if packet.kind == codes.REQUEST else BACK].arrived = S.now
     if packet.lost > 0:
-        _tracing.trace_loss(S, p, 0.0)
+        tracing.trace_loss(S, p, 0.0)
     if back >= 0.0:
         trigger_fast_retransmit(S, c, p, back)
     if packet.lost == 0 and packet.here == 0:
-        _tracing.trace_arrival(S, p, OUT if packet.kind == codes.REQUEST else BACK)
+        tracing.trace_arrival(S, p, OUT if packet.kind == codes.REQUEST else BACK)
         packet.here = 1
         if back < 0.0:
             packets.schedule_retransmission(S, p)

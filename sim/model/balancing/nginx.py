@@ -3,9 +3,9 @@ with the fewest requests relative to its weight, and pauses failing ones."""
 
 from __future__ import annotations
 
-from sim.core._tuning import FAILURE_THRESHOLD
 from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
+from sim.core.tuning import FAILURE_THRESHOLD
 from sim.model.balancing.policy import NOBODY, register
 from sim.model.balancing.shared import WEIGHTS, CountsOutstanding
 

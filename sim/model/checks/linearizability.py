@@ -7,9 +7,9 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
 
-from sim.model.checks._linearization import LinearizationSearch
 from sim.model.checks.base import SENTENCES_MAX, Check
 from sim.model.checks.events import UNKNOWN, Event, Operation
+from sim.model.checks.linearization import LinearizationSearch
 
 CONFIGURATIONS_MAX = 1_000_000
 """Number of search states per lock after which the linearizability check gives up as undecided. This takes about ten

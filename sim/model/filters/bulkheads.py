@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from sim.core._tuning import CONCURRENCY_CAP
 from sim.core.distributions import Parameter
+from sim.core.tuning import CONCURRENCY_CAP
 from sim.kernel.state.codes import SHED
 from sim.model import PluginChoice
 from sim.model.filters.filter import FILTERS, SEND, Bound, Filter, refuse, register

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from sim.core._tuning import CACHE_TTL
 from sim.core.distributions import Parameter
 from sim.core.parameters import SIZE, words
+from sim.core.tuning import CACHE_TTL
 from sim.model.filters.eviction import EVICTIONS
 from sim.model.filters.filter import Filter, register
 

@@ -6,14 +6,14 @@ import math
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, ClassVar, NamedTuple
 
-from sim.core.compiled._user_hooks import is_users
 from sim.core.compiled.jit import f8, i8, kernel
+from sim.core.compiled.user_hooks import is_users
 from sim.core.units import format_duration
 from sim.kernel.rpc.filters import AS_PLANNED, CANCEL_OTHERS, NO_OTHER
 from sim.kernel.rpc.hooked import COMMON_ARGUMENTS, REQUEST_ARGUMENTS, Hook, HookPlugin, register_hook_plugin
 from sim.kernel.state.codes import UNDER_WAY
 from sim.model import CallPolicy
-from sim.model._reasons import Reason, Reasons
+from sim.model.reasons import Reason, Reasons
 
 __all__ = [
     "ANSWER",

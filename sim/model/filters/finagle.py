@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import math
 
-from sim.core._tuning import FAILURE_THRESHOLD
 from sim.core.compiled.draws import uniform
 from sim.core.distributions import Parameter
+from sim.core.tuning import FAILURE_THRESHOLD
 from sim.kernel.state.codes import CANCELLED, OK
 from sim.model.filters.ejection import IN, OUT, EjectionFilter, exclude_ejected, sync_server_list
 from sim.model.filters.filter import register

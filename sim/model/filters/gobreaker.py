@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from sim.core._tuning import BACK_OFF, FAILURE_THRESHOLD
 from sim.core.distributions import Parameter
+from sim.core.tuning import BACK_OFF, FAILURE_THRESHOLD
 from sim.kernel.state.codes import OK
 from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, _reject, was_never_sent
 from sim.model.filters.filter import SEND, register

@@ -10,8 +10,8 @@ from sim.core.distributions import Parameter
 from sim.kernel.state.codes import SHED
 from sim.model import CallPolicy
 from sim.model.balancing.policy import POLICIES
-from sim.model.clients import Tcp
 from sim.model.filters.filter import SEND, Bound, Filter, refuse, register
+from sim.model.policies.clients import Tcp
 
 AFTER_OTHERS = 1e-9
 """Tiny delay in seconds that lets calls which were queued earlier be admitted first."""

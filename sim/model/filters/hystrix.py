@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from sim.core._tuning import BACK_OFF
 from sim.core.distributions import Parameter
+from sim.core.tuning import BACK_OFF
 from sim.kernel.state.codes import CANCELLED, OK
 from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, _reject, mark_sent, was_never_sent
 from sim.model.filters.filter import SEND, register, too_few_calls_reason

@@ -23,9 +23,7 @@ class PreferClose(Filter):
     """
 
     name, stage = "prefer_close", "locality"
-    server_state = {
-        "level": "i8"
-    }  # 0: in the client's zone; filled in for each client (`sim.engine._lowering.filters`)
+    server_state = {"level": "i8"}  # 0: in the client's zone; filled in for each client (`sim.engine.lowering.filters`)
 
     def _cache_key(client):
         return 0
@@ -106,10 +104,10 @@ class TopologyAwareRouting(Filter):
 
     name, stage = "kubernetes", "locality"
     client_state = {
-        "home": "i8",  # index of its zone; this and `cpu` are set by `sim.engine._lowering.filters`
+        "home": "i8",  # index of its zone; this and `cpu` are set by `sim.engine.lowering.filters`
         "cpu": f"{ZONES}f8",  # share of each zone
         "version": "i8",  # of the list for which the hints are, plus 1
-        "generation": "i8",  # of `cpu`, which changes with the ready nodes (`sim.engine._control.topology_hints`)
+        "generation": "i8",  # of `cpu`, which changes with the ready nodes (`sim.engine.control.topology_hints`)
         "hinted": "i8",
         "missing": f"{ZONES}f8",  # deficit of servers by zone; negative for a surplus
         "gives": f"{ZONES}i8",

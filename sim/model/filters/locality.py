@@ -101,7 +101,7 @@ class EnvoyPriorityLevels(Filter):
         "panics": f"{LEVELS}i8",
         "first_panic": "f8",  # for the event log
     }
-    server_state = {"level": "i8"}  # filled in for each client (`sim.engine._lowering.filters`)
+    server_state = {"level": "i8"}  # filled in for each client (`sim.engine.lowering.filters`)
 
     def _cache_key(client, servers, view, peers, inputs, seed):
         if _inputs_changed(client, inputs):

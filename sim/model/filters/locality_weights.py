@@ -75,7 +75,7 @@ class EnvoyWeighted(Filter):
         "zone": "i8",
         "first_panic": "f8",  # for the event log
     }
-    server_state = {"zone": "i8"}  # filled in (`sim.engine._lowering.filters`)
+    server_state = {"zone": "i8"}  # filled in (`sim.engine.lowering.filters`)
 
     def _cache_key(client, servers, view, peers, inputs):
         if len(view) < client.panic * len(peers):

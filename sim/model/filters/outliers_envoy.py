@@ -6,9 +6,9 @@ import math
 from collections.abc import Mapping
 from typing import Any
 
-from sim.core._tuning import FAILURE_THRESHOLD
 from sim.core.compiled.draws import uniform
 from sim.core.distributions import Parameter
+from sim.core.tuning import FAILURE_THRESHOLD
 from sim.kernel.state.codes import CANCELLED, ERROR, OK
 from sim.model import CallPolicy
 from sim.model.filters.ejection import IN, OUT, exclude_ejected, sync_server_list

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from sim.core._tuning import CACHE_TTL
 from sim.core.distributions import Parameter
-from sim.model.cache_protection import NGINX
+from sim.core.tuning import CACHE_TTL
 from sim.model.filters.filter import Filter, register
+from sim.model.policies.cache_protection import NGINX
 
 
 def _lock_limit(meaning: str, *also: str) -> Parameter:
@@ -27,7 +27,7 @@ class SharedCache(Filter):
     successful response, and only then continues (as Rails' `Rails.cache.fetch` does). Calls to the store use the
     caller's call policy for that store. See `sim.model.steps.cached`.
 
-    The other keys protect the service against stampedes; see `sim.engine._locks.cache_locks`.
+    The other keys protect the service against stampedes; see `sim.engine.locks.cache_locks`.
     """
 
     name, stage = "shared", "cache"

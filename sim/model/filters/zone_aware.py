@@ -68,7 +68,7 @@ class ZoneAware(Filter):
         ),
     }
     client_state = {
-        "home": "i8",  # index of its zone, or -1; this and `callers` are set by `sim.engine._lowering.filters`
+        "home": "i8",  # index of its zone, or -1; this and `callers` are set by `sim.engine.lowering.filters`
         "callers": f"{ZONES}f8",  # share of the callers in each zone
         "healthy": f"{ZONES}f8",  # and of the healthy servers
         "inputs": "i8",

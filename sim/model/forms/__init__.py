@@ -1,7 +1,7 @@
 """Pydantic classes ("forms") and parsers that validate each kind of value in a scenario file and produce its error
 messages."""
 
-from sim.model.forms import _request_fields  # noqa: F401  (registers the reader of a trace's fields)
+from sim.model.forms import request_fields  # noqa: F401  (registers the reader of a trace's fields)
 from sim.model.forms.base import Form, MistakeError, MistakesError, inside, mistakes_in, show, suggestion, unknown
 from sim.model.forms.declared import ArrivalsField, DistributionField, KeysField
 from sim.model.forms.fields import Reference

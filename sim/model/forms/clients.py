@@ -1,4 +1,4 @@
-"""Scenario syntax of client transports and health checks (`sim.model.clients`)."""
+"""Scenario syntax of client transports and health checks (`sim.model.policies.clients`)."""
 
 from __future__ import annotations
 

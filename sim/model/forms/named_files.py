@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from pathlib import Path
 
-from sim.core._confinement import is_readable
+from sim.core.confinement import is_readable
 from sim.model.forms.base import MistakeError, show
 from sim.model.forms.scalar import base_folder_of_text
 

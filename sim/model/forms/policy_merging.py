@@ -8,7 +8,6 @@ from typing import Any, NamedTuple
 from sim.core.errors import InputProblem
 from sim.core.units import format_duration
 from sim.model import BalancerChoice, CallPolicy, PluginChoice, Retry, Transport
-from sim.model.clients import Tcp
 from sim.model.filters import FILTERS
 from sim.model.filters.bulkheads import is_bulkhead
 from sim.model.forms.base import MistakesError
@@ -19,6 +18,7 @@ from sim.model.forms.policy import (
     STAGES,
     CallPolicyForm,
 )
+from sim.model.policies.clients import Tcp
 
 DECORRELATED_FACTOR = 3.0
 """Default backoff factor for decorrelated jitter (Brooker 2015)."""

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from sim.core._tuning import CONCURRENCY_CAP
 from sim.core.parameters import Parameter
-from sim.model._reasons import Reason, Reasons
+from sim.core.tuning import CONCURRENCY_CAP
 from sim.model.limits.limit import Limit, register
 from sim.model.machines import Concurrency, EventLoop, LimitedLoop, Threads
+from sim.model.reasons import Reason, Reasons
 
 
 @register

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, ClassVar
 
-from sim.core.compiled._user_hooks import is_users
+from sim.core.compiled.user_hooks import is_users
 from sim.core.errors import PluginError
 from sim.kernel.rpc.hooked import COMMON_ARGUMENTS, REQUEST_ARGUMENTS, Hook, HookPlugin, register_hook_plugin
 from sim.kernel.state.codes import DROP_OLDEST, QUEUED, REFUSE, TAKE, TAKE_NEWEST
 from sim.model import PluginChoice
-from sim.model._reasons import Reason, Reasons
 from sim.model.machines import Concurrency
+from sim.model.reasons import Reason, Reasons
 
 __all__ = ["DROP_OLDEST", "LIMITS", "REFUSE", "TAKE", "TAKE_NEWEST", "Limit", "register"]
 

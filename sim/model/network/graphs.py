@@ -1,7 +1,7 @@
 """Convert networkx graphs and graph files to the topology syntax of scenarios.
 
 Edge attributes are the keys of a link (`latency: 1ms`, `bandwidth: 10Gbps` …), and vertex attributes are `zone`,
-`rack`, `host` and `host_bandwidth`. `_maps` reads labels and coordinates, and `_other_tools` the names of other tools.
+`rack`, `host` and `host_bandwidth`. `maps` reads labels and coordinates, and `other_tools` the names of other tools.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 from sim.core.errors import DsimError
 from sim.core.words import listed
-from sim.model.network._attributes import (
+from sim.model.network.attributes import (
     MAP_KEYS,
     first_of,
     host_flag,
@@ -24,10 +24,10 @@ from sim.model.network._attributes import (
     number_pair,
     place_of,
 )
-from sim.model.network._edge_lists import read_edge_list
-from sim.model.network._gml import read_gml
-from sim.model.network._maps import COORDINATES, SPEED, location_attribute, with_parallel_cables_merged
-from sim.model.network._other_tools import HOST_BANDWIDTH, SELF_LOOPS, Skipped, translated, unread_attributes
+from sim.model.network.edge_lists import read_edge_list
+from sim.model.network.gml import read_gml
+from sim.model.network.maps import COORDINATES, SPEED, location_attribute, with_parallel_cables_merged
+from sim.model.network.other_tools import HOST_BANDWIDTH, SELF_LOOPS, Skipped, translated, unread_attributes
 
 if TYPE_CHECKING:
     import networkx as nx

@@ -65,7 +65,7 @@ def _link_weights(latency_s: np.ndarray, count: int) -> np.ndarray:
 
 
 def _shortest_distances(ends: np.ndarray, weight: np.ndarray, count: int) -> np.ndarray:
-    from sim.core._scipy import HAS_SCIPY, solvers
+    from sim.core.scipy import HAS_SCIPY, solvers
 
     if not HAS_SCIPY:
         return solvers.shortest_distances(ends, weight, count)

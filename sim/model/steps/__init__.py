@@ -12,45 +12,45 @@ from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.resources.io_jobs import finish_io_job
 from sim.kernel.rpc.servers import end_task
-from sim.kernel.state import _path_codes
-from sim.kernel.state._effect_tables import RUN_STEP
+from sim.kernel.state import path_codes
+from sim.kernel.state.effect_tables import RUN_STEP
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import trace_event
 from sim.model.forms import STEP_FORMS
-from sim.model.steps import (
-    _body,
-    _by_region,  # noqa: F401 — registers its kinds
-    _cached_block,  # noqa: F401 — registers its form
-    _crash,
-    _items,  # noqa: F401 — registers its kind
-    _process,
-    _purge,
-    _read_model,
+from sim.model.steps import (  # noqa: F401 — registers its kinds
     batch,
     behaviour,
+    body,
+    by_region,
     cached,
+    cached_block,
     call,
     choose,
     cpu,
+    crash,
     disk,
     enqueue,
     fail,
     guard,
     hooked,
     io,
+    items,
     leads,
     lock,
     mutex,
     parallel,
+    process,
     protected_cache,
     publish,
+    purge,
+    read_model,
     repeat,
     replicate,
-    select,  # noqa: F401 — registers its form
+    select,
     send,
     transaction,
 )
-from sim.model.steps._effects.base import CODE as _EFFECT_CODE
+from sim.model.steps.effects.base import CODE as _EFFECT_CODE
 from sim.model.steps.hooked import HookedStep, register
 from sim.model.steps.program import END_CODE, IO_JOB_CODE, JUMP_CODE, KINDS, StepProgramBuilder, lower_step  # noqa: F401 (re-exported)
 
@@ -62,7 +62,7 @@ KINDS |= {
     io.IoRemainder: io,
     disk.DiskOperation: disk,
     call.Call: call,
-    _process.StatementCall: call,
+    process.StatementCall: call,
     cached.Cached: cached,
     protected_cache.ProtectedCached: protected_cache,
     batch.Batching: batch,
@@ -70,12 +70,12 @@ KINDS |= {
     choose.Choose: choose,
     repeat.Repeat: repeat,
     fail.Fail: fail,
-    _body.BodyTransfer: _body,
-    _crash.Crash: _crash,
-    _purge.Purge: _purge,
-    _read_model.ReadModel: _read_model,
+    body.BodyTransfer: body,
+    crash.Crash: crash,
+    purge.Purge: purge,
+    read_model.ReadModel: read_model,
     behaviour.Behaviour: behaviour,
-    _process.RunProcess: _process,
+    process.RunProcess: process,
     lock.Lock: lock,
     mutex.Mutex: mutex,
     transaction.Transaction: transaction,
@@ -94,7 +94,7 @@ KINDS |= {
 def run_task(S, row):
     """Run a task's steps until it waits or ends."""
     while True:
-        trace_event(S, _path_codes.STEP_BEGINS, row, 0)
+        trace_event(S, path_codes.STEP_BEGINS, row, 0)
         step = S.step[S.task[row].pc]
         kind = step.kind
         if kind == cpu.CODE:

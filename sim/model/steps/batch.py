@@ -14,12 +14,12 @@ from typing import Any
 
 import numpy as np
 
-from sim.core._tuning import BATCH_SIZE
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.core.distributions import Constant, Distribution
 from sim.core.parameters import Settings, required_setting, setting
+from sim.core.tuning import BATCH_SIZE
 from sim.kernel.resources.processors import start_burst
-from sim.kernel.state import _path_codes, traces
+from sim.kernel.state import path_codes, traces
 from sim.kernel.state.codes import DATA, IN_IO, NONE, STEP
 from sim.kernel.state.events import schedule, wake_task
 from sim.kernel.state.rows import new_subtask
@@ -154,7 +154,7 @@ def collect_batch(S, row):
             S.task[request].pc += 1
             traces.trace_event(S, traces.GOES_ON, request, 0)
             S.task[request].finish = work
-            traces.trace_event(S, _path_codes.BURST_BEGINS, request, 0)
+            traces.trace_event(S, path_codes.BURST_BEGINS, request, 0)
         batcher.pc += 1
         start_burst(S, row, work)
 

@@ -11,10 +11,10 @@ from sim.core.words import listed
 from sim.kernel.rpc.servers import send_behaviour_signal
 from sim.kernel.state.codes import IN_BEHAVIOUR, OK, SIGNAL_START
 from sim.kernel.state.tables import STATE
-from sim.model import _waits
 from sim.model.forms import StepForm, StepScope, inside
 from sim.model.forms.base import read_each
 from sim.model.forms.fields import FunctionName, Size
+from sim.model.reporting import waits
 from sim.model.steps.call import Call, CallForm
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import DemandCollector, Step
@@ -37,8 +37,8 @@ class Behaviour(Step):
         besides = f" and how often it calls {called}" if called else ""
         to.add_caveat(f"the work of {self.function}{besides} is not known and not counted")
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(_waits.CODE)
+    def _waits_for(self) -> waits.Wait:
+        return waits.Wait(waits.CODE)
 
 
 class BehaviourForm(StepForm):

@@ -8,16 +8,16 @@ from typing import Any, NamedTuple
 from pydantic import Field
 
 from sim.core.compiled.jit import i8, kernel, void
-from sim.kernel.metrics._answers import OPTIONAL_REPLY
+from sim.kernel.metrics.answers import OPTIONAL_REPLY
 from sim.kernel.rpc.calls import new_call_for_step, start_call
 from sim.kernel.state.codes import IN_CALL
 from sim.kernel.state.tables import STATE
 from sim.model import CallPolicy
 from sim.model.forms import CallPolicyForm, DistributionField, MistakeError, Reference, StepForm, StepScope, inside
 from sim.model.forms.fields import REFERENCE_SCHEMA, Duration, Flag, Identifier, declare_optional
-from sim.model.steps._keys import by_field, table_field
-from sim.model.steps._server_cpu import server_cpu_field
+from sim.model.steps.keys import by_field, table_field
 from sim.model.steps.program import StepProgramBuilder
+from sim.model.steps.server_cpu import server_cpu_field
 from sim.model.steps.step import (
     NEVER_FAILS,
     CertainCalls,

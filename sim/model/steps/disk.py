@@ -19,7 +19,7 @@ from sim.core.distributions import Parameter
 from sim.core.errors import InputProblem
 from sim.core.parameters import words
 from sim.kernel.resources.io_jobs import _start_disk_operation
-from sim.kernel.state import _path_codes
+from sim.kernel.state import path_codes
 from sim.kernel.state.codes import IN_IO, IO_JOB_PC
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import trace_event
@@ -94,4 +94,4 @@ def run_disk_step(S, row):
     task.pc += 1
     task.state = IN_IO
     task.finish = _start_disk_operation(S, row, task.generation, node, IO_JOB_PC, step.x, step.b, key, task.index)
-    trace_event(S, _path_codes.DISK_BEGINS, row, 0)
+    trace_event(S, path_codes.DISK_BEGINS, row, 0)

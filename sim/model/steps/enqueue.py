@@ -9,8 +9,8 @@ from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.state.codes import IN_IO, PUBLISH
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.tables import STATE
-from sim.model import _waits
-from sim.model._reasons import Reason, Reasons
+from sim.model.reasons import Reason, Reasons
+from sim.model.reporting import waits
 from sim.model.steps.call import Call, mean_attempts
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import DemandCollector, Step
@@ -44,8 +44,8 @@ class Enqueue(Step):
         for call, share, most in () if self._job_deliveries else self.deliveries:
             to.add_call(call, reached * share * mean_attempts(to.failing[call.callee], most))
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(_waits.COMMIT)
+    def _waits_for(self) -> waits.Wait:
+        return waits.Wait(waits.COMMIT)
 
 
 CODE = 15

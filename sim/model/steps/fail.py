@@ -8,13 +8,13 @@ from pydantic import Field
 
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import i8, kernel, void
-from sim.kernel.state import _path_codes
+from sim.kernel.state import path_codes
 from sim.kernel.state.codes import FAILED_PC
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import trace_event
-from sim.model._reasons import Reason, Reasons
 from sim.model.forms import StepForm, StepScope
 from sim.model.forms.fields import Draw, Probability
+from sim.model.reasons import Reason, Reasons
 from sim.model.steps.draws import step_random_key
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import CertainCalls, EndpointName, FailureRate, FailureRates, Step
@@ -57,7 +57,7 @@ def lower(step: Fail, program: StepProgramBuilder, path: str, level: int) -> Non
 def run_fail_step(S, row):
     task = S.task[row]
     if uniform(step_random_key(S, row), 0) < S.step[task.pc].x:
-        trace_event(S, _path_codes.TASK_FAILS, row, 0)
+        trace_event(S, path_codes.TASK_FAILS, row, 0)
         task.pc = FAILED_PC
     else:
         task.pc += 1

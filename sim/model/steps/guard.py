@@ -14,10 +14,10 @@ from typing import Any
 
 from pydantic import Field
 
-from sim.model._reasons import Reason
 from sim.model.checks.events import GuardedWrite
 from sim.model.forms import Form, StepForm, StepScope
 from sim.model.forms.fields import Flag, Identifier
+from sim.model.reasons import Reason
 from sim.model.steps import behaviour
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import Step

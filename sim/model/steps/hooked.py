@@ -9,18 +9,18 @@ from typing import Annotated, Any, ClassVar
 import numpy as np
 from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
 
-from sim.core.compiled._user_hooks import is_users
 from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.jit import i8, kernel
+from sim.core.compiled.user_hooks import is_users
 from sim.kernel.rpc import hooked
 from sim.kernel.state.codes import DATA, FAILED_PC, IN_IO, NONE, STEP
 from sim.kernel.state.events import schedule
 from sim.kernel.state.tables import STATE
-from sim.model import _waits
-from sim.model._reasons import Reason, Reasons
 from sim.model.forms import StepForm, StepScope
 from sim.model.forms.fields import make_form_subclass
 from sim.model.forms.hooked import canonical_example, read_plugin_choice
+from sim.model.reasons import Reason, Reasons
+from sim.model.reporting import waits
 from sim.model.steps.draws import step_random_key
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import DemandCollector, Step
@@ -94,8 +94,8 @@ class Hooked(Step):
         if STEPS[self.step].caveat:
             to.add_caveat(STEPS[self.step].caveat)
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(_waits.CODE, self.step)
+    def _waits_for(self) -> waits.Wait:
+        return waits.Wait(waits.CODE, self.step)
 
 
 CODE = 14

@@ -12,9 +12,9 @@ from sim.core.distributions import Distribution
 from sim.kernel.state.codes import DATA, IN_IO, STEP
 from sim.kernel.state.events import schedule
 from sim.kernel.state.tables import STATE
-from sim.model import _waits
 from sim.model.forms import DistributionField, StepForm, StepScope
 from sim.model.forms.fields import Draw, Duration, declare_optional
+from sim.model.reporting import waits
 from sim.model.steps.draws import sample_step_distribution
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import DemandCollector, LatencyModel, Step
@@ -26,7 +26,7 @@ class Io(Step):
 
     wait: Distribution
     draw: str = "attempt"
-    activity: str = _waits.IO
+    activity: str = waits.IO
     """Its row in a breakdown. Stores and `cpu_wait` also use this step for waits that are not I/O."""
 
     def add_demand(self, to: DemandCollector, reached: float) -> None:
@@ -35,8 +35,8 @@ class Io(Step):
     def uncontended_time(self, at: LatencyModel) -> Any:
         return at.wait_time(self.wait)
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(self.activity)
+    def _waits_for(self) -> waits.Wait:
+        return waits.Wait(self.activity)
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,7 +11,7 @@ from collections.abc import Generator
 from dataclasses import dataclass
 from typing import Any
 
-from sim.model._reasons import Reason
+from sim.model.reasons import Reason
 from sim.model.steps import behaviour
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import DemandCollector, Step

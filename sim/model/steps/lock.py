@@ -17,18 +17,18 @@ from typing import Annotated, Any, ClassVar, get_args
 
 from pydantic import Field
 
-from sim.core._tuning import LEASE
 from sim.core.numbers import ROUNDING
+from sim.core.tuning import LEASE
 from sim.kernel.state.codes import BODY
-from sim.model import _waits
-from sim.model._reasons import Reason
 from sim.model.forms import Form, MistakeError, StepForm, Steps, StepScope, inside
 from sim.model.forms.fields import Duration, Identifier, choice_field, count_field, declare_optional
 from sim.model.forms.policy import CallPolicyForm
+from sim.model.reasons import Reason
+from sim.model.reporting import waits as waits_module
 from sim.model.steps import behaviour
-from sim.model.steps._held_connection import connection_timeout_s, session_policy
-from sim.model.steps._keys import by_field, table_field
 from sim.model.steps.call import Call
+from sim.model.steps.held_connection import connection_timeout_s, session_policy
+from sim.model.steps.keys import by_field, table_field
 from sim.model.steps.leads import Leads
 from sim.model.steps.program import END_CODE, StepProgramBuilder
 from sim.model.steps.step import (
@@ -106,8 +106,8 @@ class Lock(Step):
         if outcome != "ok":  # the release has taken time since the step that failed
             request._fail(Reason("unrecorded"), is_passed_on=True)
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(_waits.STORE, f"releasing {self.key}", self.store)
+    def _waits_for(self) -> waits_module.Wait:
+        return waits_module.Wait(waits_module.STORE, f"releasing {self.key}", self.store)
 
 
 def _row_of(request: Any, rows: int | None) -> int:

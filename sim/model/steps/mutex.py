@@ -10,9 +10,9 @@ from dataclasses import dataclass, replace
 from typing import Annotated, Any, ClassVar
 
 from sim.kernel.state.codes import BODY
-from sim.model import _waits
 from sim.model.forms import Form, MistakeError, StepForm, Steps, StepScope, inside
 from sim.model.forms.fields import Duration, Identifier, choice_field, declare_optional, require
+from sim.model.reporting import waits
 from sim.model.steps import behaviour
 from sim.model.steps.program import END_CODE, StepProgramBuilder
 from sim.model.steps.step import (
@@ -57,8 +57,8 @@ class Mutex(Step):
     def handle(self, request: Any) -> Generator[Any, Any]:
         yield from request.cluster.mutexes.run_locked(request, self)
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(_waits.LOCK, self.key)
+    def _waits_for(self) -> waits.Wait:
+        return waits.Wait(waits.LOCK, self.key)
 
 
 class MutexSettingsForm(Form):

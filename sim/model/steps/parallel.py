@@ -10,7 +10,7 @@ from pydantic import Field
 
 from sim.core.compiled.jit import i8, kernel, void
 from sim.core.errors import InputProblem
-from sim.kernel.metrics._answers import OPTIONAL_REPLY
+from sim.kernel.metrics.answers import OPTIONAL_REPLY
 from sim.kernel.state.codes import IN_JOIN
 from sim.kernel.state.events import wake_task
 from sim.kernel.state.rows import new_branch

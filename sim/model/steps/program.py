@@ -12,7 +12,7 @@ from typing import Any, Protocol
 
 from sim.core.compiled.draws import name_hash
 from sim.core.distributions import Distribution
-from sim.kernel.metrics._answers import OPTIONAL_REPLY
+from sim.kernel.metrics.answers import OPTIONAL_REPLY
 from sim.kernel.rpc.hooked import HookPlugin
 from sim.model.steps.step import Step
 
@@ -29,7 +29,7 @@ class ModelLookup(Protocol):
     distributions and queues."""
 
     effects: Any
-    """The numbers of effects and blocks (`sim.engine._effects.tables.EffectTables`); None without effects."""
+    """The numbers of effects and blocks (`sim.engine.effects.tables.EffectTables`); None without effects."""
     service_row: dict[str, int]
     """The row of each service in the kernel's table, by name."""
 
@@ -39,7 +39,7 @@ class ModelLookup(Protocol):
     def edge(self, call: Any, caller: str, **cached: Any) -> int:
         """Return the row of the edge for a `Call` made by `caller` ("service.endpoint").
 
-        `cached` describes a call to a shared cache (`sim.engine._tables.lowered.CallEdge`).
+        `cached` describes a call to a shared cache (`sim.engine.tables.lowered.CallEdge`).
         """
 
     def cell(self, kind: type[HookPlugin], params: Mapping[str, Any]) -> int:

@@ -1,7 +1,7 @@
 """A call through a shared cache that is protected against stampedes: by a lock, by stale responses, or by jitter.
 
 Hits run in the kernel, as those of `sim.model.steps.cached` do. Only a miss that needs the lock or may fall back on a
-stale response, and a background refresh, run in Python (`sim.engine._locks.cache_locks`).
+stale response, and a background refresh, run in Python (`sim.engine.locks.cache_locks`).
 """
 
 from __future__ import annotations
@@ -12,8 +12,8 @@ from math import inf
 from typing import Any
 
 from sim.kernel.state.codes import BODY, FOUND_EXPIRED, FOUND_FRESH, FOUND_TO_REVALIDATE, FOUND_USABLE_ON_ERROR
-from sim.model import _waits
-from sim.model.cache_protection import CacheProtection
+from sim.model.policies.cache_protection import CacheProtection
+from sim.model.reporting import waits
 from sim.model.steps import behaviour, cached, call, parallel
 from sim.model.steps.cached import Cached
 from sim.model.steps.program import END_CODE, JUMP_CODE, StepProgramBuilder
@@ -33,8 +33,8 @@ class ProtectedCached(Cached):
             "each expiry of a requested key counts as one miss"
         )
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(_waits.LOCK, "cache fill", self.ask.service)
+    def _waits_for(self) -> waits.Wait:
+        return waits.Wait(waits.LOCK, "cache fill", self.ask.service)
 
 
 @dataclass(frozen=True, slots=True)

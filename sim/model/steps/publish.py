@@ -16,11 +16,12 @@ from sim.core.errors import InputProblem
 from sim.kernel.state.codes import BY_LIBRARY, IN_IO, PUBLISH_ASYNC, READY
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.tables import STATE
-from sim.model import CallPolicy, _waits
+from sim.model import CallPolicy
 from sim.model.forms import CallPolicyForm, Reference, StepForm, StepScope, inside
 from sim.model.forms.fields import REFERENCE_SCHEMA, Flag, Identifier, declare_optional
-from sim.model.steps._keys import by_field
+from sim.model.reporting import waits
 from sim.model.steps.call import Call
+from sim.model.steps.keys import by_field
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import DemandCollector, Step
 
@@ -40,8 +41,8 @@ class SendOff(Step):
     def add_demand(self, to: DemandCollector, reached: float) -> None:
         to.add_call(self.call, reached)
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(_waits.QUEUE, "producer's buffer")
+    def _waits_for(self) -> waits.Wait:
+        return waits.Wait(waits.QUEUE, "producer's buffer")
 
 
 class PublishForm(StepForm):

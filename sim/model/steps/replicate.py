@@ -17,8 +17,8 @@ from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.state.codes import IN_IO, PROPOSE, READ_INDEX
 from sim.kernel.state.hooks import call_replica_group_hook
 from sim.kernel.state.tables import STATE
-from sim.model import _waits
-from sim.model._reasons import Reason, Reasons
+from sim.model.reasons import Reason, Reasons
+from sim.model.reporting import waits
 from sim.model.steps.program import StepProgramBuilder
 from sim.model.steps.step import DemandCollector, LatencyModel, Step
 
@@ -38,8 +38,8 @@ class Replicate(Step):
     def uncontended_time(self, at: LatencyModel) -> Any:
         return at.commit_time(self.bytes is not None)
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(_waits.COMMIT)
+    def _waits_for(self) -> waits.Wait:
+        return waits.Wait(waits.COMMIT)
 
 
 CODE = 13

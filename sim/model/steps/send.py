@@ -17,10 +17,10 @@ from sim.kernel.messaging.go_channels import SELECT_TIMER
 from sim.kernel.state.codes import SEND
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.tables import STATE
-from sim.model import _waits
-from sim.model._reasons import Reason, Reasons
 from sim.model.forms import StepForm, StepScope, inside
 from sim.model.forms.fields import Flag, Identifier
+from sim.model.reasons import Reason, Reasons
+from sim.model.reporting import waits
 from sim.model.steps.choose import Choose
 from sim.model.steps.parallel import Parallel
 from sim.model.steps.program import StepProgramBuilder
@@ -105,8 +105,8 @@ class Send(Step):
             [at.sequence_time(steps_awaited_by_reply(c.work)) for c in self.cases],
         )
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(_waits.QUEUE, ", ".join(f"{case.service}.{case.channel}" for case in self.cases))
+    def _waits_for(self) -> waits.Wait:
+        return waits.Wait(waits.QUEUE, ", ".join(f"{case.service}.{case.channel}" for case in self.cases))
 
 
 def steps_awaited_by_reply(work: tuple[Any, ...]) -> tuple[Any, ...]:

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, ClassVar, NamedTuple, Protocol
 
 from sim.core.distributions import Distribution
-from sim.model._reasons import Reasons
-from sim.model._waits import UNNAMED, Wait
+from sim.model.reasons import Reasons
+from sim.model.reporting.waits import UNNAMED, Wait
 
 EndpointName = tuple[str, str]
 """An endpoint's name, as (service, endpoint)."""

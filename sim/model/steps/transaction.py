@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Any, ClassVar, Literal
 
 from sim.kernel.state.codes import BODY
-from sim.model import _waits
+from sim.model.reporting import waits
 from sim.model.steps import behaviour
 from sim.model.steps.call import Call
 from sim.model.steps.program import END_CODE, StepProgramBuilder
@@ -82,8 +82,8 @@ class Transaction(Step):
     def handle(self, request: Any) -> Generator[Any, Any]:
         yield from request.cluster.component(self.store).transactions.run_at_client(request, self)
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(_waits.CONNECTION, place=self.store)
+    def _waits_for(self) -> waits.Wait:
+        return waits.Wait(waits.CONNECTION, place=self.store)
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,8 +95,8 @@ class TransactionSession(Step):
     def handle(self, request: Any) -> Generator[Any, Any]:
         yield from request.cluster.component(self.store).transactions.run_at_server(request)
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(_waits.STORE, "open transaction")
+    def _waits_for(self) -> waits.Wait:
+        return waits.Wait(waits.STORE, "open transaction")
 
 
 def lower(step: Transaction | TransactionSession, program: StepProgramBuilder, path: str, level: int) -> None:

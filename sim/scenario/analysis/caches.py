@@ -9,14 +9,14 @@ import numpy as np
 
 from sim.core.traffic.keys import mixed_ranges
 from sim.model import Model
-from sim.model.steps._cached_block import CachedBlock, entries_name
-from sim.model.steps._effects.reach import KeysInUse
 from sim.model.steps.cached import Cached
+from sim.model.steps.cached_block import CachedBlock, entries_name
+from sim.model.steps.effects.reach import KeysInUse
 from sim.model.steps.step import EndpointName, calls_in, walk_steps
 from sim.scenario.analysis.handlers import AnalysedCallEdge, Hits
 from sim.scenario.analysis.traffic import TrafficFlows
-from sim.systems._sharding.maps import ShardMap
-from sim.systems._sharding.router import maps_by_shard
+from sim.systems.sharding.maps import ShardMap
+from sim.systems.sharding.router import maps_by_shard
 from sim.systems.stores import CacheStore
 
 ROUNDS = 100

@@ -12,10 +12,10 @@ import numpy as np
 from sim.core.traffic import Closed, Keys
 from sim.model import Model
 from sim.model.messaging import BrokerRules
-from sim.model.steps._cached_block import CachedBlock
-from sim.model.steps._effects.reach import KeysInUse
-from sim.model.steps._held_connection import HeldConnection
 from sim.model.steps.cached import Cached
+from sim.model.steps.cached_block import CachedBlock
+from sim.model.steps.effects.reach import KeysInUse
+from sim.model.steps.held_connection import HeldConnection
 from sim.model.steps.step import EndpointName, Step, calls_in
 from sim.model.steps.transaction import Transaction
 from sim.scenario.analysis.explanation import StationKind

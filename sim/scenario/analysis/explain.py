@@ -28,8 +28,8 @@ the saturation load."""
 def explain_scenario(scenario: ScenarioLike, variant: str | None = None) -> Explanation:
     """Explain one variant of a scenario, by default its baseline. Raises: DsimError for an unknown variant."""
     from sim.scenario import scenario_of
-    from sim.scenario.analysis._system.describe import describe_system
     from sim.scenario.analysis.outlook import outlook
+    from sim.scenario.analysis.system.describe import describe_system
 
     scenario = scenario_of(scenario)
     variant = variant or scenario.baseline

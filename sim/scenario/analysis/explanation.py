@@ -6,7 +6,7 @@ from dataclasses import asdict, dataclass
 from typing import Any, Literal
 
 from sim.core.equality import equal_nan
-from sim.scenario.analysis._system_summary import SystemSummary
+from sim.scenario.analysis.system_summary import SystemSummary
 
 StationKind = Literal[
     "node",

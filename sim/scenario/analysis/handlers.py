@@ -12,12 +12,12 @@ from dataclasses import dataclass, field, replace
 
 from sim.core.distributions import Distribution
 from sim.model import CallPolicy, Model
-from sim.model.steps._items import items_by_handler
-from sim.model.steps._server_cpu import cost_key, stated_costs, steps_with_cpu
 from sim.model.steps.call import Call, analyse_call_with_retries, mean_attempts
 from sim.model.steps.disk import DiskOperation
 from sim.model.steps.enqueue import Enqueue
+from sim.model.steps.items import items_by_handler
 from sim.model.steps.send import SendCase
+from sim.model.steps.server_cpu import cost_key, stated_costs, steps_with_cpu
 from sim.model.steps.step import (
     NEVER_FAILS,
     EndpointName,

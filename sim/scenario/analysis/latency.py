@@ -19,17 +19,17 @@ import numpy as np
 from sim.core.distributions import Distribution
 from sim.kernel.resources.io_jobs import _BLOCK_BYTES
 from sim.model import CallPolicy, Disk, Endpoint, EventLoop, Ideal, Model, Node, ReplicatedLog, Retry, Service, Source
-from sim.model.clients import SEGMENT_BYTES, first_window_bytes
-from sim.model.steps._items import items_by_handler
-from sim.model.steps._server_cpu import cost_key, stated_costs, steps_with_cpu
+from sim.model.policies.clients import SEGMENT_BYTES, first_window_bytes
 from sim.model.steps.call import Call
 from sim.model.steps.disk import DiskOperation
+from sim.model.steps.items import items_by_handler
+from sim.model.steps.server_cpu import cost_key, stated_costs, steps_with_cpu
 from sim.model.steps.step import EndpointName, FailureRates, Step, sequence_failure_rate, walk_steps
-from sim.scenario.analysis._transmission import IdlePath, transmission_s
 from sim.scenario.analysis.locality import InstanceRouting
 from sim.scenario.analysis.moments import Moments, mixture, order_statistic
 from sim.scenario.analysis.network_latency import NetworkPaths
 from sim.scenario.analysis.placement import InstanceLocations, Interfaces
+from sim.scenario.analysis.transmission import IdlePath, transmission_s
 
 MAX_ROUNDS = 200
 CONVERGENCE_TOLERANCE = 1e-9

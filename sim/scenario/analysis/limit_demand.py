@@ -17,15 +17,15 @@ from sim.model import Service, Tcp
 from sim.model.limits import LIMITS
 from sim.model.limits.limit_req import CLIENT, LimitReq
 from sim.model.services import _NEAREST_ROLE
-from sim.model.steps._effects.outbox import Relay
 from sim.model.steps.batch import Batching
 from sim.model.steps.call import Call
+from sim.model.steps.effects.outbox import Relay
 from sim.scenario.analysis.demand import LISTED_KEYS, ModelFlows, StationDemand
 from sim.scenario.analysis.explanation import StationKind
 from sim.scenario.analysis.lock_demand import database_lock_demands, distributed_lock_demands, mutex_demands
 from sim.scenario.analysis.spread import is_hashed
-from sim.systems._sharding.router import maps_by_shard
 from sim.systems.roles import PartitionedOperation
+from sim.systems.sharding.router import maps_by_shard
 from sim.systems.stores.store import Store
 
 HOT_KEY = 0.05

@@ -12,7 +12,7 @@ from typing import NamedTuple
 import numpy as np
 
 from sim.model import Model
-from sim.model.links import _interface_ends
+from sim.model.network.links import _interface_ends
 from sim.model.steps.enqueue import Enqueue
 from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.latency import UncontendedLatency, same_node_mask

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from sim.model import CallPolicy, Endpoint, Model, Node, PluginChoice, Service
-from sim.model._entries import regional_entries
+from sim.model.entries import regional_entries
 from sim.model.filters.locality import OwnRegion
 from sim.model.services import _LEADER_ROLE, _NEAREST_ROLE
 from sim.model.steps.step import EndpointName

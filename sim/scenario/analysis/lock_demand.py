@@ -8,7 +8,7 @@ import numpy as np
 
 from sim.core.station_kinds import _lock_label
 from sim.core.traffic import Trace
-from sim.model.steps._by_region import callers_region
+from sim.model.steps.by_region import callers_region
 from sim.model.steps.lock import Lock
 from sim.model.steps.mutex import Mutex
 from sim.model.steps.step import EndpointName, Step

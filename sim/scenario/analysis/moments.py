@@ -12,7 +12,7 @@ from typing import Any
 
 import numpy as np
 
-from sim.core._scipy import special_for
+from sim.core.scipy import special_for
 
 POINTS = 4096
 """Number of grid points used to integrate the distribution of the completion time of parallel branches."""

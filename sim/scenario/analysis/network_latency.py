@@ -8,7 +8,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from sim.model import Model
-from sim.scenario.analysis._routes import Routes
+from sim.scenario.analysis.routes import Routes
 
 
 @dataclass(frozen=True, slots=True)

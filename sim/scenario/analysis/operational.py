@@ -10,15 +10,14 @@ from typing import NamedTuple
 
 import numpy as np
 
-from sim.core._recent import RecentValues
+from sim.core.recent import RecentValues
 from sim.core.traffic import Closed
 from sim.model import CallPolicy, Model, Service
 from sim.model.filters import FILTERS
 from sim.scenario.analysis import words
-from sim.scenario.analysis._call_costs import average_over_calls
-from sim.scenario.analysis._churn import solve_with_churn
-from sim.scenario.analysis._python_work import describe_python_code
 from sim.scenario.analysis.caches import _behind_other_caches, _hit_ratio_of, cache_hit_ratios
+from sim.scenario.analysis.call_costs import average_over_calls
+from sim.scenario.analysis.churn import solve_with_churn
 from sim.scenario.analysis.connections import connection_warnings
 from sim.scenario.analysis.demand import ModelFlows
 from sim.scenario.analysis.discovery_text import describe_discovery
@@ -45,6 +44,7 @@ from sim.scenario.analysis.handlers import (
 )
 from sim.scenario.analysis.inactive_policies import inactive_policies
 from sim.scenario.analysis.latency import UncontendedLatency
+from sim.scenario.analysis.python_work import describe_python_code
 from sim.scenario.analysis.rates import OpenRate, endpoint_mix, open_rate
 from sim.scenario.analysis.saturation import Saturation, solve_saturation
 from sim.scenario.analysis.sentences import analysis_caveats, verdict_sentences

@@ -16,12 +16,12 @@ from sim.core.station_kinds import ComputedLimit
 from sim.core.traffic import Trace
 from sim.core.units import format_duration
 from sim.model import Model
-from sim.scenario._variants.unknowns import CORNERS, Unknown
 from sim.scenario.analysis import words
-from sim.scenario.analysis._demands import Demand, station_demands
+from sim.scenario.analysis.demands import Demand, station_demands
 from sim.scenario.analysis.expected_load import computed_limits
 from sim.scenario.analysis.operational import analyse_model
 from sim.scenario.analysis.ranges import SaturationRange, analysed_saturation_point, saturation_range_from_point
+from sim.scenario.variants.unknowns import CORNERS, Unknown
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario

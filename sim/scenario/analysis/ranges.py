@@ -15,12 +15,12 @@ from sim.core.traffic import Closed, Diurnal
 from sim.core.traffic.varying import PiecewiseLinearRate
 from sim.core.words import listed
 from sim.model import Model
-from sim.scenario._variants.unknowns import CORNERS, Corner, Unknown, key_path
 from sim.scenario.analysis import words
-from sim.scenario.analysis._python_work import describe_python_code
 from sim.scenario.analysis.contention import pool_limit
 from sim.scenario.analysis.operational import OperationalAnalysis, analyse_model
+from sim.scenario.analysis.python_work import describe_python_code
 from sim.scenario.analysis.stations import NOWHERE
+from sim.scenario.variants.unknowns import CORNERS, Corner, Unknown, key_path
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario

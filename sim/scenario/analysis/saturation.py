@@ -4,7 +4,7 @@
 the factor f subject to: every station's use is within its capacity; each channel sends f in total; and any k instances
 of a channel that compares d of n get at least C(k, d) / C(n, d) of it (`sim.scenario.analysis.spread`). The last is one
 row for each k, as the sum of the k smallest is a concave function of y: k·t − Σ max(t − y_j, 0) at its best t. If a
-channel can move load only within groups of instances (`_steering`), these rows apply to each group.
+channel can move load only within groups of instances (`steering`), these rows apply to each group.
 """
 
 from __future__ import annotations
@@ -15,8 +15,8 @@ from typing import Any
 
 import numpy as np
 
-from sim.scenario.analysis._steering import Steering
 from sim.scenario.analysis.stations import ROUNDING, BalancerFlow, Stations, are_all_equal, max_load_factor
+from sim.scenario.analysis.steering import Steering
 
 MAX_SUBSET_SIZES = 16
 """Maximum number of subset sizes k for which the linear program constrains the load of the k least loaded instances.
@@ -155,7 +155,7 @@ class _LinearProgram:
         return column
 
     def _solve(self, costs: Row) -> np.ndarray:
-        from sim.core._scipy import HAS_SCIPY, solvers
+        from sim.core.scipy import HAS_SCIPY, solvers
 
         if not HAS_SCIPY:
             return solvers.minimize_linear(costs, self.at_most, self.equal, self.limits)

@@ -16,7 +16,7 @@ from sim.core.traffic import Renewal
 from sim.core.traffic.keys import Keys
 from sim.core.words import listed
 from sim.model import Model, Tcp
-from sim.model._bandwidths import bandwidths_bps
+from sim.model.bandwidths import bandwidths_bps
 from sim.model.filters import FILTERS
 from sim.model.limits import LIMITS
 from sim.model.steps.step import EndpointName, calls_in
@@ -192,8 +192,8 @@ def _reentered_services(found: Explanation) -> set[str]:
 
 
 def _deadlock_risks(found: Explanation) -> Iterator[str]:
-    """Yield a sentence for each call that may deadlock by waiting for itself (`sim.engine._locks.deadlocks`,
-    `sim.engine._recording.unanswered`)."""
+    """Yield a sentence for each call that may deadlock by waiting for itself (`sim.engine.locks.deadlocks`,
+    `sim.engine.recording.unanswered`)."""
     callees: dict[str, list[str]] = {}
     for call in found.calls:
         callees.setdefault(call.caller, []).append(call.callee)

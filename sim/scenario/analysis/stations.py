@@ -19,7 +19,6 @@ from sim.model.filters.filter import Bound, client_bounds
 from sim.model.limits import LIMITS
 from sim.model.messaging import Consuming
 from sim.model.steps.step import EndpointName
-from sim.scenario.analysis._steering import Steering, steering_of
 from sim.scenario.analysis.demand import ModelFlows, StationDemand
 from sim.scenario.analysis.explanation import StationKind
 from sim.scenario.analysis.handlers import HandlerDemand
@@ -28,6 +27,7 @@ from sim.scenario.analysis.limit_demand import busiest_consumer_share, limit_dem
 from sim.scenario.analysis.link_demand import link_demands, queue_replica_counts
 from sim.scenario.analysis.load_spread import _attempt_shares_by_edge
 from sim.scenario.analysis.spread import low_load_instance_shares
+from sim.scenario.analysis.steering import Steering, steering_of
 from sim.scenario.analysis.traffic import TrafficFlows
 from sim.systems.scaling.aws_lambda import _REQUESTS_PER_S, function_services
 

@@ -16,9 +16,9 @@ from sim.core.grid import TextTable, split_to_width, to_rich
 from sim.core.numbers import format_configured_duration
 from sim.core.station_kinds import resource_kind
 from sim.core.units import format_bit_rate, format_size
-from sim.model.links import _default_buffer_bytes, _latency_text
+from sim.model.network.links import _default_buffer_bytes, _latency_text
 from sim.scenario.analysis import words
-from sim.scenario.analysis._system_text import print_system
+from sim.scenario.analysis.system_text import print_system
 
 if TYPE_CHECKING:
     from sim.scenario.analysis.explanation import (

@@ -15,15 +15,15 @@ from sim.core.parameters import Parameter, Parameters, Settings
 from sim.core.timer_names import TimerName
 from sim.core.units import ascii_duration, format_share, format_size
 from sim.model import CallPolicy, Model, Service
-from sim.model.calls import TIME_LIMIT_KEYS
 from sim.model.filters import FILTERS
 from sim.model.machines import Stop, Threads
+from sim.model.policies.calls import TIME_LIMIT_KEYS
 from sim.model.steps.lock import Lock
 from sim.model.steps.step import walk_steps
-from sim.scenario._sections.call_layers import LayeredCall
-from sim.scenario._sections.document import ScenarioForm
-from sim.scenario._variants.shards import group_of
-from sim.scenario._yaml.tree import YamlMapping, value_at
+from sim.scenario.sections.call_layers import LayeredCall
+from sim.scenario.sections.document import ScenarioForm
+from sim.scenario.variants.shards import group_of
+from sim.scenario.yaml.tree import YamlMapping, value_at
 from sim.systems.base import System
 from sim.systems.registries.election import Election
 

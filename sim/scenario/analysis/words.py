@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import groupby
 
-from sim.core._long_durations import format_rounded_duration
 from sim.core.distributions import Constant
+from sim.core.long_durations import format_rounded_duration
 from sim.core.names import BacklogName, NumberedName
 from sim.core.numbers import format_factor as format_factor
 from sim.core.numbers import format_number as format_number

@@ -17,10 +17,10 @@ from sim.core.words import listed
 from sim.engine.measures import CLAIMED, MeasureInput
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
-from sim.model.claims import Claim
 from sim.model.forms import MistakeError
-from sim.scenario._sections.expectations import parse_claims, subject_error
+from sim.model.reporting.claims import Claim
 from sim.scenario.analysis import words
+from sim.scenario.sections.expectations import parse_claims, subject_error
 from sim.search.objectives import STOPPED
 
 EXAMPLE = "write e.g. 'p99 < 300ms and availability >= 99.9%'"

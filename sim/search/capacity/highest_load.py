@@ -11,31 +11,27 @@ from functools import partial
 
 import numpy as np
 
-from sim.answer.claims import claim_sentence
-from sim.core._address_space.limits import MemoryLimitError
+from sim.answer.judgements.claims import claim_sentence
+from sim.core.address_space.limits import MemoryLimitError
 from sim.core.errors import DsimError, ScenarioErrors, UndecidedError
 from sim.core.statistics import Estimate
 from sim.core.statistics.crossing import ObjectiveExcess, interpolate_crossing_load
 from sim.core.traffic import Closed
 from sim.core.traffic.simple import Renewal, SteadyArrivals
-from sim.experiment._running.execution import check_plan, check_workers
-from sim.experiment._selection.variant_resources import VariantResources
-from sim.experiment._verdicts.judging import judge_claim
+from sim.experiment.running.execution import check_plan, check_workers
+from sim.experiment.selection.variant_resources import VariantResources
+from sim.experiment.verdicts.judging import judge_claim
 from sim.model import Model
-from sim.model.claims import Claim
+from sim.model.reporting.claims import Claim
 from sim.scenario import Scenario, scenario_of
-from sim.scenario._calls.jobs import flows_in
-from sim.scenario._variants.unknowns import CORNERS, Corner
 from sim.scenario.analysis import Explanation, explain, words
 from sim.scenario.analysis.outlook import Outlook, outlook
 from sim.scenario.analysis.ranges import saturation_point
+from sim.scenario.calls.jobs import flows_in
 from sim.scenario.loader import ScenarioLike
-from sim.search._interim import report_interim
-from sim.search._rare_faults.claims import long_run_claims
-from sim.search._work import is_large_system
+from sim.scenario.variants.unknowns import CORNERS, Corner
 from sim.search.budget import LONG_RUN_COST, EventLimitError, RunBudget
-from sim.search.capacity._first_range import bracket, probe_loads
-from sim.search.capacity._long_run_loads import goal_budgets, goal_values, proven_load
+from sim.search.capacity.first_range import bracket, probe_loads
 from sim.search.capacity.goals import CapacityGoal, read_goals
 from sim.search.capacity.load_search import (
     LEAST,
@@ -46,11 +42,15 @@ from sim.search.capacity.load_search import (
     LoadSearch,
     LoadTrial,
 )
+from sim.search.capacity.long_run_loads import goal_budgets, goal_values, proven_load
 from sim.search.capacity.results import Capacities, Capacity, LoadPoint, SearchProgress, _load_factor
 from sim.search.capacity.unknowns import CORNER_EXECUTIONS, POINT_EXECUTIONS, CapacityRange, limit_search_effort
 from sim.search.confirmation import ClaimTrials, JudgedTrial, fresh_seed, runs_to_confirm
+from sim.search.interim import report_interim
+from sim.search.rare_faults.claims import long_run_claims
 from sim.search.stability import NoBacklogGrowthGoal
 from sim.search.trials import with_plan
+from sim.search.work import is_large_system
 
 REPLICATIONS = 5
 """Minimum initial number of replications, enough for a confidence interval."""

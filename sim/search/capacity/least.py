@@ -14,25 +14,25 @@ from functools import partial
 from itertools import takewhile
 from typing import Any
 
-from sim.answer._tables.figure_text import utilization_text
-from sim.answer.claims import claim_sentence
-from sim.answer.failures import summarize_failures
+from sim.answer.causes.failures import summarize_failures
+from sim.answer.judgements.claims import claim_sentence
+from sim.answer.tables.figure_text import utilization_text
 from sim.core.errors import DsimError
-from sim.experiment._running.execution import Progress, check_plan, check_workers
-from sim.experiment._selection.variant_resources import VariantResources
-from sim.experiment._verdicts.judging import ClaimJudgement
 from sim.experiment.display import _PrintsAnswer
 from sim.experiment.results import Results
+from sim.experiment.running.execution import Progress, check_plan, check_workers
+from sim.experiment.selection.variant_resources import VariantResources
+from sim.experiment.verdicts.judging import ClaimJudgement
 from sim.scenario import scenario_of
-from sim.scenario._variants.ranges import KeyRange, read_ranges
-from sim.scenario._variants.unknowns import Corner, Unknown
 from sim.scenario.analysis.outlook import outlook
 from sim.scenario.analysis.ranges import describe_unknown_dependence
 from sim.scenario.loader import ScenarioLike
-from sim.search._interim import report_interim
+from sim.scenario.variants.ranges import KeyRange, read_ranges
+from sim.scenario.variants.unknowns import Corner, Unknown
 from sim.search.budget import RunBudget
 from sim.search.capacity.load_search import SCOUT_REPLICATIONS
 from sim.search.confirmation import ClaimTrials, Confirmation, runs_to_confirm
+from sim.search.interim import report_interim
 from sim.search.objectives import claim_holds, parse_single_variant_claims
 from sim.search.trials import trial_model, with_plan
 

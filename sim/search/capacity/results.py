@@ -11,12 +11,12 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate
-from sim.experiment._metrics.bimodal import BimodalOutcome
-from sim.experiment._running.execution import Progress
-from sim.experiment._selection.variant_resources import BusiestResource
-from sim.experiment._storage.tables import estimate_columns, make_data_frame
-from sim.experiment._verdicts.judging import ClaimJudgement
 from sim.experiment.display import NotebookDisplay, _PrintsAnswer
+from sim.experiment.metrics.bimodal import BimodalOutcome
+from sim.experiment.running.execution import Progress
+from sim.experiment.selection.variant_resources import BusiestResource
+from sim.experiment.storage.tables import estimate_columns, make_data_frame
+from sim.experiment.verdicts.judging import ClaimJudgement
 from sim.scenario.analysis import Explanation, words
 from sim.scenario.analysis.outlook import Outlook
 from sim.search.capacity.goals import CapacityGoal

@@ -8,10 +8,10 @@ from dataclasses import dataclass, replace
 
 from sim.core.traffic import Closed, Poisson, Renewal
 from sim.model import Model
-from sim.scenario._variants.unknowns import Unknown
 from sim.scenario.analysis import Explanation, words
 from sim.scenario.analysis.ranges import MIN_INFLUENCE, describe_unknown_dependence
-from sim.systems._speed_variation import VaryingSpeed
+from sim.scenario.variants.unknowns import Unknown
+from sim.systems.speed_variation import VaryingSpeed
 
 CORNER_EXECUTIONS, POINT_EXECUTIONS = 100_000, 1_000_000
 """Maximum number of handler executions in one run of a capacity search: with all uncertain parameters pessimistic or

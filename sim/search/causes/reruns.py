@@ -14,23 +14,23 @@ import numpy as np
 
 from sim.accounting.registry import Candidate
 from sim.accounting.resource import Relaxation
-from sim.answer._why.groups import on_chain
+from sim.answer.causes.harm import NOTABLE_SHARE, Harm
 from sim.answer.diagnosis import Diagnosis, _account_of, _ranked
-from sim.answer.harm import NOTABLE_SHARE, Harm
+from sim.answer.why.groups import on_chain
 from sim.core.errors import DsimError
 from sim.engine.fault_free import FaultFreeRun, without_disturbances
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 from sim.experiment import Results
-from sim.experiment._running.work import run_work
+from sim.experiment.running.work import run_work
 from sim.model import Model, RunPlan
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
-from sim.scenario._sections.document import ScenarioForm
-from sim.search._work import health_check_work
+from sim.scenario.sections.document import ScenarioForm
 from sim.search.budget import BudgetSpentError
-from sim.search.causes._judging import Pair
+from sim.search.causes.judging import Pair
 from sim.search.trials import outline_of
+from sim.search.work import health_check_work
 
 Simulate = Callable[[Model, int], Run]
 """Simulates one replication of a model."""

@@ -14,8 +14,8 @@ from heapq import heappop, heappush
 from itertools import count, islice
 
 from sim.accounting.registry import Candidate
-from sim.answer.harm import Backlog, Latency
-from sim.core._address_space.limits import MemoryLimitError
+from sim.answer.causes.harm import Backlog, Latency
+from sim.core.address_space.limits import MemoryLimitError
 from sim.core.errors import DsimError
 from sim.search.budget import BudgetSpentError
 from sim.search.causes.reruns import Counterfactual, Reruns, Step, overrides

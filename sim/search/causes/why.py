@@ -8,20 +8,20 @@ from dataclasses import replace
 from statistics import fmean
 
 from sim.accounting.registry import Candidate
-from sim.answer.cause import Factor, RootCause
+from sim.answer.causes.cause import Factor, RootCause
+from sim.answer.causes.harm import Harm, _harm_to_data, _other_harm
 from sim.answer.diagnosis import Diagnosis, needs_reruns
-from sim.answer.harm import Harm, _harm_to_data, _other_harm
-from sim.answer.queues import summarize_queues
-from sim.answer.trends import deadlock_sentence, find_backlog_growth
+from sim.answer.findings.queues import summarize_queues
+from sim.answer.findings.trends import deadlock_sentence, find_backlog_growth
 from sim.experiment import Results
-from sim.experiment._replay import check_model_gives_run, with_original_plan
-from sim.experiment._running.work import run_work
-from sim.search._work import has_python_steps, python_events_per_run
+from sim.experiment.replays.replay import check_model_gives_run, with_original_plan
+from sim.experiment.running.work import run_work
 from sim.search.budget import RunBudget
-from sim.search.causes._fixes import SUFFICIENT, FixSearch
-from sim.search.causes._rerun_text import describe_reruns, rerun_sentences
+from sim.search.causes.fixes import SUFFICIENT, FixSearch
+from sim.search.causes.rerun_text import describe_reruns, rerun_sentences
 from sim.search.causes.reruns import Counterfactual, Reruns, Simulate
 from sim.search.causes.search import CauseSearch
+from sim.search.work import has_python_steps, python_events_per_run
 
 USUAL_EVENTS, MOST_EVENTS, RUN_OVERHEAD_EVENTS = 12_000_000, 40_000_000, 200_000
 """The work that reruns may always use; that while most harm is unexplained; and the fixed cost of a run."""

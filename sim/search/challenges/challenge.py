@@ -11,19 +11,19 @@ from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.experiment import run_scenario
-from sim.experiment._running.execution import check_plan, check_workers
 from sim.experiment.display import NotebookDisplay
+from sim.experiment.running.execution import check_plan, check_workers
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
-from sim.scenario._builder.system import scenario_file
-from sim.scenario._editing.editing import parse_value, set_value_in_text
-from sim.scenario._variants.patch import override_texts
+from sim.scenario.builder.system import scenario_file
+from sim.scenario.editing.editing import parse_value, set_value_in_text
 from sim.scenario.loader import Overrides, ScenarioLike, load_untrusted_text
-from sim.search.challenges._lab_grading import grade_in_subprocess
-from sim.search.challenges._links import is_link, read_solution
+from sim.scenario.variants.patch import override_texts
 from sim.search.challenges.class_results import ClassResults, grade_submissions
 from sim.search.challenges.definition import ChallengeDefinition, read_challenge
 from sim.search.challenges.grading import Grade, GradedTest, _OnTest, grade_text, grading_seed
+from sim.search.challenges.lab_grading import grade_in_subprocess
+from sim.search.challenges.links import is_link, read_solution
 from sim.search.challenges.predictions import PredictionCheck, check_prediction
 
 COMMENT_WIDTH = 116

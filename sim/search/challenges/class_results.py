@@ -12,18 +12,18 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from sim.core._csv_text import BEFORE_FORMULA
 from sim.core.errors import DsimError, ScenarioErrors
-from sim.experiment._running.jobs import Workers
-from sim.experiment._storage.folder import write_atomically
-from sim.experiment._storage.tables import make_data_frame
+from sim.core.tables.csv_text import BEFORE_FORMULA
 from sim.experiment.display import NotebookDisplay
-from sim.scenario._links import MARK
-from sim.scenario._yaml.files import SUFFIXES, read_scenario
-from sim.search.challenges._lab_grading import grade_in_subprocess
-from sim.search.challenges._links import LINK_SUFFIXES, read_solution
+from sim.experiment.running.jobs import Workers
+from sim.experiment.storage.folder import write_atomically
+from sim.experiment.storage.tables import make_data_frame
+from sim.scenario.links import MARK
+from sim.scenario.yaml.files import SUFFIXES, read_scenario
 from sim.search.challenges.definition import ChallengeDefinition
 from sim.search.challenges.grading import Grade, grade_text
+from sim.search.challenges.lab_grading import grade_in_subprocess
+from sim.search.challenges.links import LINK_SUFFIXES, read_solution
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -12,15 +12,15 @@ from typing import Any
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.units import UnitError, parse_duration
-from sim.model.claims import Claim
 from sim.model.forms import MistakeError, show, unknown
-from sim.scenario._choices import AllowedChange, parse_allowed_change
-from sim.scenario._yaml.files import read_scenario
-from sim.scenario._yaml.reader import read_tree
-from sim.scenario._yaml.tree import YamlMapping, locate_mark
+from sim.model.reporting.claims import Claim
+from sim.scenario.choices import AllowedChange, parse_allowed_change
 from sim.scenario.loader import load_untrusted_text
-from sim.search.challenges._course_folder import COURSE_FOLDER, exercise_files, exercise_name
-from sim.search.challenges._lab_code import PROCESS, placeholder_process
+from sim.scenario.yaml.files import read_scenario
+from sim.scenario.yaml.reader import read_tree
+from sim.scenario.yaml.tree import YamlMapping, locate_mark
+from sim.search.challenges.course_folder import COURSE_FOLDER, exercise_files, exercise_name
+from sim.search.challenges.lab_code import PROCESS, placeholder_process
 from sim.search.disturbances import KINDS, Disturbance
 from sim.search.objectives import read_metric, read_upper_bounds
 from sim.search.system import LintedSystem
@@ -205,7 +205,7 @@ def _parse_search(lab: ChallengeDefinition, value: Any) -> tuple[str, ...]:
         return tuple(sorted({_SEARCHED_AS[fault.kind] for fault in lab.faults if fault.kind in _SEARCHED_AS}))
     if not lab.code:
         raise MistakeError("applies only to a lab, which has code; remove it")
-    from sim.search._counterexamples.search import _read_kinds
+    from sim.search.counterexamples.search import _read_kinds
 
     try:
         return tuple(_read_kinds(value))

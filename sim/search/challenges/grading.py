@@ -8,33 +8,33 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, Literal
 
 from sim.answer import Overview
-from sim.answer._why.violations import timeline_sentence
-from sim.answer.claims import claim_sentence
-from sim.core._shell import join_command
+from sim.answer.judgements.claims import claim_sentence
+from sim.answer.why.violations import timeline_sentence
 from sim.core.errors import ScenarioErrors
 from sim.core.grid import TextTable
+from sim.core.shell import join_command
 from sim.core.words import capitalized, truncate_names
 from sim.engine import prepare
-from sim.experiment._running.jobs import Workers
-from sim.experiment._storage.tables import make_data_frame
-from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.results import Results
-from sim.model.claims import Claim
+from sim.experiment.running.jobs import Workers
+from sim.experiment.storage.tables import make_data_frame
+from sim.experiment.verdicts.judging import ClaimJudgement, judge_claim
 from sim.model.forms.scalar import to_inline_yaml
-from sim.scenario._editing.overrides import set_options
-from sim.search._rare_faults.results import with_long_run
+from sim.model.reporting.claims import Claim
+from sim.scenario.editing.overrides import set_options
 from sim.search.budget import EventLimitError, RunBudget
-from sim.search.challenges._control_limit import MAX_CONTROL_EVENTS, ControlLimitError, check_control_events
-from sim.search.challenges._memory import MAX_MEMORY_BYTES, MemoryWatch
-from sim.search.challenges._over_months import TEST_NAME, causes_text, claims_over_months
-from sim.search.challenges._test_tables import failure_tables
+from sim.search.challenges.control_limit import MAX_CONTROL_EVENTS, ControlLimitError, check_control_events
 from sim.search.challenges.definition import ChallengeDefinition
+from sim.search.challenges.memory import MAX_MEMORY_BYTES, MemoryWatch
+from sim.search.challenges.over_months import TEST_NAME, causes_text, claims_over_months
 from sim.search.challenges.submissions import load_submission
+from sim.search.challenges.test_tables import failure_tables
 from sim.search.confirmation import fresh_seed
 from sim.search.decisions.fault_trials import FaultTrial, FaultTrials, Timeline, describe_plan
 from sim.search.disturbances import KINDS
 from sim.search.objectives import claim_holds
+from sim.search.rare_faults.results import with_long_run
 from sim.search.system import LintedSystem
 from sim.search.trials import trial_model
 

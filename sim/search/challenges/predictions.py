@@ -6,18 +6,18 @@ import math
 from dataclasses import dataclass
 from datetime import timedelta
 
-from sim.answer.claims import space_before_unit
+from sim.answer.judgements.claims import space_before_unit
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate
 from sim.engine.measures import Measure
 from sim.experiment import Results, run_scenario
-from sim.experiment._verdicts.judging import judge_claim
 from sim.experiment.display import NotebookDisplay
-from sim.model.claims import Claim
+from sim.experiment.verdicts.judging import judge_claim
 from sim.model.forms import unknown
+from sim.model.reporting.claims import Claim
 from sim.scenario import Scenario, scenario_of
-from sim.scenario._yaml.python_values import plain_value
 from sim.scenario.loader import ScenarioLike
+from sim.scenario.yaml.python_values import plain_value
 from sim.search.objectives import parse_single_variant_claims, read_metric
 
 TOLERANCE = 0.25

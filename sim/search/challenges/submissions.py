@@ -8,12 +8,12 @@ from typing import Any
 
 from sim.core.errors import ScenarioErrors
 from sim.model.forms.scalar import to_inline_yaml
-from sim.scenario._choices import AllowedChange, KeyPath
-from sim.scenario._sections.document import TEXTS
-from sim.scenario._variants.includes import read_document
-from sim.scenario._variants.ranges import amount_in_unit
-from sim.scenario._variants.unknowns import key_path
+from sim.scenario.choices import AllowedChange, KeyPath
 from sim.scenario.loader import load_untrusted_text
+from sim.scenario.sections.document import TEXTS
+from sim.scenario.variants.includes import read_document
+from sim.scenario.variants.ranges import amount_in_unit
+from sim.scenario.variants.unknowns import key_path
 from sim.search.system import LintedSystem
 
 MAX_CHARACTERS = 50_000

@@ -8,17 +8,17 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from sim.answer.claims import claim_sentence
+from sim.answer.judgements.claims import claim_sentence
 from sim.core.errors import DsimError
 from sim.core.numbers import format_number, format_percentage
 from sim.core.words import listed
-from sim.experiment._storage.folder import write_atomically
-from sim.experiment._storage.tables import make_data_frame
-from sim.experiment._verdicts.judging import ClaimJudgement
 from sim.experiment.display import NotebookDisplay
-from sim.model.billing import cost_caveats
+from sim.experiment.storage.folder import write_atomically
+from sim.experiment.storage.tables import make_data_frame
+from sim.experiment.verdicts.judging import ClaimJudgement
+from sim.model.reporting.billing import cost_caveats
 from sim.scenario import Scenario
-from sim.scenario._editing.editing import text_for_other_folder, with_overrides
+from sim.scenario.editing.editing import text_for_other_folder, with_overrides
 from sim.search.budget import resume_advice
 from sim.search.confirmation import Confirmation
 from sim.search.decisions.design_trials import DesignCost

@@ -11,11 +11,10 @@ from functools import reduce
 from typing import Any
 
 from sim.core.errors import DsimError, ScenarioErrors
-from sim.experiment._running.execution import check_plan, check_workers
-from sim.experiment._verdicts.scorecard.verdict import judge
+from sim.experiment.running.execution import check_plan, check_workers
+from sim.experiment.verdicts.scorecard.verdict import judge
 from sim.scenario import scenario_of
 from sim.scenario.loader import ScenarioLike
-from sim.search._interim import report_interim
 from sim.search.budget import BudgetSpentError, RunBudget
 from sim.search.confirmation import (
     EVENTS,
@@ -28,6 +27,7 @@ from sim.search.decisions.design_search import DesignSearch
 from sim.search.decisions.design_trials import COLLAPSE, LOOKS, DesignTrial, DesignTrials
 from sim.search.decisions.variables import OPTION, Design, design_overrides, read_variables
 from sim.search.decisions.zone_loss import detection_time_notes, with_worst_case_placement
+from sim.search.interim import report_interim
 from sim.search.objectives import read_upper_bounds
 from sim.search.system import LintedSystem
 from sim.search.trials import trial_model

@@ -10,21 +10,21 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
 from sim.answer import Overview
-from sim.answer.claims import claim_sentence
-from sim.answer.trends import find_no_recovery
+from sim.answer.findings.trends import find_no_recovery
+from sim.answer.judgements.claims import claim_sentence
 from sim.core.numbers import format_configured_duration, format_quantity
 from sim.core.traffic.varying import Spike
 from sim.core.units import ascii_duration
 from sim.core.words import capitalized, listed, truncate_names
-from sim.experiment._storage.folder import atomic_output_folder
-from sim.experiment._storage.tables import make_data_frame
-from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.results import Results
+from sim.experiment.storage.folder import atomic_output_folder
+from sim.experiment.storage.tables import make_data_frame
+from sim.experiment.verdicts.judging import ClaimJudgement, judge_claim
 from sim.scenario import Scenario, load_text
-from sim.scenario._editing.editing import text_for_other_folder
-from sim.scenario._sections.document import TEXTS
-from sim.scenario._yaml.layout import STEP, entry_lines
+from sim.scenario.editing.editing import text_for_other_folder
+from sim.scenario.sections.document import TEXTS
+from sim.scenario.yaml.layout import STEP, entry_lines
 from sim.search.budget import resume_advice
 from sim.search.decisions.fault_trials import FaultPlan, FaultTrial, FaultTrials, Timeline, describe_plan
 from sim.search.linting.trials import STEADY

@@ -20,18 +20,18 @@ from sim.engine.measures.cost import USAGE_FEES, monthly_costs, requested_core_h
 from sim.engine.measures.instance_hours import HOUR_S
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
-from sim.experiment._metrics.replications import Replications
-from sim.experiment._verdicts.judging import ClaimJudgement, judge_claim
-from sim.experiment._verdicts.scorecard.readings import VariantReadings, read_variant
+from sim.experiment.metrics.replications import Replications
+from sim.experiment.verdicts.judging import ClaimJudgement, judge_claim
+from sim.experiment.verdicts.scorecard.readings import VariantReadings, read_variant
 from sim.model import Model, RunPlan
-from sim.model.claims import Claim
+from sim.model.reporting.claims import Claim
 from sim.scenario import Scenario
-from sim.scenario._variants.unknowns import Corner
-from sim.search._rare_faults.claims import is_undisturbed, long_run_claims, long_run_excess
-from sim.search._rare_faults.results import with_long_run
+from sim.scenario.variants.unknowns import Corner
 from sim.search.budget import RunBudget
 from sim.search.decisions.variables import Design, DesignVariable, design_overrides
 from sim.search.objectives import MAX_EXCESS, claim_budget, measure_input, used_share
+from sim.search.rare_faults.claims import is_undisturbed, long_run_claims, long_run_excess
+from sim.search.rare_faults.results import with_long_run
 from sim.search.stability import StabilityCheck
 from sim.search.trials import outline_of, trial_model, with_plan
 

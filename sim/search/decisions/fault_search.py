@@ -15,10 +15,9 @@ from datetime import timedelta
 from itertools import islice
 
 from sim.core.errors import DsimError
-from sim.experiment._running.execution import check_plan, check_workers
+from sim.experiment.running.execution import check_plan, check_workers
 from sim.scenario import scenario_of
 from sim.scenario.loader import ScenarioLike
-from sim.search._interim import report_interim
 from sim.search.budget import BudgetSpentError, RunBudget
 from sim.search.causes.why import prove_cause
 from sim.search.confirmation import fresh_seed
@@ -33,6 +32,7 @@ from sim.search.decisions.fault_candidates import (
     single_disturbances,
 )
 from sim.search.decisions.fault_trials import FaultPlan, FaultTrial, FaultTrials, Timeline, describe_plan
+from sim.search.interim import report_interim
 from sim.search.objectives import read_upper_bounds
 from sim.search.system import LintedSystem
 

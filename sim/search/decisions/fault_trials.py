@@ -17,16 +17,16 @@ from sim.engine.observed.incidents import incidents_of
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.recovery import FEWEST_WINDOWS, Recovery, find_recoveries
 from sim.engine.observed.run import Run
-from sim.experiment._running.execution import Experiment
 from sim.experiment.results import Results, build_results
+from sim.experiment.running.execution import Experiment
 from sim.model import Model
-from sim.model.claims import Claim
 from sim.model.forms.scalar import to_inline_yaml
-from sim.search._rare_faults.results import runs_only
+from sim.model.reporting.claims import Claim
 from sim.search.budget import RunBudget
 from sim.search.disturbances import SPIKE, Disturbance
 from sim.search.linting.trials import FAULT_AT_S, LENGTH_S, WARMUP_S
 from sim.search.objectives import MAX_EXCESS, claim_budget, used_share
+from sim.search.rare_faults.results import runs_only
 from sim.search.system import LintedSystem
 from sim.search.trials import outline_of, trial_model
 

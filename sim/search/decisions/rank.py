@@ -23,21 +23,21 @@ from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.statistics import Estimate, mean_estimate
 from sim.engine.measures import Measure
 from sim.engine.observed.run import Run
-from sim.experiment._long_run.budget import SHARES
-from sim.experiment._metrics.estimates import Estimates
-from sim.experiment._running.execution import check_plan, check_workers
-from sim.experiment._verdicts.judging import claim_estimate
+from sim.experiment.long_run.budget import SHARES
+from sim.experiment.metrics.estimates import Estimates
+from sim.experiment.running.execution import check_plan, check_workers
+from sim.experiment.verdicts.judging import claim_estimate
 from sim.model import Model
 from sim.scenario import Scenario, scenario_of
-from sim.scenario._variants.unknowns import Corner
-from sim.scenario._yaml.tree import YamlList, YamlMapping
 from sim.scenario.loader import ScenarioLike
-from sim.search._interim import report_interim
-from sim.search._rare_faults.claims import sees_too_few_faults
+from sim.scenario.variants.unknowns import Corner
+from sim.scenario.yaml.tree import YamlList, YamlMapping
 from sim.search.budget import BudgetSpentError, RunBudget
 from sim.search.confirmation import fresh_seed
 from sim.search.decisions.ranking import STEP, NumberEffect, Ranking
+from sim.search.interim import report_interim
 from sim.search.objectives import measure_input, read_metric
+from sim.search.rare_faults.claims import sees_too_few_faults
 from sim.search.system import LintedSystem
 from sim.search.trials import outline_of, trial_model, with_plan
 

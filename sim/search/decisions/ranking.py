@@ -11,9 +11,9 @@ from sim.core.numbers import format_quantity, format_range
 from sim.core.statistics import Estimate
 from sim.core.words import listed
 from sim.engine.measures import Measure
-from sim.experiment._storage.tables import make_data_frame
 from sim.experiment.display import NotebookDisplay
-from sim.scenario._variants.unknowns import Unknown
+from sim.experiment.storage.tables import make_data_frame
+from sim.scenario.variants.unknowns import Unknown
 
 if TYPE_CHECKING:
     import pandas as pd

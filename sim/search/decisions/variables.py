@@ -12,12 +12,12 @@ from typing import Any
 from sim.core.errors import DsimError
 from sim.model.forms import MistakeError
 from sim.model.forms.scalar import to_inline_yaml
-from sim.scenario._variants.ranges import amount_in_unit, read_range
-from sim.scenario._variants.unknowns import key_path
-from sim.scenario._yaml.tree import YamlMapping
+from sim.scenario.variants.ranges import amount_in_unit, read_range
+from sim.scenario.variants.unknowns import key_path
+from sim.scenario.yaml.tree import YamlMapping
 from sim.search.capacity.least import candidate_values
 from sim.search.system import LintedSystem
-from sim.systems._sharding.router import shard_maps
+from sim.systems.sharding.router import shard_maps
 
 OPTION = "--vary"
 EXAMPLE = f"write e.g. {OPTION} 'services.*.instances' or {OPTION} 'defaults.calls.timeout=[200ms, 500ms, 1s]'"

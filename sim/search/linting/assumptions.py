@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from sim.core.words import listed, truncate_names
-from sim.scenario._variants.patch import read_overrides
-from sim.scenario._variants.unknowns import Unknown, overridden_keys
+from sim.scenario.variants.patch import read_overrides
+from sim.scenario.variants.unknowns import Unknown, overridden_keys
 from sim.search.linting.rule import LintSuspicion
 from sim.search.system import LintedSystem
 

@@ -7,7 +7,7 @@ import time
 from dataclasses import dataclass, field
 
 from sim.core.numbers import format_configured_duration
-from sim.experiment._budget import Budget
+from sim.experiment.running.budget import Budget
 from sim.search.budget import BudgetSpentError
 from sim.search.system import LintedSystem
 

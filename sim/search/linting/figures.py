@@ -13,9 +13,9 @@ from sim.engine.measures.availability import pooled_availability
 from sim.engine.measures.measure import MeasureInput
 from sim.engine.measures.stale_reads import StaleReads
 from sim.engine.observed.run import Run, combine_scopes
-from sim.experiment._verdicts.scorecard.evidence import holds_in_every_pair
-from sim.experiment._verdicts.scorecard.readings import Reading
-from sim.experiment._verdicts.scorecard.rows import Row
+from sim.experiment.verdicts.scorecard.evidence import holds_in_every_pair
+from sim.experiment.verdicts.scorecard.readings import Reading
+from sim.experiment.verdicts.scorecard.rows import Row
 
 MIN_FIXED_SHARE = 1.0 / 3.0
 """A fix must remove at least this fraction of the harm. The rest may have other causes, such as the fault itself."""

@@ -12,21 +12,21 @@ from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
-from sim.experiment._budget import parse_budget
-from sim.experiment._running.execution import check_plan, check_workers
 from sim.experiment.display import NotebookDisplay
+from sim.experiment.running.budget import parse_budget
+from sim.experiment.running.execution import check_plan, check_workers
 from sim.model.forms import unknown
 from sim.scenario import scenario_of
 from sim.scenario.analysis.connections import connection_hazards
 from sim.scenario.loader import ScenarioLike
-from sim.search.linting import _causes
+from sim.search.linting import causes
 from sim.search.linting.budget import LintBudget
 from sim.search.linting.proof import DroppedSuspicion, LintFinding, TrialRunner
 from sim.search.linting.rule import RULES, Urgency
 from sim.search.linting.suspects import collect_suspicions, trial_command
 from sim.search.system import LintedSystem
 
-UNEXPLAINED = _causes.UNEXPLAINED
+UNEXPLAINED = causes.UNEXPLAINED
 OBVIOUS_RULE = "single_replica"
 """The lint rule whose findings are obvious from the scenario file, so that they are tried last, ranked last and printed
 as one line."""

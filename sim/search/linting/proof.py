@@ -10,24 +10,22 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, Literal
 
-from sim.answer.trends import summarize_collapses
-from sim.core._address_space.limits import MemoryLimitError
+from sim.answer.findings.trends import summarize_collapses
+from sim.core.address_space.limits import MemoryLimitError
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.engine.measures.availability import pooled_availability
 from sim.engine.observed.collapse import has_collapsed, source_names
 from sim.engine.observed.run import Run
 from sim.engine.sampling.eligibility import is_sampled
-from sim.experiment._running.execution import check_workers
-from sim.experiment._running.work import run_work
 from sim.experiment.results import Results
+from sim.experiment.running.execution import check_workers
+from sim.experiment.running.work import run_work
 from sim.model import Model
 from sim.scenario import Scenario
-from sim.scenario._choices import changed_facts
-from sim.search._interim import report_interim
-from sim.search._work import has_python_steps, python_events_per_run
+from sim.scenario.choices import changed_facts
 from sim.search.budget import BudgetSpentError, EventLimitError, RunBudget, TimeLimitError
-from sim.search.causes._judging import judge_change, price_clauses
-from sim.search.linting._causes import Suspect, find_suspect
+from sim.search.causes.judging import judge_change, price_clauses
+from sim.search.interim import report_interim
 from sim.search.linting.assumptions import FindingAssumptions, assumptions_behind_suspicion
 from sim.search.linting.budget import (
     DEFAULT_EVENTS,
@@ -37,11 +35,13 @@ from sim.search.linting.budget import (
     LintBudget,
     expected_events,
 )
+from sim.search.linting.causes import Suspect, find_suspect
 from sim.search.linting.figures import MIN_FIXED_SHARE
 from sim.search.linting.rule import Changes, LintFix, LintSuspicion, LintTrial
 from sim.search.linting.trials import LENGTH_S, _is_large, baseline_changes, unmodified_scenario_trial
 from sim.search.system import LintedSystem
 from sim.search.trials import trial_model
+from sim.search.work import has_python_steps, python_events_per_run
 
 BASELINE_RUNS = 3
 PRECISE_RUN_EVENTS = 1_000_000

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from sim.model.forms.scalar import to_inline_yaml
-from sim.scenario._yaml.tree import YamlMapping
 from sim.scenario.analysis.explanation import EndpointLoad
+from sim.scenario.yaml.tree import YamlMapping
 from sim.search.system import LintedSystem
 
 

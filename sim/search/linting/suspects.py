@@ -8,13 +8,13 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 import sim.search.linting.rules  # noqa: F401 — registers the rules
-from sim.core._overrides import to_option
-from sim.core._shell import join_command
-from sim.scenario._editing.overrides import set_options
-from sim.scenario._variants.patch import override_texts
+from sim.core.overrides import to_option
+from sim.core.shell import join_command
+from sim.scenario.editing.overrides import set_options
+from sim.scenario.variants.patch import override_texts
 from sim.search.linting.rule import RULES, Changes, LintSuspicion, LintTrial
 from sim.search.system import LintedSystem
-from sim.systems._sharding.router import maps_by_shard
+from sim.systems.sharding.router import maps_by_shard
 
 
 def collect_suspicions(system: LintedSystem) -> list[LintSuspicion]:

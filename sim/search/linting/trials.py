@@ -9,11 +9,11 @@ from sim.core.numbers import format_quantity
 from sim.core.traffic import Closed
 from sim.core.traffic.simple import Renewal, SteadyArrivals
 from sim.core.units import ascii_duration, plain_number
-from sim.search._work import is_large_system
 from sim.search.disturbances import Disturbance
 from sim.search.linting.figures import AVAILABILITY, TrialMetric
 from sim.search.linting.rule import Changes, LintTrial, Urgency
 from sim.search.system import LintedSystem
+from sim.search.work import is_large_system
 
 LENGTH_S, WARMUP_S, FAULT_AT_S = 150.0, 15.0, 40.0
 OVERLOAD_LENGTH_S = 60.0

@@ -1,11 +1,11 @@
 """Fault injection. Each kind of fault is one file, imported here, that defines its scenario keys and its effect."""
 
-from sim.systems.failures import (  # noqa: F401 (they register faults)
-    _clock_drift,
-    _errors,
-    _intercept,
-    _messages,
-    _replica_lag,
+from sim.systems.failures import (
+    clock_drift,  # noqa: F401 (they register faults)
+    errors,  # noqa: F401 (they register faults)
+    intercept,  # noqa: F401 (they register faults)
+    messages,  # noqa: F401 (they register faults)
+    replica_lag,  # noqa: F401 (they register faults)
 )
 from sim.systems.failures.clock_jump import ClockJump
 from sim.systems.failures.common_cause import Together

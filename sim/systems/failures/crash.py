@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any
 from sim.core.parameters import setting
 from sim.model import Fault, TargetKind, Undo
 from sim.model.forms import MistakeError, inside
-from sim.systems.failures._messages import runs_process
 from sim.systems.failures.form import ResolvedFault, fault
+from sim.systems.failures.messages import runs_process
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource
 from sim.systems.failures.system import FaultTargetIndex
 from sim.systems.failures.targets import MachinesForm

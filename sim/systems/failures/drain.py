@@ -34,9 +34,9 @@ from sim.systems.failures.system import FaultTargetIndex
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
-    from sim.engine._lifecycle.pods import Pod
     from sim.engine.clock import Process
     from sim.engine.cluster import Cluster
+    from sim.engine.lifecycle.pods import Pod
     from sim.model import Node
 
 RETRY_S, POLL_S = 5.0, 1.0

@@ -31,11 +31,11 @@ from sim.model.forms.fields import (
     require,
 )
 from sim.model.forms.schemas import Rules, any_of, at_least_one_key_rule, exactly_one_key_set_rule, shared_schema
-from sim.systems.failures._outages.field import OutagesField
-from sim.systems.failures._roles import missing_role_reason
 from sim.systems.failures.common_cause import split_common_cause
 from sim.systems.failures.leader import AtLeader
+from sim.systems.failures.outages.field import OutagesField
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource
+from sim.systems.failures.roles import missing_role_reason
 from sim.systems.failures.system import FaultTargetIndex, LeaderName
 
 FAULT_FORMS: dict[str, type[FaultForm]] = {}

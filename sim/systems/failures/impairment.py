@@ -17,8 +17,8 @@ from sim.model import Fault, TargetKind, Undo, all_of
 from sim.model.forms import MistakeError, inside
 from sim.model.forms.fields import declare_optional
 from sim.model.forms.schemas import Rules
-from sim.systems.failures._roles import TARGETED, NetworkRole, ends_with_roles, missing_role_reason
 from sim.systems.failures.form import ON_THE_NETWORK, RandomFaultForm, ResolvedFault
+from sim.systems.failures.roles import TARGETED, NetworkRole, ends_with_roles, missing_role_reason
 from sim.systems.failures.system import FaultTargetIndex, Group, LeaderName
 from sim.systems.failures.targets import GroupField, GroupsField
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from sim.model import Fault, Undo, all_of
-from sim.systems.failures._roles import RoleKind, instances_in_role, nodes_of
+from sim.systems.failures.roles import RoleKind, instances_in_role, nodes_of
 from sim.systems.failures.system import REGISTRY, LeaderName
 
 if TYPE_CHECKING:

@@ -9,7 +9,7 @@ from itertools import product
 from typing import Annotated, Any, ClassVar
 
 from sim.core.words import listed
-from sim.engine._tables.network import LinkChange
+from sim.engine.tables.network import LinkChange
 from sim.model import Fault, TargetKind, Undo, clients_site
 from sim.model.forms import Form, MistakeError, inside
 from sim.model.forms.base import unknown, validate_form

@@ -17,7 +17,6 @@ from sim.model.forms import Form, MistakeError, inside, show
 from sim.model.forms.base import validate_form
 from sim.model.forms.fields import custom_parser_metadata, require
 from sim.model.forms.schemas import any_of, one_key_schema
-from sim.systems.failures._target_names import names_role, read_role, role_schemas
 from sim.systems.failures.form import ON_THE_NETWORK, RandomFaultForm, ResolvedFault
 from sim.systems.failures.impairment import (
     Impairment,
@@ -27,6 +26,7 @@ from sim.systems.failures.impairment import (
 )
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource
 from sim.systems.failures.system import FaultTargetIndex, Group, LeaderName
+from sim.systems.failures.target_names import names_role, read_role, role_schemas
 from sim.systems.failures.targets import GROUPS_SCHEMA, GroupField, read_groups
 
 

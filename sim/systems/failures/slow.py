@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from sim.model import Fault, Undo, all_of
-from sim.systems.failures._cpu_users import no_work_reason
+from sim.systems.failures.cpu_users import no_work_reason
 from sim.systems.failures.form import fault
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource
 from sim.systems.failures.slowness import Slowness, random_slowdown_factor

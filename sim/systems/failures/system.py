@@ -12,7 +12,7 @@ from sim.model.forms import MistakeError, inside
 from sim.model.forms.base import unknown
 from sim.model.steps.leads import Leads
 from sim.model.steps.step import walk_steps
-from sim.systems.failures._roles import RoleKind
+from sim.systems.failures.roles import RoleKind
 
 GroupKind = Literal["zone", "rack", "region", "vertex", "node", "nodes", "source", "service", "instance"]
 GROUP_KINDS: tuple[GroupKind, ...] = get_args(GroupKind)

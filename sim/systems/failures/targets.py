@@ -14,12 +14,12 @@ from sim.model.forms.fields import custom_parser_metadata, read_identifier
 from sim.model.forms.names import VERTEX_SCHEMA, read_vertex
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA
 from sim.model.forms.schemas import Schema, any_of, list_schema, one_key_schema, one_or_list_schema, shared_schema
-from sim.systems.failures._members import expand_target
-from sim.systems.failures._roles import ROLE_KINDS
-from sim.systems.failures._target_names import names_role, read_name, read_role, role_schemas, target_schema
 from sim.systems.failures.form import TargetsForm
 from sim.systems.failures.leader import AtLeader
+from sim.systems.failures.members import expand_target
+from sim.systems.failures.roles import ROLE_KINDS
 from sim.systems.failures.system import AREAS, GROUP_KINDS, FaultTargetIndex, Group, GroupName, LeaderName, TargetName
+from sim.systems.failures.target_names import names_role, read_name, read_role, role_schemas, target_schema
 
 MAX_GROUPS = 32
 _KIND_BY_KEY: Mapping[str, TargetKind] = {"node": "node", "nodes": "node", "instance": "instance", "service": "service"}

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from sim.model import Component
-from sim.systems._initial_leaders import draw_leader
+from sim.systems.initial_leaders import draw_leader
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

@@ -10,10 +10,10 @@ from typing import Any
 
 import numpy as np
 
-from sim.engine._control.hosts import Host
-from sim.engine._control.timers import Timer
-from sim.engine._log_entries import State
 from sim.engine.cluster import Cluster
+from sim.engine.control.hosts import Host
+from sim.engine.control.log_entries import State
+from sim.engine.control.timers import Timer
 from sim.engine.daemons import Daemon, RpcResult
 from sim.model.checks.events import MembershipState, ObserverRestarted
 from sim.systems.protocols.swim import Beginning, Member, Packet, Record, SwimConfig

@@ -35,7 +35,7 @@ class HealthChecks(Component):
         )
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.registries._envoy_checks import EnvoyHealthChecker
+        from sim.systems.registries.envoy_checks import EnvoyHealthChecker
         from sim.systems.registries.probing import BalancerHealthChecker
 
         model = cluster.env.tables.model

@@ -16,13 +16,13 @@ from math import floor, inf
 from typing import Any, Literal, Protocol
 
 from sim.core.timer_names import TimerNames, timer_names
-from sim.engine._control.groups import LogSegment
 from sim.engine.cluster import Cluster
+from sim.engine.control.groups import LogSegment
 from sim.model.checks.events import LogEntry, MemberRestarted, MemberState
 from sim.model.services import _LEADER_ROLE
 from sim.systems.protocols.raft import HashicorpRaft, Message, Raft, RaftConfig
 from sim.systems.protocols.raft.config import ElectionRules
-from sim.systems.registries._consensus import MemberCosts
+from sim.systems.registries.consensus import MemberCosts
 
 MESSAGE_BYTES = 100.0
 """Size of a heartbeat, and of any other election message."""
@@ -241,7 +241,7 @@ class RaftGroup:
 
     # Skipping heartbeats: while all members follow one leader, a heartbeat changes only the time of the last contact.
     # Then no heartbeat is sent and no follower times out, until an event wakes the system
-    # (`sim.engine._control.quiescence`).
+    # (`sim.engine.control.quiescence`).
 
     def try_skip_heartbeats(self, leader: _GroupMember) -> bool:
         """Start skipping the simulation of heartbeats, beginning with the one that is due, if the Raft group is idle

@@ -12,11 +12,11 @@ from functools import partial
 from math import inf
 from typing import Any
 
-from sim.engine._control.commands import Checkpoint
-from sim.engine._control.log_heartbeats import LogHeartbeats
-from sim.engine._control.timers import Timer
-from sim.engine._log_entries import State
 from sim.engine.cluster import Cluster
+from sim.engine.control.commands import Checkpoint
+from sim.engine.control.log_entries import State
+from sim.engine.control.log_heartbeats import LogHeartbeats
+from sim.engine.control.timers import Timer
 from sim.engine.daemons import Daemon
 from sim.systems.protocols.raft import HardState, Message, Raft, Ready
 from sim.systems.protocols.raft.messages import Heartbeat, HeartbeatReply

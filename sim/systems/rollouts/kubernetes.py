@@ -13,8 +13,8 @@ if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
     from typing import Any
 
-    from sim.engine._lifecycle.pods import Pod
     from sim.engine.clock import Process
+    from sim.engine.lifecycle.pods import Pod
 
 READINESS_POLL_S = 1.0
 """Interval at which the kubelet checks its pods' readiness (relistPeriod of its pod lifecycle event generator)."""

@@ -13,9 +13,9 @@ from sim.kernel.rpc.hooked import HookPlugin, register_hook_plugin
 from sim.model import Component, PluginChoice, Service
 
 if TYPE_CHECKING:
-    from sim.engine._lifecycle.pods import Pod
     from sim.engine.clock import Process
     from sim.engine.cluster import Cluster
+    from sim.engine.lifecycle.pods import Pod
 
 STRATEGIES: dict[str, type[Strategy]] = {}
 ROLLOUTS = "rollouts"
@@ -37,7 +37,7 @@ class Strategy(HookPlugin):
     _is_superseded = False
 
     def __init__(self, cluster: Cluster, service: Service, rollout: Rollout) -> None:
-        from sim.engine._lifecycle.pods import ReplicaSet  # reading a scenario needs no engine
+        from sim.engine.lifecycle.pods import ReplicaSet  # reading a scenario needs no engine
 
         self.cluster, self.service, self.params = cluster, service.name, rollout.by.params
         before, version = service._versions[rollout._number - 1 : rollout._number + 1]

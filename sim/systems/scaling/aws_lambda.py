@@ -28,8 +28,8 @@ from sim.kernel.rpc.functions import OFF, ON, SLOT, STOPPING, function_slots, is
 from sim.kernel.rpc.hooked import compiled_hook_addresses
 from sim.kernel.state.codes import NONE
 from sim.model.limits.token_bucket import TokenBucket
-from sim.systems.scaling._backlog import Backlog
-from sim.systems.scaling._regional_view import region_of_view
+from sim.systems.scaling.backlog import Backlog
+from sim.systems.scaling.regional_view import region_of_view
 from sim.systems.scaling.scaler import Autoscaling, Scaler, register
 
 if TYPE_CHECKING:
@@ -104,7 +104,7 @@ class Lambda(Scaler):
 
     def _add_slots(self, row: int) -> None:
         """Tell the kernel that the service is a function, and create the records of its instances."""
-        from sim.engine._tables.devices import store_in_arena  # reading a scenario needs no engine
+        from sim.engine.tables.devices import store_in_arena  # reading a scenario needs no engine
 
         tables, slots = self.cluster.env.tables, np.zeros(len(self._names), SLOT)
         slots["call"] = slots["task"] = NONE
@@ -115,8 +115,8 @@ class Lambda(Scaler):
 
     def _add_regions(self, slots: np.ndarray) -> None:
         """Give each slot its region, and the kernel the nearest region of each caller."""
-        from sim.engine._tables.devices import store_in_arena
-        from sim.systems.scaling._regional_demand import home_regions
+        from sim.engine.tables.devices import store_in_arena
+        from sim.systems.scaling.regional_demand import home_regions
 
         tables, homes = self.cluster.env.tables, home_regions(self.cluster, self.service)
         numbers = {region: n for n, region in enumerate(tables.services[self.service]._scaled_regions, 1)}
@@ -135,7 +135,7 @@ class Lambda(Scaler):
         The kernel expects a service's limits, and each instance's cells for them, in consecutive rows. So they are
         copied to unused rows. The bucket is outside the instances' own cells, and survives their restarts.
         """
-        from sim.engine._tables.devices import check_table_capacity, store_in_arena
+        from sim.engine.tables.devices import check_table_capacity, store_in_arena
 
         tables, rate = self.cluster.env.tables, _REQUESTS_PER_S * self.max
         state, hooks = tables.state, compiled_hook_addresses(TokenBucket)
@@ -158,7 +158,7 @@ class Lambda(Scaler):
             instance.limit = row - instance.cells
 
     def _on_instance_change(self, service: str, name: str, is_up: bool) -> None:
-        from sim.engine.loop import FUNCTION_STARTED
+        from sim.engine.kernel_loop.loop import FUNCTION_STARTED
 
         if service == self.service and is_up and self._names.index(name) in self._ordinals:
             self.cluster.env.apply_control_action(FUNCTION_STARTED, self.cluster.env.tables.instance_row[name])

@@ -21,9 +21,9 @@ import numpy as np
 
 from sim.core.distributions import Parameter
 from sim.core.parameters import words
-from sim.systems.scaling._backlog import Backlog
-from sim.systems.scaling._regional_view import region_of_view
+from sim.systems.scaling.backlog import Backlog
 from sim.systems.scaling.kubernetes import target_parameter
+from sim.systems.scaling.regional_view import region_of_view
 from sim.systems.scaling.scaler import Scaler, register
 
 if TYPE_CHECKING:
@@ -98,7 +98,7 @@ class Knative(Scaler):
         self._region_count = len(tables.services[service]._scaled_regions) or 1
         self._demand, self._is_unserved = None, False
         if region := region_of_view(cluster):
-            from sim.systems.scaling._regional_demand import RegionalDemand  # reading a scenario needs no engine
+            from sim.systems.scaling.regional_demand import RegionalDemand  # reading a scenario needs no engine
 
             self._demand = RegionalDemand(cluster, service, region, list(map(int, self._edges)))
         self._before, self._wanted_s = self._read_counters(), 0.0

@@ -11,9 +11,9 @@ from sim.core.errors import PluginError
 from sim.core.parameters import Parameter
 from sim.kernel.rpc.hooked import HookPlugin, register_hook_plugin
 from sim.model import Component, PluginChoice, Service
-from sim.model._regional_copies import PER_REGION
-from sim.systems.scaling._backlog import consumed_queues, reported_messages
-from sim.systems.scaling._regional_view import RegionalView, region_of_view
+from sim.model.regional_copies import PER_REGION
+from sim.systems.scaling.backlog import consumed_queues, reported_messages
+from sim.systems.scaling.regional_view import RegionalView, region_of_view
 
 if TYPE_CHECKING:
     from sim.engine.clock import Process

@@ -1,6 +1,6 @@
 """Built-in databases, caches and brokers for the section `stores`. Each is a folder with a subclass of `Store`.
 
-The folder has the store's settings, timing and limits. If the store keeps values, its package `_data` has them, with
+The folder has the store's settings, timing and limits. If the store keeps values, its package `data` has them, with
 the client that processes use. etcd and Consul are in `sim.systems.registries`.
 """
 

@@ -24,7 +24,7 @@ from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.rows import is_instance_up, signal_control_plane
 from sim.kernel.state.tables import STATE, annex
-from sim.kernel.transport import _parcels, _routes
+from sim.kernel.transport import parcels, routes
 from sim.kernel.transport.packets import is_reachable, transit_time
 
 ENVIRONMENT_FIELDS = (
@@ -80,13 +80,13 @@ def _schedule_arrival(S, broker, sender, receiver, producer, consumer, size_byte
     Return the parcel that carries it, or -1 if nothing limits it.
     """
     consumer_instance = NONE if consumer == NONE else S.consumer[consumer].instance
-    if not _parcels.has_limited_path(S, sender, receiver, producer, consumer_instance, size_bytes):
+    if not parcels.has_limited_path(S, sender, receiver, producer, consumer_instance, size_bytes):
         schedule_broker_timer(S, S.now + transit_s, broker, row, value)
         return NONE
-    store = _routes.service_as_owner(S.instance[S.broker[broker].instance].service)
-    p = _parcels.new_parcel(S, sender, receiver, size_bytes, store if consumer == NONE else S.consumer[consumer].edge)
+    store = routes.service_as_owner(S.instance[S.broker[broker].instance].service)
+    p = parcels.new_parcel(S, sender, receiver, size_bytes, store if consumer == NONE else S.consumer[consumer].edge)
     annex(S).envelope[p].sender_instance, annex(S).envelope[p].receiver_instance = producer, consumer_instance
-    _parcels.send_parcel(S, p, transit_s, codes.ALARM, pack_broker_and_row(broker, row), value)
+    parcels.send_parcel(S, p, transit_s, codes.ALARM, pack_broker_and_row(broker, row), value)
     return p
 
 

@@ -25,7 +25,7 @@ def _run() -> None:
     from sim.core.startup import prepare_for_imports
 
     prepare_for_imports()
-    from sim.core._shell import read_arguments
+    from sim.core.shell import read_arguments
     from sim.ui.cli.commands import build_app
     from sim.ui.cli.errors import ExitStatus, drop_output, print_os_error
 

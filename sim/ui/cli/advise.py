@@ -7,7 +7,7 @@ from typing import Annotated
 
 import typer
 
-from sim.core._shell import quote_argument
+from sim.core.shell import quote_argument
 from sim.ui.cli import options
 from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import print_answer, print_json
@@ -44,10 +44,10 @@ def advise(
     out before one was confirmed, or if rare faults leave the claim undecided.
     """
     with exit_status() as stage:
-        from sim.experiment._storage.folder import check_file_writable
+        from sim.experiment.storage.folder import check_file_writable
         from sim.search.decisions.advise import find_cheapest_design
         from sim.ui.cli.progress import search_arguments
-        from sim.ui.report.decisions import advice_document, advice_grid
+        from sim.ui.report.commands.decisions import advice_document, advice_grid
 
         if out is not None:
             check_file_writable(out)

@@ -12,7 +12,7 @@ from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import escape_control_characters, print_answer, print_json
 
 if TYPE_CHECKING:
-    from sim.search._counterexamples.result import Counterexamples
+    from sim.search.counterexamples.result import Counterexamples
     from sim.search.decisions.breaking_points import BreakingPoints
 
 
@@ -56,9 +56,9 @@ def break_(
     browser. A budget of 1x is then up to 5,000 runs, and otherwise 200.
     """
     with exit_status() as stage:
-        from sim.experiment._storage.folder import check_output_folder_free
-        from sim.search._counterexamples import search as searches
-        from sim.search._counterexamples.result import Counterexamples
+        from sim.experiment.storage.folder import check_output_folder_free
+        from sim.search.counterexamples import search as searches
+        from sim.search.counterexamples.result import Counterexamples
         from sim.ui.cli.progress import search_arguments
 
         if out is not None:
@@ -101,7 +101,7 @@ def _print_counterexamples(found: Counterexamples, saved: list[Path], *, as_json
 
 
 def _print_result(found: BreakingPoints, saved: list[Path], *, as_json: bool, quiet: bool) -> None:
-    from sim.ui.report.breaking_points import breaking_point_grids, breaking_points_document
+    from sim.ui.report.commands.breaking_points import breaking_point_grids, breaking_points_document
 
     if as_json:
         print_json(breaking_points_document(found) | {"files": list(map(str, saved))})

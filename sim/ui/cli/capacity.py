@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from sim.core._csv_text import csv_bytes
 from sim.core.errors import DsimError
 from sim.core.startup import enable_garbage_collector
+from sim.core.tables.csv_text import csv_bytes
 from sim.core.words import listed
 from sim.ui.cli import options
 from sim.ui.cli.errors import CommandStage, ExitStatus, exit_status
@@ -68,8 +68,8 @@ def capacity(
     The exit status is 4 if nothing was decided.
     """
     with exit_status() as stage:
-        from sim.experiment._running.cluster import dask_executor
-        from sim.experiment._storage.folder import check_output_folder_free
+        from sim.experiment.running.cluster import dask_executor
+        from sim.experiment.storage.folder import check_output_folder_free
         from sim.search.capacity.highest_load import UnfinishedSearchError, find_capacity
 
         if out is not None:
@@ -108,7 +108,7 @@ def capacity(
         if out is not None:
             _write_output_files(found, out)
         if as_json:
-            from sim.ui.report.capacity import capacity_document
+            from sim.ui.report.commands.capacity import capacity_document
 
             print_json(capacity_document(found))
         elif not given.quiet:
@@ -130,9 +130,9 @@ def _search_range(
     budget: str | None,
 ) -> None:
     """Run the search of `--over`, and print the first value at which the claim holds."""
-    from sim.experiment._running.cluster import dask_executor
+    from sim.experiment.running.cluster import dask_executor
     from sim.search.capacity.least import find_least
-    from sim.ui.report.screen import print_paragraph
+    from sim.ui.report.terminal.screen import print_paragraph
 
     with dask_executor(given.cluster) as executor, _progress_line(stage, given.quiet) as show_status:
         found = find_least(
@@ -175,8 +175,8 @@ def _progress_line(stage: CommandStage, quiet: bool) -> AbstractContextManager[C
 
 
 def _write_output_files(found: Capacities, out: Path) -> None:
-    from sim.experiment._storage.folder import atomic_output_folder
-    from sim.ui.report.capacity import draw_capacity
+    from sim.experiment.storage.folder import atomic_output_folder
+    from sim.ui.report.commands.capacity import draw_capacity
     from sim.ui.report.pictures import write_picture
 
     with atomic_output_folder(out) as folder:
@@ -186,8 +186,8 @@ def _write_output_files(found: Capacities, out: Path) -> None:
 
 def _print_capacities(found: Capacities, out: Path | None, console: Console) -> None:
     from sim.core.grid import to_rich
-    from sim.ui.report.capacity import capacity_caveats, capacity_sentences, curve_grid
-    from sim.ui.report.screen import print_paragraph
+    from sim.ui.report.commands.capacity import capacity_caveats, capacity_sentences, curve_grid
+    from sim.ui.report.terminal.screen import print_paragraph
 
     for sentence in (*capacity_sentences(found), *capacity_caveats(found)):
         print_paragraph(console, sentence)

@@ -16,7 +16,7 @@ from sim.ui.cli.output import _flush, print_rich
 if TYPE_CHECKING:
     from rich.console import Console
 
-    from sim.answer.cause import RootCause
+    from sim.answer.causes.cause import RootCause
     from sim.experiment import Results
 
 
@@ -56,7 +56,7 @@ class CauseTests:
     @property
     def hints(self) -> list[str]:
         """The hint at `--why`, if there is harm whose cause was not asked for."""
-        from sim.answer._outcome import has_harm_in_runs
+        from sim.answer.judgements.outcome import has_harm_in_runs
 
         untested = (
             () if self.is_requested else (name for name in self.results.variants if name not in self.results.causes)
@@ -97,7 +97,7 @@ class CauseTests:
         )
 
     def run_and_print(self, *, full: bool = False) -> None:
-        from sim.ui.report.summary import print_causes
+        from sim.ui.report.commands.summary import print_causes
 
         causes = self.run()
         print_rich(lambda console: print_causes(self.results, causes, console, full=full))

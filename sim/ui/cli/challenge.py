@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from sim.core._shell import join_command, quote_argument, split_command
 from sim.core.errors import DsimError
+from sim.core.shell import join_command, quote_argument, split_command
 from sim.core.startup import enable_garbage_collector
 from sim.ui.cli import options
 from sim.ui.cli.errors import CommandStage, ExitStatus, exit_status
@@ -63,8 +63,8 @@ def challenge(
     every file there. share prints a link that opens the challenge on a site.
     """
     with exit_status() as stage:
-        from sim.search.challenges._links import challenge_link, is_link
         from sim.search.challenges.challenge import load_challenge
+        from sim.search.challenges.links import challenge_link, is_link
 
         given = {"VALUE": value, "--out": out, "--seed": seed, "--workers": workers, "--run-code": run_code or None}
         _check_arguments(action, name, given)
@@ -109,14 +109,14 @@ def _check_arguments(action: str, name: str | None, given: Mapping[str, object])
 def _print_catalog() -> None:
     from sim.search.challenges.challenge import load_challenge
     from sim.search.challenges.definition import _bundled_files
-    from sim.ui.report.challenges import catalog_grid
+    from sim.ui.report.commands.challenges import catalog_grid
 
     challenges = [load_challenge(name) for name in _bundled_files()]
     print_answer(["dsim challenge start NAME begins one of these exercises"], [catalog_grid(challenges)])
 
 
 def _write_starting_file(exercise: Challenge, name: str, path: Path) -> None:
-    from sim.experiment._storage.folder import write_atomically
+    from sim.experiment.storage.folder import write_atomically
 
     texts = {path: exercise.starting_text}
     run, grade = ["run", str(path)], ["challenge", "grade", name, str(path)]
@@ -156,9 +156,9 @@ def _grade_file(
     exercise: Challenge, name: str, path: str | Path, settings: Mapping[str, Any], stage: CommandStage
 ) -> None:
     from sim.core.errors import ScenarioErrors
-    from sim.search.challenges._links import LINK_SUFFIXES
+    from sim.search.challenges.links import LINK_SUFFIXES
     from sim.ui.cli.progress import status_line
-    from sim.ui.report.challenges import _grade_paragraphs, grade_grids
+    from sim.ui.report.commands.challenges import _grade_paragraphs, grade_grids
 
     with status_line(False, stage.mark_simulation_started) as show_status:
         grade = exercise.grade(path, progress=show_status, on_test=_print_ended_test, **settings)
@@ -197,9 +197,9 @@ def _repeat_instructions(name: str, command: str) -> list[str]:
 def _grade_folder(
     exercise: Challenge, folder: Path, out: Path | None, settings: Mapping[str, Any], stage: CommandStage
 ) -> None:
-    from sim.experiment._storage.folder import check_file_writable
+    from sim.experiment.storage.folder import check_file_writable
     from sim.ui.cli.progress import status_line
-    from sim.ui.report.challenges import class_grid
+    from sim.ui.report.commands.challenges import class_grid
 
     if out is not None:
         if out.suffix != ".csv":

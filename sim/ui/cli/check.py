@@ -20,8 +20,8 @@ from sim.ui.cli.simulate import simulate
 
 if TYPE_CHECKING:
     from sim.experiment import Results
-    from sim.experiment._running.jobs import Workers
     from sim.experiment.checking import CheckResult
+    from sim.experiment.running.jobs import Workers
     from sim.scenario import Scenario
 
 
@@ -53,9 +53,9 @@ def check(
     or is undecided if its measure has none.
     """
     with exit_status() as stage:
-        from sim.answer.claims import checked_claim_lines
-        from sim.experiment._storage.folder import check_file_writable
+        from sim.answer.judgements.claims import checked_claim_lines
         from sim.experiment.checking import check_scenario
+        from sim.experiment.storage.folder import check_file_writable
         from sim.scenario.collection import load_scenarios_with_expectations
 
         if junit is not None and not junit.parent.is_dir():
@@ -84,7 +84,7 @@ def check(
         if junit is not None:
             _write_junit_file(junit, checked)
         if as_markdown:
-            from sim.ui.report.comments import check_comment
+            from sim.ui.report.commands.comments import check_comment
 
             print(check_comment(checked))
         statuses = {line.status for result in checked.values() for line in checked_claim_lines(result)}
@@ -96,7 +96,7 @@ def check(
 def _long_run_context(
     stage: CommandStage, given: options.RunOptions
 ) -> Iterator[tuple[Callable[[str], None], Workers]]:
-    from sim.experiment._running.execution import check_workers
+    from sim.experiment.running.execution import check_workers
     from sim.ui.cli.progress import search_arguments
 
     with search_arguments(given, stage) as arguments:
@@ -104,6 +104,6 @@ def _long_run_context(
 
 
 def _write_junit_file(file: Path, checked: dict[str, CheckResult]) -> None:
-    from sim.answer.claims import junit_xml
+    from sim.answer.judgements.claims import junit_xml
 
     file.write_text(junit_xml(checked), encoding="utf-8")

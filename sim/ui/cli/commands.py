@@ -29,9 +29,9 @@ COMMANDS = {
     "advise": ("advise", "advise"),
     "break": ("break_", "break_"),
     "rank": ("rank", "rank"),
-    "verify": ("_verify", "verify"),
+    "verify": ("verify", "verify"),
     "report": ("report", "report"),
-    "site": ("_site", "site"),
+    "site": ("site", "site"),
     "explain": ("explain", "explain"),
     "diff": ("diff", "diff"),
     "states": ("states", "states"),
@@ -42,8 +42,8 @@ COMMANDS = {
     "format": ("upgrade", "format_"),
     "upgrade": ("upgrade", "upgrade"),
     "schema": ("schema", "schema"),
-    "maelstrom": ("_maelstrom", "maelstrom"),
-    "mcp": ("_mcp", "mcp"),
+    "maelstrom": ("maelstrom", "maelstrom"),
+    "mcp": ("mcp", "mcp"),
 }
 """The module and function of each command."""
 _GROUPS = {

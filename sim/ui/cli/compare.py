@@ -11,9 +11,10 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from sim.core._overrides import from_options
 from sim.core.errors import DsimError
-from sim.ui.cli import _during, options
+from sim.core.overrides import from_options
+from sim.ui.cli import during as during_module
+from sim.ui.cli import options
 from sim.ui.cli.causes import CauseTests, rerun_permission
 from sim.ui.cli.errors import CommandStage, ExitStatus, exit_status
 from sim.ui.cli.options import read_budget
@@ -31,8 +32,8 @@ from sim.ui.cli.simulate import (
 
 if TYPE_CHECKING:
     from sim.experiment import Results
-    from sim.experiment._metrics.replications import Replications
-    from sim.experiment._verdicts.comparison import Comparison
+    from sim.experiment.metrics.replications import Replications
+    from sim.experiment.verdicts.comparison import Comparison
     from sim.scenario import Scenario
 
 CHANGED = "changed"
@@ -108,7 +109,7 @@ def compare(
         else:
             scenario, variants = _scenario_and_variants(selection, given)
             if during is not None:
-                _during.check_period(during, scenario, variants)
+                during_module.check_period(during, scenario, variants)
             print_doubts(scenario, variants, given, is_for_tools=as_json or as_markdown)
             if until_known:
                 given, confidence = _plan_until_known(scenario, variants, stage, given, share, budget, during)
@@ -174,13 +175,13 @@ def _report_period(
     """Compare the variants in one period, print that, and return it. Causes are left out: they concern whole runs."""
     from sim.core.statistics.means import CONFIDENCE
 
-    selection = _during.select_period(period, results)
+    selection = during_module.select_period(period, results)
     comparison = replace(selection.compare(margin=margin, confidence=confidence or CONFIDENCE), _may_replay=may_replay)
     pictures = _write_plots(results, comparison, output.plots)
     if output.is_for_tools:
-        _during.print_period_for_tools(results, selection, comparison, pictures, as_json=output.as_json)
+        during_module.print_period_for_tools(results, selection, comparison, pictures, as_json=output.as_json)
     elif not output.quiet:
-        _during.print_period_text(results, selection, comparison, pictures, full=output.full)
+        during_module.print_period_text(results, selection, comparison, pictures, full=output.full)
     return comparison
 
 
@@ -228,14 +229,14 @@ def _plan_until_known(
     during: str | None,
 ) -> tuple[options.RunOptions, float]:
     """Return the options with enough replications to decide every verdict, and the confidence level to judge with."""
-    from sim.experiment._running.execution import without_recording
     from sim.experiment.checking import replications_to_decide
+    from sim.experiment.running.execution import without_recording
 
     def look(replications: int) -> Replications:
         results = simulate(without_recording(scenario), variants, stage, replace(given, replications=replications))
         if during is None:
             return _with_long_runs(results, stage, given)
-        return _during.select_period(during, results)._restricted()
+        return during_module.select_period(during, results)._restricted()
 
     allowed = read_budget(given.replications, budget).for_sequential_test(len(variants))
     enough, confidence = replications_to_decide(look, margin, allowed)
@@ -269,7 +270,7 @@ def _print_for_tools(results: Results, comparison: Comparison, pictures: Sequenc
         extra = {"pictures": [str(path) for path in pictures]} | _changes_document(results)
         print_json(comparison_document(results, comparison) | extra)
     else:
-        from sim.ui.report.comments import comparison_comment
+        from sim.ui.report.commands.comments import comparison_comment
 
         print(comparison_comment(results, comparison))
 
@@ -288,7 +289,7 @@ def _load_pair(
     change: Sequence[str],
 ) -> Scenario:
     """Load two files as the variants `before` and `now` of one scenario. Raises: DsimError."""
-    from sim.scenario._editing.pairing import pair_scenarios
+    from sim.scenario.editing.pairing import pair_scenarios
 
     for path in (old, new):
         if path.is_dir():
@@ -303,7 +304,7 @@ def _load_pair(
 
 def _changes_document(results: Results) -> dict[str, object]:
     """Return the settings that differ between two files, as in `dsim diff --json`; nothing for a single file."""
-    from sim.scenario._editing.pairing import ScenarioPair
+    from sim.scenario.editing.pairing import ScenarioPair
 
     if not isinstance(results.scenario, ScenarioPair):
         return {}

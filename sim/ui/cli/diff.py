@@ -14,7 +14,7 @@ from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import escape_control_characters, print_json
 
 if TYPE_CHECKING:
-    from sim.scenario._editing.changes import ComparedVariant
+    from sim.scenario.editing.changes import ComparedVariant
 
 
 def diff(
@@ -39,7 +39,7 @@ def diff(
 ) -> None:
     """Show what a scenario or a variant changes, also as patches for Kubernetes."""
     with exit_status("nothing was written"):
-        from sim.scenario._editing.changes import ComparedVariant, diff_documents
+        from sim.scenario.editing.changes import ComparedVariant, diff_documents
 
         _check_options(other is not None or variant is not None, as_, bool(manifests or out), as_json)
         first = options.load_command_scenario(file, None, plugins, strict=False)
@@ -69,8 +69,8 @@ def _check_options(has_two: bool, as_: str | None, is_for_patches: bool, as_json
 def _output_patches(
     old: ComparedVariant, new: ComparedVariant, manifests: Sequence[Path], beside: Path, out: Path | None
 ) -> None:
-    from sim.experiment._storage.folder import atomic_output_folder
-    from sim.importers.fitting._inputs.sources import read_kubernetes_objects
+    from sim.experiment.storage.folder import atomic_output_folder
+    from sim.importers.fitting.inputs.sources import read_kubernetes_objects
     from sim.importers.manifests.kubernetes.patches import Patch, origins_of
 
     named = dict.fromkeys(name for origin in origins_of(old, new).values() for name in origin.files)

@@ -13,9 +13,9 @@ from enum import IntEnum
 
 import typer
 
-from sim.core._address_space.on_demand import out_of_memory_message
-from sim.core._memory import is_out_of_memory
+from sim.core.address_space.on_demand import out_of_memory_message
 from sim.core.errors import DsimError, ScenarioErrors, UndecidedError
+from sim.core.memory import is_out_of_memory
 from sim.ui.cli.interrupt import INTERRUPTED, report_interrupt
 from sim.ui.cli.output import escape_control_characters
 

@@ -9,15 +9,15 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from sim.core._overrides import from_option
 from sim.core.errors import DsimError
-from sim.importers._formats import all_inputs
+from sim.core.overrides import from_option
+from sim.importers.formats import all_inputs
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_json, print_rich
 
 if TYPE_CHECKING:
-    from sim.importers.fitting._inputs.calibration_input import CalibrationInput
+    from sim.importers.fitting.inputs.calibration_input import CalibrationInput
 
 
 def fit(
@@ -76,11 +76,11 @@ def fit(
 ) -> None:
     """Write a scenario from the traces, manifests, metrics and load tests of your system, or calibrate your own."""
     with exit_status("nothing was written"):
-        from sim.experiment._storage.folder import check_file_writable
-        from sim.importers.fitting._inputs.calibration_input import read_calibration_input
-        from sim.importers.fitting._inputs.corrections import saved_file
+        from sim.experiment.storage.folder import check_file_writable
         from sim.importers.fitting.fit import fit_traces
-        from sim.ui.report.fit import fit_document, print_fit
+        from sim.importers.fitting.inputs.calibration_input import read_calibration_input
+        from sim.importers.fitting.inputs.corrections import saved_file
+        from sim.ui.report.commands.fit import fit_document, print_fit
 
         check_file_writable(out)
         if out.is_file() and out.stat().st_size and not force:
@@ -135,7 +135,7 @@ def _run_calibration(given: CalibrationInput, out: Path, *, full: bool, as_json:
     from dataclasses import replace
 
     from sim.importers.calibration.files import calibrate_file, calibrate_without_scenario
-    from sim.ui.report.calibration import calibration_document, print_calibration
+    from sim.ui.report.commands.calibration import calibration_document, print_calibration
 
     with _progress_bar(quiet) as progress:
         if given.scenario:
@@ -164,7 +164,7 @@ def _parse_aliases(texts: Sequence[str]) -> dict[str, str]:
 
 
 def _parse_changes(texts: Sequence[str]) -> dict[str, str]:
-    from sim.scenario._variants.patch import read_overrides
+    from sim.scenario.variants.patch import read_overrides
 
     read_overrides(texts)  # raises the same errors as the other commands
     # The key of a mapping keeps the + or : of its operator, so that the saved correction has the same effect.

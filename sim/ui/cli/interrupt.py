@@ -119,7 +119,7 @@ def _watchdog(signals: socket) -> None:
         report_interrupt()
         if os.isatty(2):
             os.write(2, SHOW_CURSOR)
-        if folders := sys.modules.get("sim.experiment._storage.unfinished"):
+        if folders := sys.modules.get("sim.core.unfinished_folders"):
             folders.remove_unfinished_folders()
     finally:
         os._exit(_status)

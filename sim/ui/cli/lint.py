@@ -33,10 +33,10 @@ def lint(
     The exit status is 1 with findings, and 4 without any if a trial was skipped.
     """
     with exit_status() as stage:
-        from sim.experiment._budget import parse_budget
+        from sim.experiment.running.budget import parse_budget
         from sim.search.linting.lint import lint_scenario
         from sim.ui.cli.progress import search_arguments
-        from sim.ui.report.lint import lint_document, print_lint
+        from sim.ui.report.commands.lint import lint_document, print_lint
 
         options.check_output_format(as_json, as_markdown)
         parse_budget(budget)  # fails before the scenario is loaded
@@ -55,7 +55,7 @@ def lint(
         if as_json:
             print_json(lint_document(found))
         elif as_markdown:
-            from sim.ui.report.comments import lint_comment
+            from sim.ui.report.commands.comments import lint_comment
 
             print(lint_comment(found))
         elif not given.quiet:

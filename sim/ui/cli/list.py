@@ -11,13 +11,13 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from sim.core._shell import quote_argument
-from sim.ui._descriptions import kind_description, summary_line
-from sim.ui._gallery_folders import GALLERY_FOLDERS
+from sim.core.shell import quote_argument
 from sim.ui.cli import options
-from sim.ui.cli._profiles import find_profile, show_profile
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_json, print_rich
+from sim.ui.cli.profiles import find_profile, show_profile
+from sim.ui.descriptions import kind_description, summary_line
+from sim.ui.gallery_folders import GALLERY_FOLDERS
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -141,8 +141,8 @@ def _filter_entries() -> Iterator[CatalogEntry]:
 
 def _profile_entries() -> Iterator[CatalogEntry]:
     from sim.model.forms.scalar import to_inline_yaml
-    from sim.scenario._profiles.catalog import built_in_profile, built_in_tree
-    from sim.scenario._sections.profile_names import BUILT_IN
+    from sim.scenario.profiles.catalog import built_in_profile, built_in_tree
+    from sim.scenario.sections.profile_names import BUILT_IN
 
     for name in BUILT_IN:
         profile, tree = built_in_profile(name), built_in_tree(name)
@@ -305,7 +305,7 @@ def _folder_to_list(given: str) -> Path:
     from sim.core.errors import DsimError
     from sim.model.filters import FILTERS
     from sim.model.forms import suggestion
-    from sim.scenario._sections.profile_names import BUILT_IN
+    from sim.scenario.sections.profile_names import BUILT_IN
 
     if Path(given).is_dir():
         return Path(given)
@@ -320,7 +320,7 @@ def _folder_to_list(given: str) -> Path:
 
 def _scenarios_in_folder(folder: Path) -> list[ListedScenario]:
     from sim.core.errors import DsimError
-    from sim.scenario._yaml.files import SUFFIXES
+    from sim.scenario.yaml.files import SUFFIXES
 
     found = [
         listed for file in sorted(folder.rglob("*")) if file.suffix in SUFFIXES for listed in _scenarios_in_file(file)
@@ -388,8 +388,8 @@ def _print_indented(console: Console, text: str, style: str = "", hanging: int =
 def _scenarios_in_file(file: Path) -> Iterator[ListedScenario]:
     """Yield the scenario in a file, or nothing if it is other YAML."""
     from sim.core.errors import DsimError
-    from sim.scenario._yaml.files import read_scenario
-    from sim.scenario._yaml.reader import read_tree
+    from sim.scenario.yaml.files import read_scenario
+    from sim.scenario.yaml.reader import read_tree
 
     try:
         tree, _ = read_tree(read_scenario(file), str(file))

@@ -9,8 +9,8 @@ from typing import Annotated
 
 import typer
 
-from sim.core._paths import is_device_name
-from sim.core._shell import quote_argument
+from sim.core.paths import is_device_name
+from sim.core.shell import quote_argument
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.fit import fit
 
@@ -65,7 +65,7 @@ def _create_scenario(name: str, source: str, write_fitted: Callable[[Path], None
 
 def _is_fit_input(path: Path) -> bool:
     """Return whether the path exists and is not a scenario, so that `dsim fit` should read it."""
-    from sim.importers.fitting._inputs.sources import is_scenario
+    from sim.importers.fitting.inputs.sources import is_scenario
 
     return path.exists() and not is_scenario(path)
 
@@ -85,9 +85,9 @@ def _scenario_name(file: Path) -> str:
 
 def _files_to_copy(original: Path, file: Path, scenario: str) -> dict[Path, bytes]:
     """Return the contents to write by path: the files that the scenario needs, and then the scenario itself."""
-    from sim.scenario._variants.includes import read_document
-    from sim.scenario._yaml.files import read_scenario
     from sim.scenario.gallery import _applications_of, plugins_of
+    from sim.scenario.variants.includes import read_document
+    from sim.scenario.yaml.files import read_scenario
 
     texts = read_document(read_scenario(original), str(original), original.parent).files
     (_, own), *included = ((name, MODELINE.sub(r"\1schema.json", text, 1)) for name, text in texts.items())
@@ -100,7 +100,7 @@ def _files_to_copy(original: Path, file: Path, scenario: str) -> dict[Path, byte
 def _write_scenario_files(file: Path, copies: dict[Path, bytes]) -> None:
     """Write the files. Raises: DsimError, before writing any, if the scenario or a different file already exists."""
     from sim.core.errors import DsimError
-    from sim.experiment._storage.folder import write_atomically
+    from sim.experiment.storage.folder import write_atomically
 
     if not file.parent.is_dir():
         raise DsimError(f"{file}: there is no folder {file.parent}; create it first")

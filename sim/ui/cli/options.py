@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING, Annotated, Any, TypedDict
 
 import typer
 
-from sim.core._overrides import from_options
 from sim.core.errors import DsimError, ScenarioErrors
+from sim.core.overrides import from_options
 
 if TYPE_CHECKING:
-    from sim.experiment._budget import Budget
+    from sim.experiment.running.budget import Budget
     from sim.scenario import Scenario
 
 ScenarioFile = Annotated[
@@ -189,7 +189,7 @@ def check_output_format(as_json: bool, as_markdown: bool) -> None:
 
 def check_plot_file(path: Path | None) -> None:
     """Check that the file of `--plot` can be written. Raises: DsimError."""
-    from sim.experiment._storage.folder import check_file_writable
+    from sim.experiment.storage.folder import check_file_writable
 
     if path is not None:
         if path.suffix not in (".png", ".svg"):
@@ -207,6 +207,6 @@ def write_plot(path: Path | None, draw: Callable[[], Any]) -> None:
 
 def read_budget(replications: int | None, time: str | None) -> Budget:
     """Return the limits on adding runs, from `--replications` and `--budget`. Raises: DsimError."""
-    from sim.experiment._budget import sequential_budget
+    from sim.experiment.running.budget import sequential_budget
 
     return sequential_budget(time, replications)

@@ -89,7 +89,7 @@ def _printable_text(text: Text) -> Text:
 def print_answer(sentences: Sequence[str], grids: Sequence[TextTable] = ()) -> None:
     """Print each sentence as a paragraph, and then the tables."""
     from sim.core.grid import to_rich
-    from sim.ui.report.screen import print_paragraph
+    from sim.ui.report.terminal.screen import print_paragraph
 
     def render(console: Console) -> None:
         for sentence in sentences:

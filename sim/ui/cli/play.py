@@ -17,14 +17,14 @@ from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.interrupt import exit_quietly_on_interrupt
 from sim.ui.cli.output import escape_control_characters
-from sim.ui.page.spawn import prestart_workers
+from sim.ui.page.running.spawn import prestart_workers
 
 if TYPE_CHECKING:
     from socket import socket
 
-    from sim.ui.page.link import LinkedSource
-    from sim.ui.page.session import PageSession
-    from sim.ui.page.source_file import WatchedFile
+    from sim.ui.page.editing.link import LinkedSource
+    from sim.ui.page.editing.source_file import WatchedFile
+    from sim.ui.page.serving.session import PageSession
 
 HOST = "127.0.0.1"
 _WARM_UP = """scenario: design
@@ -68,8 +68,8 @@ def play(
     accepts a link that was copied from a page.
     """
     with exit_status("the page was not opened"):
-        from sim.ui.page._replay import ReplaySession, view_fragment
-        from sim.ui.page.session import PageSession
+        from sim.ui.page.serving.replay import ReplaySession, view_fragment
+        from sim.ui.page.serving.session import PageSession
 
         opened, fragment = _open_scenario_source(file, changes or (), plugins or (), variant)
         if variant is not None or at is not None:
@@ -97,8 +97,8 @@ def _open_scenario_source(
     file: Path | None, changes: Sequence[str], plugins: Sequence[Path], variant: str | None = None
 ) -> tuple[WatchedFile | LinkedSource, str]:
     """Return the scenario source for the page, and the URL fragment. Raises: DsimError."""
-    from sim.ui.page.link import MARK, LinkContent, LinkedSource, read_link
-    from sim.ui.page.source_file import WatchedFile
+    from sim.ui.page.editing.link import MARK, LinkContent, LinkedSource, read_link
+    from sim.ui.page.editing.source_file import WatchedFile
 
     if file is None:
         if changes or plugins:
@@ -113,7 +113,7 @@ def _open_scenario_source(
 
 
 def _access_token(port: int | None) -> str:
-    from sim.ui.page.token import new_token, persistent_token
+    from sim.ui.page.serving.token import new_token, persistent_token
 
     try:
         return persistent_token(port) if port else new_token()
@@ -148,8 +148,8 @@ def _serve_page(
     session: type[PageSession],
 ) -> None:
     """Serve the page until Ctrl-C."""
-    from sim.ui.page.server import PageServer
-    from sim.ui.page.workers import WorkerPool
+    from sim.ui.page.running.pool import WorkerPool
+    from sim.ui.page.serving.server import PageServer
 
     address = f"http://{HOST}:{listener.getsockname()[1]}/{token}/{fragment}"
     shown = browser and _open_in_browser(address)

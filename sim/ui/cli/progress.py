@@ -128,7 +128,7 @@ class SearchArguments(TypedDict):
 @contextmanager
 def search_arguments(given: RunOptions, stage: CommandStage) -> Iterator[SearchArguments]:
     """Prepare the process for a search: connect to the cluster, if one is given, and show a status line."""
-    from sim.experiment._running.cluster import dask_executor
+    from sim.experiment.running.cluster import dask_executor
 
     enable_garbage_collector()
     with dask_executor(given.cluster) as executor, status_line(given.quiet, stage.mark_simulation_started) as progress:
@@ -141,7 +141,7 @@ def status_line(quiet: bool, before: Callable[[], object]) -> Iterator[Callable[
 
     A search's interim answers appear below that line; without a terminal, each new one is printed once.
     """
-    from sim.search._interim import interim_answers
+    from sim.search.interim import interim_answers
 
     console, log_from_s = Console(stderr=True), time.perf_counter() + _LOGGED_AFTER_S
     unlogged, log = dict[str, str](), ProgressLog()

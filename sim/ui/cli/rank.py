@@ -30,7 +30,7 @@ def rank(
     with exit_status() as stage:
         from sim.search.decisions.rank import rank_numbers
         from sim.ui.cli.progress import search_arguments
-        from sim.ui.report.decisions import ranking_document, ranking_grids
+        from sim.ui.report.commands.decisions import ranking_document, ranking_grids
 
         options.check_plot_file(plot)
         scenario = given.load_scenario(file, variant)

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from sim.core._shell import join_command
+from sim.core.shell import join_command
 from sim.core.units import format_duration
 from sim.ui.cli import options
 from sim.ui.cli.errors import CommandStage, exit_status
@@ -21,10 +21,10 @@ from sim.ui.cli.simulate import _with_long_runs, load_saved_results, progress_an
 
 if TYPE_CHECKING:
     from sim.experiment import Results
-    from sim.experiment._long_run.estimates import LongRuns
-    from sim.experiment._running.execution import Experiment
+    from sim.experiment.long_run.estimates import LongRuns
+    from sim.experiment.running.execution import Experiment
     from sim.scenario import Scenario
-    from sim.ui.page.precomputed import PrecomputedReport, RunAll
+    from sim.ui.page.html_report.precomputed import PrecomputedReport, RunAll
 
 SAMPLE, SAMPLE_S = 4, 2.0
 """How many slider positions, and how many seconds, must have been simulated before the remaining time of `dsim report`
@@ -80,9 +80,9 @@ def _write_report(
     """
     from sim.core.plugins import load_plugin
     from sim.experiment import Results
-    from sim.experiment._storage.folder import check_file_writable, write_atomically
+    from sim.experiment.storage.folder import check_file_writable, write_atomically
     from sim.scenario import load
-    from sim.ui.page.report import report as written
+    from sim.ui.page.html_report.document import report as written
 
     plan = {"replications": given.replications, "seed": given.seed}
     fixed = [*(given.changes or ()), *(f"run.{key}={value}" for key, value in plan.items() if value is not None)]
@@ -125,7 +125,7 @@ def _without_folder(path: str | Path) -> str:
 
 
 def _run_all(stage: CommandStage, given: options.RunOptions, groups: Any, finish: Any) -> None:
-    from sim.experiment._running.execution import check_workers, run_experiments
+    from sim.experiment.running.execution import check_workers, run_experiments
 
     with progress_and_executor(stage, given) as (progress, _):
         run_experiments(groups, finish, check_workers(given.workers, None), progress)
@@ -134,8 +134,8 @@ def _run_all(stage: CommandStage, given: options.RunOptions, groups: Any, finish
 def _report_from_results(results: Results, *, why: bool = False) -> tuple[PrecomputedReport, Results]:
     """Build the report's data from saved results. Only the runs whose traces it shows are simulated again."""
     from sim.core.errors import DsimError
-    from sim.experiment._running.user_code import code_used_by, code_version
-    from sim.ui.page.precomputed import PrecomputedReport, rebuild_scenario
+    from sim.experiment.running.user_code import code_used_by, code_version
+    from sim.ui.page.html_report.precomputed import PrecomputedReport, rebuild_scenario
 
     precomputed = PrecomputedReport(rebuild_scenario(results), results.variants, why=why)
     models = [precomputed.scenario.resolve(variant) for variant in results.variants]
@@ -155,8 +155,8 @@ def _report_from_scenario(
     why: bool = False,
 ) -> tuple[PrecomputedReport, Results]:
     from sim.experiment.results import build_results
-    from sim.scenario._variants.ranges import read_ranges
-    from sim.ui.page.precomputed import PrecomputedReport
+    from sim.scenario.variants.ranges import read_ranges
+    from sim.ui.page.html_report.precomputed import PrecomputedReport
 
     precomputed = PrecomputedReport(scenario, list(scenario.models), read_ranges(over) if over else (), why=why)
     started = time.perf_counter()

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from sim.core._overrides import from_options
+from sim.core.overrides import from_options
 from sim.ui.cli import options
 from sim.ui.cli.causes import CauseTests, rerun_permission
 from sim.ui.cli.compare import PLOTS
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from rich.console import Console
 
     from sim.experiment import Results
-    from sim.search._latency_ranges import ForecastRange
+    from sim.search.latency_ranges import ForecastRange
 
 
 @options.with_run_options()
@@ -83,7 +83,7 @@ def _latency_ranges(results: Results, reruns: bool | None) -> dict[str, dict[str
     """Return the ranges of the percentiles of each variant of a fitted scenario, unless reruns are switched off."""
     if reruns is False or not (results.scenario and results.scenario.recorded):
         return {}
-    from sim.search._latency_ranges import latency_ranges
+    from sim.search.latency_ranges import latency_ranges
 
     found = {name: latency_ranges(results, name) for name in results.variants}
     return {name: {f"p{100 * q:g}": span for q, span in ranges.items()} for name, ranges in found.items() if ranges}

@@ -28,7 +28,7 @@ def schema(
     """
     with exit_status("nothing was written"):
         from sim.core.plugins import load_plugin
-        from sim.experiment._storage.folder import write_atomically
+        from sim.experiment.storage.folder import write_atomically
         from sim.scenario import schema as scenario_schema
 
         for path in plugins or []:

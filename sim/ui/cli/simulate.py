@@ -32,7 +32,7 @@ def progress_and_executor(
     stage: CommandStage, given: RunOptions
 ) -> Iterator[tuple[Callable[[Progress], None], Executor | None]]:
     """Yield a progress callback, which also checks for Ctrl-C, and the cluster's executor or None."""
-    from sim.experiment._running.cluster import dask_executor
+    from sim.experiment.running.cluster import dask_executor
     from sim.ui.cli.progress import ProgressBar
 
     enable_garbage_collector()
@@ -73,7 +73,7 @@ def warn_of_overload(scenario: Scenario, variants: Sequence[str] | None, given: 
     """Say on stderr which resources are overloaded without faults, by calculation, so that nobody waits for that."""
     if given.quiet:
         return
-    from sim.scenario.analysis._overload import overload_sentences
+    from sim.scenario.analysis.overload import overload_sentences
 
     for sentence in overload_sentences(scenario, variants or scenario.variants):
         print(escape_control_characters(sentence), file=sys.stderr, flush=True)
@@ -95,7 +95,7 @@ def simulate(
 
 def _with_long_runs(results: Results, stage: CommandStage, given: RunOptions) -> Results:
     """Return the results once the long runs that they need have been estimated, with a status line."""
-    from sim.experiment._selection.budgets import has_long_run
+    from sim.experiment.selection.budgets import has_long_run
 
     known = results._long_runs.known
     if any(has_long_run(results, variant) and variant not in known for variant in results.variants):
@@ -121,7 +121,7 @@ def _simulated(
     They are saved at the latest when the block ends, even by an error such as a closed pipe. A folder always has
     the long runs.
     """
-    from sim.experiment._storage.folder import atomic_output_folder
+    from sim.experiment.storage.folder import atomic_output_folder
     from sim.experiment.store import save_results
 
     if out is None or scenario.records:  # runs write their recorded requests to the folder themselves
@@ -190,7 +190,7 @@ def exit_for_results(results: Results, *, quiet: bool) -> None:
     """Exit with a non-zero status if a claim failed, an invariant was violated or a run stopped at a limit."""
     if not quiet:
         report_cached_runs(results.stored, len(results.runs))
-    from sim.experiment._verdicts.judging import judge_all_claims
+    from sim.experiment.verdicts.judging import judge_all_claims
 
     if results.violations() or any(claim.status == "fails" for claim in judge_all_claims(results)):
         raise typer.Exit(ExitStatus.VIOLATED)

@@ -56,7 +56,7 @@ def states(
 
 def _print_states(found: States, weighted: WeightedStates | None, console: Console) -> None:
     from sim.core.grid import to_rich
-    from sim.ui.report.states import states_grid, states_sentences
+    from sim.ui.report.tables.states import states_grid, states_sentences
 
     console.print(to_rich(states_grid(found, weighted), console.width))
     for sentence in states_sentences(found, weighted):
@@ -64,7 +64,7 @@ def _print_states(found: States, weighted: WeightedStates | None, console: Conso
 
 
 def _json_document(found: States, weighted: WeightedStates | None) -> dict[str, object]:
-    from sim.ui.report.states import states_sentences
+    from sim.ui.report.tables.states import states_sentences
 
     document: dict[str, object] = {
         "scenario": found.model.scenario,

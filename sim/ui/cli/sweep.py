@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from rich.console import Console
 
     from sim.engine.measures import Measure
-    from sim.experiment.sweep import Sweep
+    from sim.experiment.sweeps.sweep import Sweep
 
 type AskedMeasures = Mapping[str, tuple[Sweep, Measure]]
 """For each `--measure`, the sweep with only that measure."""
@@ -52,8 +52,8 @@ def sweep(
 ) -> None:
     """Run a scenario over a range of values, to see how latency and availability change and where the SLO is missed."""
     with exit_status() as stage:
-        from sim.experiment._storage.folder import check_output_folder_free
-        from sim.experiment.sweep import run_sweep
+        from sim.experiment.storage.folder import check_output_folder_free
+        from sim.experiment.sweeps.sweep import run_sweep
 
         if out is not None:
             check_output_folder_free(out)
@@ -76,7 +76,7 @@ def sweep(
 
 
 def _json_document(sweep: Sweep, asked: AskedMeasures) -> object:
-    from sim.ui.report.sweep import measure_report, sweep_sentences
+    from sim.ui.report.commands.sweep import measure_report, sweep_sentences
 
     return {
         "title": sweep.title,
@@ -102,8 +102,8 @@ def _measure_rows(asked: AskedMeasures) -> list[dict[str, object]]:
 
 def _print_sweep(sweep: Sweep, asked: AskedMeasures, out: Path | None, console: Console) -> None:
     from sim.core.grid import to_rich
-    from sim.ui.report.screen import print_paragraph
-    from sim.ui.report.sweep import measure_report, sweep_grid, sweep_heading, sweep_sentences
+    from sim.ui.report.commands.sweep import measure_report, sweep_grid, sweep_heading, sweep_sentences
+    from sim.ui.report.terminal.screen import print_paragraph
 
     reports = [(sweep_sentences(sweep), sweep_grid(sweep)), *(measure_report(*one) for one in asked.values())]
     for sentence in (sweep_heading(sweep), *(sentence for sentences, _ in reports for sentence in sentences)):
@@ -118,12 +118,12 @@ def _print_sweep(sweep: Sweep, asked: AskedMeasures, out: Path | None, console: 
 def _write_sweep_files(sweep: Sweep, asked: AskedMeasures, out: Path) -> None:
     """Save a sweep, with points.csv, points.parquet and a plot of each reported metric. Those are rendered before the
     output folder is created."""
-    from sim.core._csv_text import csv_bytes
+    from sim.core.tables.csv_text import csv_bytes
     from sim.engine.measures import MEASURES
-    from sim.experiment._storage.folder import atomic_output_folder
-    from sim.experiment._storage.tables import make_data_frame
+    from sim.experiment.storage.folder import atomic_output_folder
+    from sim.experiment.storage.tables import make_data_frame
+    from sim.ui.report.commands.sweep import judged_measure, reported_metrics
     from sim.ui.report.pictures import render
-    from sim.ui.report.sweep import judged_measure, reported_metrics
 
     table = sweep._text_frame()
     content = {

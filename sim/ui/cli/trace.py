@@ -7,8 +7,8 @@ from typing import Annotated
 
 import typer
 
-from sim.core._shell import quote_argument
 from sim.core.errors import DsimError
+from sim.core.shell import quote_argument
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import escape_control_characters
@@ -35,9 +35,9 @@ def trace(
 ) -> None:
     """Simulate a scenario, and write its requests as OpenTelemetry traces, which open in Jaeger."""
     with exit_status("nothing was written"):
-        from sim.experiment._selection.breakdown.traced_request import RequestTraces
-        from sim.experiment._storage.folder import check_file_writable, write_atomically
         from sim.experiment.live import trace_requests
+        from sim.experiment.selection.breakdown.traced_request import RequestTraces
+        from sim.experiment.storage.folder import check_file_writable, write_atomically
         from sim.importers.telemetry.export import encode_otlp
         from sim.scenario.analysis import explain_scenario
         from sim.ui.cli.progress import announce_compilation

@@ -67,8 +67,8 @@ def _apply_rewrite(
     files: Iterable[Path], rewrite: Callable[[str, Path], tuple[bytes, list[str]]], check: bool
 ) -> dict[Path, list[str]]:
     """Return the changes of each file, and write them unless `check` is true."""
-    from sim.experiment._storage.folder import check_file_writable, write_atomically
-    from sim.scenario._yaml.files import read_scenario
+    from sim.experiment.storage.folder import check_file_writable, write_atomically
+    from sim.scenario.yaml.files import read_scenario
 
     found = {file: rewrite(read_scenario(file), file) for file in dict.fromkeys(files)}
     old = {file: content for file, (content, changes) in found.items() if changes}
@@ -80,7 +80,7 @@ def _apply_rewrite(
 
 
 def _with_current_names(text: str, file: Path) -> tuple[bytes, list[str]]:
-    from sim.scenario._variants.renames import upgrade_key_names
+    from sim.scenario.variants.renames import upgrade_key_names
 
     new, changes = upgrade_key_names(text, str(file))
     return encode_like(file.read_bytes(), new), changes
@@ -88,7 +88,7 @@ def _with_current_names(text: str, file: Path) -> tuple[bytes, list[str]]:
 
 def _with_standard_spellings(text: str, file: Path, plugins: Sequence[Path] = ()) -> tuple[bytes, list[str]]:
     from sim.core.plugins import load_plugin
-    from sim.scenario._editing.formatting import canonicalize_spellings
+    from sim.scenario.editing.formatting import canonicalize_spellings
     from sim.scenario.gallery import plugins_of
 
     for plugin in (*plugins_of(file), *plugins):

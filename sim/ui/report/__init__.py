@@ -1,7 +1,7 @@
 """Present results as terminal tables, HTML, plots and JSON."""
 
-from sim.ui.report.comparison import comparison_html, print_comparison
-from sim.ui.report.document import comparison_document, document
-from sim.ui.report.summary import print_summary, results_html
+from sim.ui.report.commands.comparison import comparison_html, print_comparison
+from sim.ui.report.commands.document import comparison_document, document
+from sim.ui.report.commands.summary import print_summary, results_html
 
 __all__ = ["comparison_document", "comparison_html", "document", "print_comparison", "print_summary", "results_html"]

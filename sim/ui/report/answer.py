@@ -8,16 +8,16 @@ from sim.answer import Overview
 from sim.answer.traffic import display_order
 from sim.core.errors import DsimError
 from sim.core.words import capitalized
-from sim.engine.observed._flow_backlogs import NOTABLE_WAIT_S
+from sim.engine.observed.flow_backlogs import NOTABLE_WAIT_S
 from sim.experiment import Results
-from sim.experiment._verdicts.comparison import Comparison
-from sim.experiment._verdicts.concerns import NOTABLE_SHARE
+from sim.experiment.verdicts.comparison import Comparison
+from sim.experiment.verdicts.concerns import NOTABLE_SHARE
 from sim.ui.report import style
-from sim.ui.report._budget_plots import MOST_BARS, is_about_error_budget, plot_downtime
+from sim.ui.report.charts.budget import MOST_BARS, is_about_error_budget, plot_downtime
+from sim.ui.report.diagrams.system import system
+from sim.ui.report.drawing.groups import chosen_sources
 from sim.ui.report.finding.layout import draw_picture
 from sim.ui.report.finding.selection import plan_picture
-from sim.ui.report.groups import chosen_sources
-from sim.ui.report.system import system
 
 
 def _harm(results: Results, source: str) -> tuple[float, float]:

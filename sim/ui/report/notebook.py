@@ -9,41 +9,41 @@ from typing import Any
 
 from matplotlib.figure import Figure
 
-from sim.core._ipython import options_as_arguments
 from sim.core.errors import DsimError
-from sim.engine.observed._workloads import first_violation
+from sim.core.ipython import options_as_arguments
+from sim.engine.observed.workloads import first_violation
 from sim.experiment import Results
-from sim.experiment._events import EventLog
-from sim.experiment._selection.breakdown.breakdown import Breakdown
-from sim.experiment._selection.selection import Selection
-from sim.experiment._verdicts.comparison import Comparison
 from sim.experiment.display import NotebookDisplay
+from sim.experiment.replays.events import EventLog
+from sim.experiment.selection.breakdown.breakdown import Breakdown
+from sim.experiment.selection.selection import Selection
 from sim.experiment.states import States
-from sim.experiment.sweep import Sweep
+from sim.experiment.sweeps.sweep import Sweep
+from sim.experiment.verdicts.comparison import Comparison
 from sim.importers.fitting.fit import Fit
-from sim.search._counterexamples.result import Counterexamples
 from sim.search.capacity.results import Capacities
 from sim.search.challenges.challenge import Challenge
 from sim.search.challenges.class_results import ClassResults
 from sim.search.challenges.grading import Grade
 from sim.search.challenges.predictions import PredictionCheck
+from sim.search.counterexamples.result import Counterexamples
 from sim.search.decisions.advice import Advice
 from sim.search.decisions.breaking_points import BreakingPoints
 from sim.search.decisions.ranking import Ranking
 from sim.search.linting.lint import Lint
-from sim.ui.report._selection_text import breakdown_html, selection_html
-from sim.ui.report._space_time import event_log_html, space_time
-from sim.ui.report.breaking_points import breaking_points_html, plot_breaking_points
-from sim.ui.report.capacity import capacity_html
-from sim.ui.report.challenges import class_results_html, grade_html, sentences_html
-from sim.ui.report.comparison import comparison_html
-from sim.ui.report.decisions import advice_html, plot_advice, plot_ranking, ranking_html
-from sim.ui.report.fit import fit_html
-from sim.ui.report.lint import lint_html
-from sim.ui.report.states import states_html
+from sim.ui.report.commands.breaking_points import breaking_points_html, plot_breaking_points
+from sim.ui.report.commands.capacity import capacity_html
+from sim.ui.report.commands.challenges import class_results_html, grade_html, sentences_html
+from sim.ui.report.commands.comparison import comparison_html
+from sim.ui.report.commands.decisions import advice_html, plot_advice, plot_ranking, ranking_html
+from sim.ui.report.commands.fit import fit_html
+from sim.ui.report.commands.lint import lint_html
+from sim.ui.report.commands.summary import results_html
+from sim.ui.report.commands.sweep import sweep_html
+from sim.ui.report.events.space_time import event_log_html, space_time
+from sim.ui.report.selection_text import breakdown_html, selection_html
 from sim.ui.report.style import styled
-from sim.ui.report.summary import results_html
-from sim.ui.report.sweep import sweep_html
+from sim.ui.report.tables.states import states_html
 
 
 def _results_html(results: Results) -> str:

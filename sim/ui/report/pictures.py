@@ -8,23 +8,23 @@ from io import BytesIO
 from pathlib import Path
 
 from sim.answer.traffic import display_order
-from sim.core._paths import distinct_stems
 from sim.core.errors import DsimError
+from sim.core.paths import distinct_stems
 from sim.experiment import Results
-from sim.experiment._selection.budgets import has_long_run
-from sim.experiment._storage.folder import write_atomically
-from sim.experiment._verdicts.comparison import Comparison
-from sim.ui.report._budget_plots import MOST_PANELS, is_about_error_budget, plot_downtime, plot_periods
+from sim.experiment.selection.budgets import has_long_run
+from sim.experiment.storage.folder import write_atomically
+from sim.experiment.verdicts.comparison import Comparison
 from sim.ui.report.answer import answer
-from sim.ui.report.elections import elections, variants_with_elections
-from sim.ui.report.forest import forest
-from sim.ui.report.lag import lag
-from sim.ui.report.latency import latency_ccdf
-from sim.ui.report.overview import overview
+from sim.ui.report.charts.budget import MOST_PANELS, is_about_error_budget, plot_downtime, plot_periods
+from sim.ui.report.charts.elections import elections, variants_with_elections
+from sim.ui.report.charts.forest import forest
+from sim.ui.report.charts.lag import lag
+from sim.ui.report.charts.latency import latency_ccdf
+from sim.ui.report.charts.overview import overview
+from sim.ui.report.charts.time_series import time_series
+from sim.ui.report.charts.views import variants_with_views, views
+from sim.ui.report.diagrams.system import system
 from sim.ui.report.style import Picture
-from sim.ui.report.system import system
-from sim.ui.report.time_series import time_series
-from sim.ui.report.views import variants_with_views, views
 
 MOST_SYSTEM_PICTURES = 8
 

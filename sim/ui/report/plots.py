@@ -7,20 +7,20 @@ from types import MethodType, SimpleNamespace
 from typing import Any
 
 from sim.experiment import Results
-from sim.ui.report import _network_loads
 from sim.ui.report.answer import answer
-from sim.ui.report.availability_timeline import availability
-from sim.ui.report.elections import elections
-from sim.ui.report.forest import forest
-from sim.ui.report.lag import lag
-from sim.ui.report.latency import latency_ccdf
-from sim.ui.report.network import network
-from sim.ui.report.overview import overview
-from sim.ui.report.sequence import sequence
-from sim.ui.report.system import system
-from sim.ui.report.time_series import time_series
-from sim.ui.report.topology import topology
-from sim.ui.report.views import views
+from sim.ui.report.charts.availability_timeline import availability
+from sim.ui.report.charts.elections import elections
+from sim.ui.report.charts.forest import forest
+from sim.ui.report.charts.lag import lag
+from sim.ui.report.charts.latency import latency_ccdf
+from sim.ui.report.charts.overview import overview
+from sim.ui.report.charts.time_series import time_series
+from sim.ui.report.charts.views import views
+from sim.ui.report.diagrams.system import system
+from sim.ui.report.diagrams.topology import topology
+from sim.ui.report.events.sequence import sequence
+from sim.ui.report.networks import loads as network_loads
+from sim.ui.report.networks.plot import network
 
 __all__ = ["network", "sequence", "topology"]
 
@@ -41,4 +41,4 @@ def plots_of(results: Results) -> ResultPlots:
 
     functions = answer, availability, elections, lag, latency_ccdf, overview, system, time_series, views
     bound = {draw.__name__: MethodType(draw, results) for draw in functions}
-    return ResultPlots(forest=compared, network=MethodType(_network_loads.network, results), **bound)
+    return ResultPlots(forest=compared, network=MethodType(network_loads.network, results), **bound)

@@ -28,8 +28,8 @@ from matplotlib.ticker import FuncFormatter, LogLocator, MultipleLocator, NullLo
 from sim.core.numbers import DisplayUnit, format_configured_duration
 from sim.experiment import Results
 from sim.scenario.analysis import words
-from sim.ui.report._given_axes import GivenAxes, given_axes
-from sim.ui.report._literal_text import formulas_in, keep_dollar_signs
+from sim.ui.report.given_axes import GivenAxes, given_axes
+from sim.ui.report.literal_text import formulas_in, keep_dollar_signs
 
 BLUE, VERMILLION, GREEN, PURPLE, ORANGE, SKY, BLACK = (
     "#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#000000",

@@ -9,8 +9,8 @@ import pytest
 
 from sim.engine import Run
 from sim.experiment import Results
-from sim.experiment._budget import Budget
 from sim.experiment.checking import check_scenario
+from sim.experiment.running.budget import Budget
 from sim.scenario import Scenario, load_text
 from tests.core.statistics import mm1
 

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 import pytest
 
 from sim.core.statistics import Estimate
-from sim.experiment._verdicts.comparison import Comparison, compare
-from sim.experiment._verdicts.differences import Difference
+from sim.experiment.verdicts.comparison import Comparison, compare
+from sim.experiment.verdicts.differences import Difference
 from tests.core.statistics import mm1
 
 

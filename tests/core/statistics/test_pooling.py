@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from sim.core.statistics import Averages, Shares, mean_estimate, ratio_estimate
-from sim.core.statistics._pooling import pooled_estimate
+from sim.core.statistics.pooling import pooled_estimate
 
 
 def test_equal_weights_give_the_plain_mean_with_its_interval() -> None:

@@ -19,7 +19,7 @@ from sim.core.traffic import (
     Steps,
     Trace,
 )
-from sim.core.traffic._tables.rate_table import RateTable
+from sim.core.traffic.rate_tables.rate_table import RateTable
 
 CASES: dict[str, Arrivals] = {
     "poisson": Poisson(50.0),

@@ -22,7 +22,7 @@ from sim.core.traffic import (
     Steps,
     Trace,
 )
-from sim.core.traffic._tables.rate_table import RateTable
+from sim.core.traffic.rate_tables.rate_table import RateTable
 from sim.scenario import load_text
 from tests.core.traffic.arrivals import arrival_times
 

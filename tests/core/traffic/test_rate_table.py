@@ -8,7 +8,7 @@ from scipy import stats
 
 import sim
 from sim.core.traffic import Trace
-from sim.core.traffic._tables.rate_table import RateTable
+from sim.core.traffic.rate_tables.rate_table import RateTable
 from sim.scenario.diagnostics import scenario_notes
 from tests.core.traffic.arrivals import arrival_times
 from tests.core.traffic.cases import KEY

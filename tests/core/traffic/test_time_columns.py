@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.core.distributions.files import load_column
 from sim.core.errors import DsimError
+from sim.core.tables.files import load_column
 from sim.core.traffic import Arrivals
 from sim.importers.loadtests.columns import split_unit
 

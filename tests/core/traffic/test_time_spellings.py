@@ -10,13 +10,13 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from sim.core.distributions.files import load_table, read_quantities
 from sim.core.errors import DsimError
-from sim.core.traffic._tables.columns import time_column
+from sim.core.tables.files import load_table, read_quantities
 from sim.core.traffic.clocks import read_timestamps
+from sim.core.traffic.rate_tables.columns import time_column
 from sim.importers.loadtests.json_values import timestamp_s
 from sim.importers.loadtests.table import read_table
-from sim.importers.monitoring._log_entries import _unix_time_s
+from sim.importers.monitoring.log_entries import _unix_time_s
 from tests.systems.failures.outage_files import load, schedules_of
 
 Reader = Callable[[Path, Sequence[str]], Sequence[float]]

@@ -8,17 +8,17 @@ import pytest
 
 import sim
 from sim.answer import Overview, verdicts
-from sim.answer.claims import claim_lines
+from sim.answer.judgements.claims import claim_lines
 from sim.core.errors import DsimError
 from sim.engine.measures import CLAIMED, Measure, MeasureInput, register
-from sim.engine.measures._workloads import guarantees
+from sim.engine.measures.workloads import guarantees
 from sim.engine.observed.run import Run
 from sim.scenario import Scenario
-from sim.systems._workloads.base import WORKLOADS
-from sim.ui.page.difference import change_verdict
-from sim.ui.page.headline import StateResults
+from sim.systems.workloads.base import WORKLOADS
+from sim.ui.page.content.difference import change_verdict
+from sim.ui.page.content.headline import StateResults
 from sim.ui.report import document
-from sim.ui.report.sweep import sweep_html
+from sim.ui.report.commands.sweep import sweep_html
 from tests.answer.printed import lines_of
 
 SHOP = """\

@@ -10,12 +10,12 @@ from dataclasses import dataclass, field
 import numpy as np
 
 import sim
-from sim.model import _waits
+from sim.model.reporting import waits
 
 RATE_PER_S = 50
 NOT_PLANTED = {
-    _waits.OTHER: "no step has it",
-    _waits.BACKGROUND: "it is the part of a job's time before its path was followed",
+    waits.OTHER: "no step has it",
+    waits.BACKGROUND: "it is the part of a job's time before its path was followed",
 }
 
 
@@ -77,29 +77,29 @@ def plant(activity: str):
 BUSY = "exponential(15ms)"
 
 
-@plant(_waits.COMPUTING)
+@plant(waits.COMPUTING)
 def more_work(system: Planted) -> None:
     system.add_step({"cpu": "1ms"}, {"cpu": system.size})
 
 
-@plant(_waits.CORE)
+@plant(waits.CORE)
 def fewer_cores(system: Planted) -> None:
     system.service.update(instances=1, steps=[{"cpu": BUSY}])
     system.change("cores", 1)
 
 
-@plant(_waits.CORE)
+@plant(waits.CORE)
 def cpu_wait(system: Planted) -> None:
     system.service.update(cores=2, concurrency={"threads": {"workers": 16}}, steps=[{"cpu": "10ms"}])
     system.change("cpu_wait", "100%")
 
 
-@plant(_waits.IO)
+@plant(waits.IO)
 def slower_io(system: Planted) -> None:
     system.add_step({"io": "1ms"}, {"io": f"exponential({system.size})"})
 
 
-@plant(_waits.DISK)
+@plant(waits.DISK)
 def shared_disk(system: Planted) -> None:
     system.before["nodes"] = {"disks": {"count": 4, "cores": 8, "disk": {"access": BUSY}}}
     system.service.update(instances=4, nodes="disks")
@@ -108,7 +108,7 @@ def shared_disk(system: Planted) -> None:
     system.changes["nodes.disks.count"] = 1
 
 
-@plant(_waits.NETWORK)
+@plant(waits.NETWORK)
 def distant_zone(system: Planted) -> None:
     system.before["network"]["across_zones"] = {"latency": system.size}
     system.place_in_one_zone()
@@ -123,57 +123,57 @@ def _download(system: Planted, size: str, transport: object = "ideal", **link: s
     system.policy["transport"] = transport
 
 
-@plant(_waits.NETWORK)
+@plant(waits.NETWORK)
 def narrower_link(system: Planted) -> None:
     _download(system, "10kB", bandwidth="1Gbps")
     system.changes["network.across_zones.bandwidth"] = "5Mbps"
 
 
-@plant(_waits.NETWORK)
+@plant(waits.NETWORK)
 def throttled_call(system: Planted) -> None:
     _download(system, "10kB")
     system.change_policy("bandwidth", f"{80_000 // system.size_ms}kbps")
 
 
-@plant(_waits.NETWORK)
+@plant(waits.NETWORK)
 def smaller_receive_window(system: Planted) -> None:
     _download(system, "60kB", {"tcp": {"receive_window": "1MB"}})
     system.change_policy("transport.tcp.receive_window", "12kB")
 
 
-@plant(_waits.NETWORK)
+@plant(waits.NETWORK)
 def smaller_initial_window(system: Planted) -> None:
     _download(system, "60kB", {"tcp": {"max_idle": 0, "initial_window": 50}})
     system.change_policy("transport.tcp.initial_window", 2)
 
 
-@plant(_waits.NETWORK)
+@plant(waits.NETWORK)
 def lossy_link(system: Planted) -> None:
     _download(system, "1kB", "tcp")
     system.changes["network.across_zones.loss"] = "5%"
 
 
-@plant(_waits.NETWORK)
+@plant(waits.NETWORK)
 def lossy_download(system: Planted) -> None:
     _download(system, "300kB", bandwidth="10Gbps")
     system.changes["network.across_zones.loss"] = "0.5%"
 
 
-@plant(_waits.CONNECTION)
+@plant(waits.CONNECTION)
 def shorter_accept_queue(system: Planted) -> None:
     system.service.update(instances=1, cores=1, accept_cpu="8ms", backlog=500)
     system.policy["transport"] = {"tcp": {"max_idle": 0}}
     system.change("backlog", 1)
 
 
-@plant(_waits.CONNECTION)
+@plant(waits.CONNECTION)
 def slower_accept(system: Planted) -> None:
     system.service["accept_cpu"] = "1ms"
     system.policy["transport"] = {"tcp": {"max_idle": 0}}
     system.change("accept_cpu", system.size)
 
 
-@plant(_waits.NO_RESPONSE)
+@plant(waits.NO_RESPONSE)
 def lost_messages(system: Planted) -> None:
     system.before["network"]["across_zones"] = {"latency": "0.5ms"}
     system.place_in_one_zone()
@@ -182,20 +182,20 @@ def lost_messages(system: Planted) -> None:
     system.changes["network.across_zones.loss"] = "5%"
 
 
-@plant(_waits.BACKOFF)
+@plant(waits.BACKOFF)
 def longer_backoff(system: Planted) -> None:
     system.add_step({"fail": "20%"})
     system.policy["retry"] = {"attempts": 5, "on": ["error"], "backoff": {"initial": "1ms"}}
     system.change_policy("retry.backoff", {"initial": f"{8 * system.size_ms}ms", "max": "10s"})
 
 
-@plant(_waits.WORKER)
+@plant(waits.WORKER)
 def fewer_workers(system: Planted) -> None:
     system.service.update(instances=1, steps=[{"io": BUSY}], concurrency={"threads": {"workers": 8}})
     system.change("concurrency.threads.workers", 1)
 
 
-@plant(_waits.CONNECTION)
+@plant(waits.CONNECTION)
 def smaller_connection_pool(system: Planted) -> None:
     system.before["services"][system.caller]["instances"] = 1
     system.service.update(instances=1, steps=[{"io": BUSY}])
@@ -203,47 +203,47 @@ def smaller_connection_pool(system: Planted) -> None:
     system.change_policy("transport.tcp.max_connections", 1)
 
 
-@plant(_waits.CONNECTION)
+@plant(waits.CONNECTION)
 def smaller_database_pool(system: Planted) -> None:
     system.before["stores"] = {"db": {"postgres": {"pgbouncer": {"pool_mode": "transaction", "default_pool_size": 8}}}}
     system.add_step({"lock": {"store": "db", "key": "stock", "steps": [{"io": "exponential(12ms)"}]}})
     system.changes["stores.db.postgres.pgbouncer.default_pool_size"], system.place = 1, "db"
 
 
-@plant(_waits.LIMIT)
+@plant(waits.LIMIT)
 def tighter_bulkhead(system: Planted) -> None:
     system.before["services"][system.caller]["instances"] = 1
     system.service["steps"] = [{"io": BUSY}]
     system.change_policy("limit", {"fixed": {"concurrent": 1, "queue": 500}})
 
 
-@plant(_waits.LIMIT)
+@plant(waits.LIMIT)
 def leaky_bucket(system: Planted) -> None:
     system.service["instances"] = 1
     system.change("limit", {"leaky_bucket": {"rate": "62/s", "burst": 500}})
 
 
-@plant(_waits.LOCK)
+@plant(waits.LOCK)
 def new_mutex(system: Planted) -> None:
     system.service["instances"] = 1
     system.add_step({"io": BUSY}, {"mutex": {"key": "index", "steps": [{"io": BUSY}]}})
 
 
-@plant(_waits.LOCK)
+@plant(waits.LOCK)
 def fewer_rows(system: Planted) -> None:
     system.before["stores"], system.place = {"db": "postgres"}, "db"
     lock = {"store": "db", "key": "stock", "steps": [{"io": "exponential(12ms)"}]}
     system.add_step({"lock": lock}, {"lock": lock | {"rows": 1}})
 
 
-@plant(_waits.LOCK)
+@plant(waits.LOCK)
 def global_etcd_lock(system: Planted) -> None:
     system.before["stores"], system.place = {"locks": "etcd"}, "locks"
     lock = {"store": "locks", "key": "stock", "steps": [{"io": "exponential(12ms)"}]}
     system.add_step({"lock": lock | {"mode": "row"}}, {"lock": lock})
 
 
-@plant(_waits.QUEUE)
+@plant(waits.QUEUE)
 def smaller_prefetch(system: Planted) -> None:
     system.before["stores"] = {"bus": {"rabbitmq": {"queues": {"jobs": {}}}}}
     system.before["services"]["worker"] = {"io": BUSY, "consume": {"bus.jobs": {"prefetch": 8}}}
@@ -252,7 +252,7 @@ def smaller_prefetch(system: Planted) -> None:
     system.place, system.selection = "worker", {"flow": "worker.main"}
 
 
-@plant(_waits.QUEUE)
+@plant(waits.QUEUE)
 def fewer_goroutines(system: Planted) -> None:
     workers = {"pool": {"count": 8, "range": "jobs", "steps": [{"io": BUSY}]}}
     system.service.update(instances=1, channels={"jobs": {"buffer": 500}}, workers=workers)
@@ -260,13 +260,13 @@ def fewer_goroutines(system: Planted) -> None:
     system.change("workers.pool.count", 1)
 
 
-@plant(_waits.BATCH)
+@plant(waits.BATCH)
 def longer_batch_wait(system: Planted) -> None:
     system.service["batch"] = {"size": 500, "wait": "1ms", "takes": "1ms"}
     system.change("batch.wait", system.size)
 
 
-@plant(_waits.COLD_START)
+@plant(waits.COLD_START)
 def slower_cold_start(system: Planted) -> None:
     function = {"autoscale": {"lambda": {"max": 500}}, "start": {"boot": "10ms"}, "steps": system.service["steps"]}
     system.before["services"][system.target] = function
@@ -274,7 +274,7 @@ def slower_cold_start(system: Planted) -> None:
     system.change("start.boot", f"{30 * system.size_ms}ms")
 
 
-@plant(_waits.SHARED_RESULT)
+@plant(waits.SHARED_RESULT)
 def slower_shared_fill(system: Planted) -> None:
     system.before["traffic"]["users"]["key"] = "uniform(1)"
     system.before["services"][system.caller]["instances"] = 1
@@ -282,14 +282,14 @@ def slower_shared_fill(system: Planted) -> None:
     system.add_step({"io": "100ms"}, {"io": f"{100 + 4 * system.size_ms}ms"})
 
 
-@plant(_waits.COMMIT)
+@plant(waits.COMMIT)
 def synchronous_replica(system: Planted) -> None:
     system.before["stores"], system.place = {"db": {"postgres": {"lag": system.size}}}, "db"
     system.add_step({"call": "db.write"})
     system.changes["stores.db.postgres.synchronous"] = "remote_apply"
 
 
-@plant(_waits.STORE)
+@plant(waits.STORE)
 def resharding(system: Planted) -> None:
     system.service["shards"] = {"count": 2, "by": "directory"}
     reshard = {"shards": 3, "data": "10MB", "pause": f"{100 * system.size_ms}ms"}
@@ -310,17 +310,17 @@ def _run_process(system: Planted, **changed: object) -> None:
     system.change("process", {"seat_holder": changed})
 
 
-@plant(_waits.RESOURCE)
+@plant(waits.RESOURCE)
 def fewer_licences(system: Planted) -> None:
     _run_process(system, seats=1)
 
 
-@plant(_waits.CODE)
+@plant(waits.CODE)
 def longer_sleep(system: Planted) -> None:
     _run_process(system, delay=system.size)
 
 
-@plant(_waits.PAUSED)
+@plant(waits.PAUSED)
 def long_pause(system: Planted) -> None:
     system.service["instances"] = 1
     system.changes["failures"] = {"gc": {"pause": system.target, "at": "8s", "for": f"{30 * system.size_ms}ms"}}

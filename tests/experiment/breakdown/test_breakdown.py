@@ -10,8 +10,8 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
-from sim.experiment._selection.breakdown import sources
-from sim.model import _waits
+from sim.experiment.selection.breakdown import sources
+from sim.model.reporting import waits
 
 SHOP = """
 run: {duration: 30s, warmup: 2s, replications: 3}
@@ -108,7 +108,7 @@ def test_the_saved_sample_agrees_with_following_every_request() -> None:
 
 def test_the_difference_is_at_the_change_and_has_a_paired_interval() -> None:
     first = shop().select(source="buyers").breakdown().table().query("variant == 'slow_psp'").iloc[0]
-    assert (first.place, first.activity) == ("psp", _waits.IO)
+    assert (first.place, first.activity) == ("psp", waits.IO)
     assert (first.difference_low, first.difference_high) == pytest.approx((0.030, 0.030))
 
 
@@ -116,16 +116,16 @@ def test_failures_have_their_place_and_reason() -> None:
     failures = shop().select(variant="today").breakdown().failures().groupby("subject").first()
     assert failures.place.to_dict() == {"buyers": "psp", "users": "stock"}
     assert "error" in failures.reason["buyers"]
-    assert (failures.reason["users"], failures.detail["users"]) == ("timed out", _waits.PAUSED)
+    assert (failures.reason["users"], failures.detail["users"]) == ("timed out", waits.PAUSED)
 
 
 @pytest.mark.parametrize(
     "fault, activity",
     [
-        ("{link_slow: {between: [a, b]}, latency_factor: 1000}", _waits.NETWORK),
-        ("{partition: [{zone: a}, {zone: b}]}", _waits.NO_RESPONSE),
-        ("{link_down: {between: [a, b]}}", _waits.NO_RESPONSE),
-        ("{outage: {zone: b}}", _waits.NO_RESPONSE),
+        ("{link_slow: {between: [a, b]}, latency_factor: 1000}", waits.NETWORK),
+        ("{partition: [{zone: a}, {zone: b}]}", waits.NO_RESPONSE),
+        ("{link_down: {between: [a, b]}}", waits.NO_RESPONSE),
+        ("{outage: {zone: b}}", waits.NO_RESPONSE),
     ],
 )
 @pytest.mark.parametrize("transport", ["ideal", "{tcp: {streams: none}}"])
@@ -158,7 +158,7 @@ traffic: {users: {to: api.main, arrivals: constant(5/s)}}
 """
     rows = sim.run(sim.load_text(text, "teller.yaml"), workers=1).select().breakdown().table("activity")
     times_s = dict(zip(rows.activity, rows.value, strict=True))
-    assert times_s[_waits.IO] == pytest.approx(0.050) and _waits.CODE not in times_s
+    assert times_s[waits.IO] == pytest.approx(0.050) and waits.CODE not in times_s
 
 
 def test_a_mirrored_call_that_waits_for_a_cut_over_names_that_wait() -> None:
@@ -175,7 +175,7 @@ rollouts: {split: {at: 2s, service: new, reshard: {shards: 3, data: 10MB, pause:
 """
     results = sim.run(sim.load_text(text, "mirror.yaml"), workers=1)
     rows = results.select(flow="mailer.main").breakdown().table()
-    assert "resharding" in set(rows.detail) and _waits.OTHER not in set(rows.activity)
+    assert "resharding" in set(rows.detail) and waits.OTHER not in set(rows.activity)
 
 
 def test_a_timeout_is_placed_where_most_of_its_time_went() -> None:
@@ -190,7 +190,7 @@ traffic: {users: {to: api, arrivals: constant(5/s), timeout: 100ms}}
 
 def test_a_job_has_its_wait_in_the_queue_in_the_breakdown_and_in_its_spans() -> None:
     selection = shop().select(flow="mailer.main", variant="today", replication=0)
-    wait_s = selection.breakdown().table().set_index("activity").value[_waits.QUEUE]
+    wait_s = selection.breakdown().table().set_index("activity").value[waits.QUEUE]
     assert wait_s > 0.05 and wait_s == pytest.approx(selection.table("wait").value[0], abs=0.002)
     spans = sim.trace(shop(), "today", from_s=2.0, to_s=30.0).spans.query("endpoint == 'mailer.main'")
     assert spans.waited_s.mean() == pytest.approx(wait_s, abs=0.002)

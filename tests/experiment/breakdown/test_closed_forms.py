@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 import sim
-from sim.model import _waits
+from sim.model.reporting import waits
 from tests.experiment.breakdown import plants  # noqa: F401 - registers the process `seat_holder`
 from tests.marks import slow_for
 
@@ -19,15 +19,15 @@ GOROUTINE = {"channels": {"jobs": {"buffer": 1000}}, "workers": {"one": {"range"
 
 # Each is one server with exponential service times: its keys, and the resource whose counters measure the same wait.
 QUEUES = {
-    _waits.CORE: ({"services": {"api": {"cpu": WORK}}}, "CPU of api"),
-    _waits.WORKER: ({"services": {"api": {"io": WORK, "concurrency": ONE_WORKER}}}, "workers of api"),
-    _waits.LOCK: ({"services": {"api": {"steps": [{"mutex": {"key": "k", "steps": [{"io": WORK}]}}]}}}, "*k*"),
-    _waits.DISK: (
+    waits.CORE: ({"services": {"api": {"cpu": WORK}}}, "CPU of api"),
+    waits.WORKER: ({"services": {"api": {"io": WORK, "concurrency": ONE_WORKER}}}, "workers of api"),
+    waits.LOCK: ({"services": {"api": {"steps": [{"mutex": {"key": "k", "steps": [{"io": WORK}]}}]}}}, "*k*"),
+    waits.DISK: (
         {"nodes": {"n": {"disk": {"access": WORK}}}, "services": {"api": {"nodes": "n", "steps": [{"disk": "1B"}]}}},
         "disk*",
     ),
-    _waits.QUEUE: ({"services": {"api": GOROUTINE | {"steps": [{"send": "jobs", "reply": True}]}}}, "one of api"),
-    _waits.LIMIT: (
+    waits.QUEUE: ({"services": {"api": GOROUTINE | {"steps": [{"send": "jobs", "reply": True}]}}}, "one of api"),
+    waits.LIMIT: (
         {
             "services": {
                 "api": {"steps": [{"call": "db", "limit": {"fixed": {"concurrent": 1, "queue": 1000}}}]},
@@ -36,7 +36,7 @@ QUEUES = {
         },
         "pool of api*",
     ),
-    _waits.CONNECTION: (
+    waits.CONNECTION: (
         {
             "services": {
                 "api": {"steps": [{"call": "db", "transport": {"tcp": {"max_connections": 1}}}]},
@@ -83,20 +83,20 @@ def test_the_wait_for_a_core_is_counted_apart_from_io(scheduler: str, concurrenc
     results = simulate({"services": {"api": api}})
     waiting = results.select(resource="CPU of api").table("waiting").value[0]
     rate_per_s = results.select().table("offered").value[0]
-    assert row(results, _waits.CORE, replay=True).value == pytest.approx(waiting / rate_per_s, rel=0.01)
+    assert row(results, waits.CORE, replay=True).value == pytest.approx(waiting / rate_per_s, rel=0.01)
 
 
 def test_the_wait_for_one_of_three_workers_follows_erlang_c() -> None:
     """At an offered load of 2, 4/9 of the requests wait, on average for 1 / (3μ − λ) = 20 ms."""
     api = {"io": "exponential(20ms)", "concurrency": {"threads": {"workers": 3}}}
-    assert_covers(row(simulate({"services": {"api": api}}), _waits.WORKER), 4 / 9 * 0.020)
+    assert_covers(row(simulate({"services": {"api": api}}), waits.WORKER), 4 / 9 * 0.020)
 
 
 @pytest.mark.slow
 def test_the_wait_for_a_resource_of_a_process_follows_pollaczek_khinchine() -> None:
     """M/D/1 at ρ = 0.4 waits for ρ / (2 (1 − ρ)) service times."""
     api = {"process": {"seat_holder": {"seats": 1}}}
-    assert_covers(row(simulate({"services": {"api": api}}, 25.0), _waits.RESOURCE), 0.016 * 0.4 / 1.2)
+    assert_covers(row(simulate({"services": {"api": api}}, 25.0), waits.RESOURCE), 0.016 * 0.4 / 1.2)
 
 
 def test_parallel_calls_count_only_while_they_are_the_slowest() -> None:
@@ -116,7 +116,7 @@ def test_lost_messages_cost_their_timeouts() -> None:
     results = simulate({"services": services, "network": network})
     found = results.select().breakdown(replay=False).table(by="activity").set_index("activity")
     # If only the response is lost, 1 ms on the network and 1 ms of I/O come before the wait.
-    assert_covers(found.loc[_waits.NO_RESPONSE], (0.1 * 0.050 + 0.09 * 0.048) / 0.81)
+    assert_covers(found.loc[waits.NO_RESPONSE], (0.1 * 0.050 + 0.09 * 0.048) / 0.81)
 
 
 @pytest.mark.quick

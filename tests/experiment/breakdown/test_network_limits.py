@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 import sim
-from sim.model import _waits
+from sim.model.reporting import waits
 
 LATENCY, BANDWIDTH, CALL_BANDWIDTH = "from reader", "bandwidth", "the call's own bandwidth"
 SLOW_START, RECEIVE_WINDOW, CONGESTION = "slow start", "receive window", "congestion window after loss"
@@ -25,7 +25,7 @@ def rows_s(tree: dict, seconds: int = 20, **selection: str) -> dict[str, float]:
     table = sim.run(sim.load_text(text, "limits.yaml"), workers=1).select(**selection).breakdown().table()
     times_s: dict[str, float] = defaultdict(float)
     for row in table.itertuples():
-        if row.activity == _waits.NETWORK or (row.activity == _waits.CONNECTION and "," in row.detail):
+        if row.activity == waits.NETWORK or (row.activity == waits.CONNECTION and "," in row.detail):
             times_s[row.detail.partition(",")[0]] += row.value
     return times_s
 

@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 import sim
-from sim.model import _waits
+from sim.model.reporting import waits
 from tests.experiment.breakdown.plants import NOT_PLANTED, PLANTS, planted_system
 from tests.marks import slow_for
 
@@ -24,7 +24,7 @@ def largest_difference(seed: int) -> tuple[tuple[str, str], tuple[str, str]]:
 
 
 def test_every_activity_has_a_plant() -> None:
-    activities = {text for name, text in vars(_waits).items() if name.isupper() and isinstance(text, str)}
+    activities = {text for name, text in vars(waits).items() if name.isupper() and isinstance(text, str)}
     assert {activity for activity, _ in PLANTS.values()} == activities - NOT_PLANTED.keys()
 
 

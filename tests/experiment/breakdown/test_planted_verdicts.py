@@ -9,8 +9,8 @@ import pytest
 import yaml
 
 import sim
-from sim.answer._breakdowns import cells_to_explain, explain_cell
-from sim.experiment._selection.breakdown.rows import Rows
+from sim.answer.tables.breakdowns import cells_to_explain, explain_cell
+from sim.experiment.selection.breakdown.rows import Rows
 from tests.experiment.breakdown.plants import CHANGES, RATE_PER_S, Planted, planted_system
 
 MEASURES = ("mean", "p50", "p99", "availability")

@@ -12,11 +12,11 @@ import pandas as pd
 import pytest
 
 import sim
-from sim.answer._breakdown_tables import shown_rows
-from sim.answer._breakdowns import cells_to_explain, explain_cell, verdict_breakdowns
-from sim.engine._recording import paths
-from sim.experiment._selection.breakdown.rows import Rows
-from sim.model import _waits
+from sim.answer.tables.breakdown_tables import shown_rows
+from sim.answer.tables.breakdowns import cells_to_explain, explain_cell, verdict_breakdowns
+from sim.engine.recording import paths
+from sim.experiment.selection.breakdown.rows import Rows
+from sim.model.reporting import waits
 
 LINKS = """
 run: {duration: 30s, warmup: 2s, replications: 3}
@@ -74,16 +74,16 @@ def difference_at(rows: Rows, place: str, activity: str) -> float:
 @pytest.mark.parametrize("measure", ["mean", "p50", "p99"])
 def test_a_wider_link_saves_no_computing(measure: str) -> None:
     rows = explained(simulate(LINKS, judge_by=measure))
-    assert rows.labels[0].activity == _waits.NETWORK
-    assert abs(difference_at(rows, "api", _waits.COMPUTING)) < 0.05 * abs(rows.difference("wide", 0).value)
+    assert rows.labels[0].activity == waits.NETWORK
+    assert abs(difference_at(rows, "api", waits.COMPUTING)) < 0.05 * abs(rows.difference("wide", 0).value)
 
 
 @pytest.mark.slow
 def test_in_a_tail_a_step_that_has_not_changed_takes_exactly_as_long() -> None:
     rows = explained(checkout())
     assert rows.cohort.description == "mean of the slowest 1 % of either variant"
-    assert rows.labels[0].activity == _waits.LOCK
-    assert difference_at(rows, "payments", _waits.IO) == pytest.approx(0.0, abs=1e-8)
+    assert rows.labels[0].activity == waits.LOCK
+    assert difference_at(rows, "payments", waits.IO) == pytest.approx(0.0, abs=1e-8)
 
 
 @pytest.mark.parametrize("measure, share", [("p95", "5 %"), ("p99_ok", "1 %"), ("p99.9", "0.1 %")])
@@ -137,7 +137,7 @@ def test_requests_that_fail_early_do_not_make_later_steps_look_faster() -> None:
     text = STEPS + "variants: {today: {}, worse: {services.auth.io: exponential(20ms), services.auth.fail: 30%}}"
     rows = explained(simulate(text), "latency_mean_s")
     assert rows.cohort.description == "mean of those that succeed in every variant"
-    assert difference_at(rows, "db", _waits.IO) == pytest.approx(0.0, abs=1e-8)
+    assert difference_at(rows, "db", waits.IO) == pytest.approx(0.0, abs=1e-8)
 
 
 def test_a_percentile_that_only_failures_have_moved_is_explained_by_them() -> None:
@@ -183,7 +183,7 @@ def test_runs_that_keep_different_shares_still_have_the_same_requests(monkeypatc
         assert len(kept.index) + len(kept.entry_s) < 1010
         assert kept.weight.sum() == pytest.approx(run._path_totals.items.sum(), rel=0.05)
         assert np.add.reduceat(kept.entry_s, kept.entries.cumsum() - kept.entries) == pytest.approx(kept.latency_s)
-    assert difference_at(explained(results, "latency_mean_s"), "auth", _waits.IO) == pytest.approx(0.0, abs=1e-8)
+    assert difference_at(explained(results, "latency_mean_s"), "auth", waits.IO) == pytest.approx(0.0, abs=1e-8)
 
 
 # The number of calls
@@ -208,7 +208,7 @@ def queries() -> sim.Results:
 @pytest.mark.parametrize("cohort", ["all", "p50", "paired p90"])
 def test_each_row_has_the_number_of_its_calls(cohort: str) -> None:
     table = queries().select().breakdown(cohort).table().query("variant == 'each'")
-    own = table[table.activity != _waits.CORE]
+    own = table[table.activity != waits.CORE]
     assert own.calls.tolist() == pytest.approx(own.place.map({"api": 1, "db": 50, "disk": 100}).tolist())
 
 

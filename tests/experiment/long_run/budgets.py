@@ -3,8 +3,8 @@
 import pytest
 
 import sim
-from sim.experiment._long_run.budget import Subject
-from sim.experiment._long_run.estimates import long_run_of_model
+from sim.experiment.long_run.budget import Subject
+from sim.experiment.long_run.estimates import long_run_of_model
 
 HOUR_S, DAY_S = 3600.0, 86400.0
 MONTH_S = 30 * DAY_S

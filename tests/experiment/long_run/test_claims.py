@@ -6,9 +6,9 @@ import pytest
 from typer.testing import CliRunner
 
 import sim
-from sim.answer.claims import claim_lines
+from sim.answer.judgements.claims import claim_lines
 from sim.ui.cli import app, progress
-from sim.ui.report.sweep import sweep_sentences
+from sim.ui.report.commands.sweep import sweep_sentences
 
 SLOW = """
 scenario: slow-provider

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sim
-from sim.experiment._long_run import effort, study
+from sim.experiment.long_run import effort, study
 
 pytestmark = pytest.mark.slow
 

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.experiment._long_run.budget import Cause, Subject
-from sim.experiment._long_run.estimates import long_run_of_model
-from sim.experiment._long_run.study import Study
-from sim.experiment._long_run.summary import summarize
+from sim.experiment.long_run.budget import Cause, Subject
+from sim.experiment.long_run.estimates import long_run_of_model
+from sim.experiment.long_run.study import Study
+from sim.experiment.long_run.summary import summarize
 from tests.experiment.long_run.budgets import DAY_S, HOUR_S, MONTH_S, assert_downtime, budget, model_of
 
 ONE_SERVER = """

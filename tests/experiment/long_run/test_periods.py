@@ -7,12 +7,12 @@ import pytest
 from scipy.stats import poisson
 
 import sim
-from sim.answer._budget.wording import missed_text
+from sim.answer.budget.wording import missed_text
 from sim.core.statistics import Estimate
-from sim.experiment._long_run.budget import Subject
-from sim.experiment._long_run.estimates import long_run_of_model
-from sim.experiment._long_run.periods import _poisson_above
-from sim.experiment._selection.budgets import objective_status
+from sim.experiment.long_run.budget import Subject
+from sim.experiment.long_run.estimates import long_run_of_model
+from sim.experiment.long_run.periods import _poisson_above
+from sim.experiment.selection.budgets import objective_status
 from tests.experiment.long_run.budgets import budget, costs, model_of
 
 PEAK = """

@@ -6,9 +6,9 @@ import pytest
 
 import sim
 from sim.engine.observed.incidents import incidents_of
-from sim.experiment._long_run.budget import Subject
-from sim.experiment._long_run.estimates import long_run_of_model
-from sim.experiment._selection.budgets import objective_status
+from sim.experiment.long_run.budget import Subject
+from sim.experiment.long_run.estimates import long_run_of_model
+from sim.experiment.selection.budgets import objective_status
 from tests.experiment.long_run.budgets import DAY_S, HOUR_S, MONTH_S, assert_downtime, budget, costs
 
 SYSTEM = """

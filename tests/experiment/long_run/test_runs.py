@@ -7,8 +7,8 @@ import pytest
 
 import sim
 from sim.core.traffic import Cron, Diurnal, Every, Ramp, Trace
-from sim.engine.observed._random_outages import RandomOutages, unseen_share
-from sim.experiment._long_run.load import load_curve
+from sim.engine.observed.random_outages import RandomOutages, unseen_share
+from sim.experiment.long_run.load import load_curve
 from sim.model import RunPlan
 
 SERVERS = """

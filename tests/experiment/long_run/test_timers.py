@@ -2,10 +2,10 @@
 
 import pytest
 
-from sim.experiment._long_run import estimates, follow_ups, plan, timer_tests
-from sim.experiment._long_run.ages import Ages
-from sim.experiment._long_run.study import Study
-from sim.experiment._long_run.timers import timers_of
+from sim.experiment.long_run import estimates, follow_ups, plan, timer_tests
+from sim.experiment.long_run.ages import Ages
+from sim.experiment.long_run.study import Study
+from sim.experiment.long_run.timers import timers_of
 from tests.experiment.long_run.budgets import DAY_S, HOUR_S, MONTH_S, assert_downtime, budget, model_of
 
 CACHED = """

@@ -15,8 +15,8 @@ from sim.engine.observed.outline import FaultOutline, max_client_wait_s
 from sim.engine.observed.series import series_from_frame
 from sim.engine.observed.windows import scope_outcome_windows, windows_by_scope
 from sim.experiment import Results, run_scenario
-from sim.experiment._metrics.availability import availability_reports, burn_rates, burn_window_s, mtbf
-from sim.experiment._metrics.downtime import uptime_history
+from sim.experiment.metrics.availability import availability_reports, burn_rates, burn_window_s, mtbf
+from sim.experiment.metrics.downtime import uptime_history
 from sim.scenario import load_text
 from sim.scenario.description import describe_model
 from tests.experiment import fakes

@@ -9,8 +9,8 @@ import numpy as np
 import pytest
 
 from sim.engine.observed.outline import FaultOutline
-from sim.experiment._metrics.registry import discovery_metrics, registry_table
-from sim.ui.report.discovery import discovery_grids
+from sim.experiment.metrics.registry import discovery_metrics, registry_table
+from sim.ui.report.tables.discovery import discovery_grids
 from tests.experiment import fakes
 from tests.experiment.journals import results, run
 

@@ -8,7 +8,7 @@ from loky import ProcessPoolExecutor
 
 import sim
 from sim.core.plugins import load_plugin
-from sim.experiment._running import jobs
+from sim.experiment.running import jobs
 from tests.projects import ProjectFolder
 
 PLUGIN = """

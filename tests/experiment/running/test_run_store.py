@@ -17,9 +17,9 @@ from pandas.testing import assert_frame_equal
 import sim.engine
 from sim.core.plugins import load_plugin
 from sim.experiment import Results, run_scenario
-from sim.experiment._running import fingerprint
-from sim.experiment._running.fingerprint import code_digest, model_digest
-from sim.experiment._running.run_store import ABANDONED_S, PARTIAL, SHARDS, RunStore, open_store
+from sim.experiment.running import fingerprint
+from sim.experiment.running.fingerprint import code_digest, model_digest
+from sim.experiment.running.run_store import ABANDONED_S, PARTIAL, SHARDS, RunStore, open_store
 from sim.model.balancing import POLICIES, Policy, register
 from sim.scenario import load_text
 from tests.experiment import fakes
@@ -231,5 +231,5 @@ def test_classes_of_a_notebook_are_not_stored(simulated: list[tuple[str, int]]) 
 
 def test_examined_code_runs(monkeypatch: pytest.MonkeyPatch) -> None:
     assert open_store() is not None
-    monkeypatch.setattr("sim.experiment._running.run_store.INTERPRETED", True)
+    monkeypatch.setattr("sim.experiment.running.run_store.INTERPRETED", True)
     assert open_store() is None

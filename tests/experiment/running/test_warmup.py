@@ -18,9 +18,9 @@ from sim.core.statistics import Estimate
 from sim.engine import Run
 from sim.engine.observed.series import Series, series_from_frame
 from sim.experiment import Progress
-from sim.experiment._metrics.estimates import scope_estimates
-from sim.experiment._running import execution
-from sim.experiment._running.warmup import NO_STEADY_STATE, WINDOWS, Warmup, find_warmup
+from sim.experiment.metrics.estimates import scope_estimates
+from sim.experiment.running import execution
+from sim.experiment.running.warmup import NO_STEADY_STATE, WINDOWS, Warmup, find_warmup
 from sim.scenario import Scenario
 from sim.scenario.loader import load_text
 from tests.experiment import fakes

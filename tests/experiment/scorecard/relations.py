@@ -13,8 +13,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 import sim
-from sim.experiment._verdicts.scorecard.readings import read_variant
-from sim.experiment._verdicts.scorecard.verdict import OverallVerdict, judge
+from sim.experiment.verdicts.scorecard.readings import read_variant
+from sim.experiment.verdicts.scorecard.verdict import OverallVerdict, judge
 from tests.validation.ordinary.systems import System, Tree, system, text_of
 
 MIRRORED = {"better": "worse", "worse": "better"}

@@ -10,10 +10,10 @@ import numpy as np
 import pytest
 from scipy import stats
 
-from sim.experiment._verdicts.scorecard.cells import Cell
-from sim.experiment._verdicts.scorecard.evidence import adjusted_p_values
-from sim.experiment._verdicts.scorecard.readings import Reading, Topic, VariantReadings
-from sim.experiment._verdicts.scorecard.verdict import judge, verdict_word
+from sim.experiment.verdicts.scorecard.cells import Cell
+from sim.experiment.verdicts.scorecard.evidence import adjusted_p_values
+from sim.experiment.verdicts.scorecard.readings import Reading, Topic, VariantReadings
+from sim.experiment.verdicts.scorecard.verdict import judge, verdict_word
 
 STEADY, NOISY = [1.0, 1.01, 0.99, 1.0, 1.02], [1.0, 1.1, 0.9, 1.0, 9.0]
 

@@ -12,8 +12,8 @@ from typer.testing import CliRunner
 import sim
 from sim.core.statistics import Averages, Shares
 from sim.engine.measures import MEASURES
-from sim.experiment._verdicts.comparison import compare_samples
-from sim.experiment._verdicts.scorecard.verdict import OverallVerdict
+from sim.experiment.verdicts.comparison import compare_samples
+from sim.experiment.verdicts.scorecard.verdict import OverallVerdict
 from sim.ui.cli import app
 
 SEEDS, RUNS = 200, 5

@@ -9,14 +9,14 @@ import pytest
 
 import sim
 from sim.answer import Overview
-from sim.answer._outcome import outcome_sentence
-from sim.answer.queues import summarize_queues
-from sim.experiment._verdicts.judging import judge_claim
-from sim.experiment._verdicts.scorecard.verdict import OverallVerdict
-from sim.scenario._sections.expectations import parse_claims
+from sim.answer.findings.queues import summarize_queues
+from sim.answer.judgements.outcome import outcome_sentence
+from sim.experiment.verdicts.judging import judge_claim
+from sim.experiment.verdicts.scorecard.verdict import OverallVerdict
+from sim.scenario.sections.expectations import parse_claims
 from sim.ui.report import comparison_document
+from sim.ui.report.commands.sweep import sweep_sentences
 from sim.ui.report.finding.selection import plan_picture
-from sim.ui.report.sweep import sweep_sentences
 from tests.answer.recomputed import printed_text
 
 JOBS = """

@@ -13,11 +13,11 @@ from matplotlib.text import Text
 import sim
 from sim.core.statistics import Averages
 from sim.engine.measures import Measure
-from sim.experiment._verdicts.comparison import Comparison, compare_samples
+from sim.experiment.verdicts.comparison import Comparison, compare_samples
 from sim.ui.report import comparison_document
-from sim.ui.report._scorecard import interval_grids
-from sim.ui.report.comparison import comparison_html
-from sim.ui.report.forest import _shown_differences, forest
+from sim.ui.report.charts.forest import _shown_differences, forest
+from sim.ui.report.commands.comparison import comparison_html
+from sim.ui.report.tables.scorecard import interval_grids
 from tests.experiment.scorecard.relations import DAMAGES, damaged, seeds_with_jobs
 from tests.validation.ordinary.systems import system, text_of
 

@@ -7,7 +7,7 @@ import pandas as pd
 import pytest
 
 import sim
-from sim.engine.observed._flow_periods import RESOLUTION
+from sim.engine.observed.flow_periods import RESOLUTION
 from tests.marks import slow_except
 from tests.validation.pairs.covering import recorded_rows
 from tests.validation.pairs.features import Row, format_row, load_tree, matches, merged, tree_of

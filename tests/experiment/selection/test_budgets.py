@@ -11,7 +11,7 @@ from matplotlib.figure import Figure
 
 import sim
 from sim.core.errors import DsimError
-from sim.experiment._long_run.estimates import LongRuns
+from sim.experiment.long_run.estimates import LongRuns
 from tests.answer.budgets import HOST_S, PSP_S, SINGLE, run, shop
 
 MEASURES = ["long_run_availability", "downtime", "missed_periods"]

@@ -11,12 +11,12 @@ from typing import NamedTuple
 import pytest
 
 import sim
-from sim.answer.claims import claim_sentence
+from sim.answer.judgements.claims import claim_sentence
 from sim.engine.measures import MEASURES
-from sim.engine.measures._names import claim_name, claim_names
-from sim.experiment._selection.readers import LONG_RUN_MEASURES
-from sim.experiment._verdicts.judging import judge_all_claims, judge_claim
-from sim.scenario._sections.expectations import parse_claims
+from sim.engine.measures.names import claim_name, claim_names
+from sim.experiment.selection.readers import LONG_RUN_MEASURES
+from sim.experiment.verdicts.judging import judge_all_claims, judge_claim
+from sim.scenario.sections.expectations import parse_claims
 
 SYSTEM = """
 run: {duration: 16s, warmup: 2s, replications: 3}

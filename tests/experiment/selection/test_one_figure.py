@@ -11,11 +11,11 @@ import numpy as np
 import pytest
 
 import sim
-from sim.engine._recording import periods
 from sim.engine.measures import CLAIMED, MEASURES, Measure, MeasureInput, register
 from sim.engine.observed.flows import call_flows
 from sim.engine.observed.run import Run
-from sim.experiment._verdicts.judging import judge_all_claims
+from sim.engine.recording import periods
+from sim.experiment.verdicts.judging import judge_all_claims
 
 CRASHES = """
 run: {duration: 30s, warmup: 2s, replications: 5}

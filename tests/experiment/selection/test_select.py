@@ -12,11 +12,11 @@ from pandas.testing import assert_frame_equal
 import sim
 from sim.core.statistics import Shares
 from sim.engine import simulation
-from sim.engine._recording import periods
 from sim.engine.measures import CLAIMED
-from sim.engine.observed._flow_periods import RESOLUTION
-from sim.experiment._selection.readers import PlainMeasure
-from sim.experiment._verdicts.comparison import compare_samples
+from sim.engine.observed.flow_periods import RESOLUTION
+from sim.engine.recording import periods
+from sim.experiment.selection.readers import PlainMeasure
+from sim.experiment.verdicts.comparison import compare_samples
 from tests.ui.cli.command import Command
 
 SYSTEM = """

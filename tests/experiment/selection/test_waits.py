@@ -6,8 +6,8 @@ import numpy as np
 import pytest
 
 import sim
-from sim.answer._tables import Tables
-from sim.experiment._selection.waits import mean_wait
+from sim.answer.tables import Tables
+from sim.experiment.selection.waits import mean_wait
 from tests.answer.limit_cases import CASES
 
 RELOADS = """

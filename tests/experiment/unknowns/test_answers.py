@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 import sim
-from sim.experiment._running.execution import run_experiments
+from sim.experiment.running.execution import run_experiments
 from sim.search.capacity.unknowns import POINT_EXECUTIONS
-from sim.ui.page.precomputed import PrecomputedReport
-from sim.ui.report.capacity import capacity_sentences
+from sim.ui.page.html_report.precomputed import PrecomputedReport
+from sim.ui.report.commands.capacity import capacity_sentences
 from tests.experiment.unknowns.website import SITE, SLEEPING, SYSTEM, site
 from tests.ui.cli.command import Command
 

@@ -10,7 +10,7 @@ from sim.core.errors import ScenarioErrors
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
 from sim.scenario import load_text
-from sim.scenario._sections.origins import ValueOrigin
+from sim.scenario.sections.origins import ValueOrigin
 from tests.experiment.unknowns.website import SYSTEM, site
 
 UNCONTENDED = """\

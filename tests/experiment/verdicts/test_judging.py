@@ -10,8 +10,8 @@ import pytest
 
 from sim.engine.observed.run import Run, combine_scopes
 from sim.experiment import Results
-from sim.experiment._verdicts.judging import ClaimJudgement, judge_all_claims, judge_claim
-from sim.scenario._sections.expectations import parse_claims
+from sim.experiment.verdicts.judging import ClaimJudgement, judge_all_claims, judge_claim
+from sim.scenario.sections.expectations import parse_claims
 from tests.experiment import fakes
 
 pytestmark = pytest.mark.quick

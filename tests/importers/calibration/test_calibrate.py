@@ -13,7 +13,7 @@ from sim.importers.calibration.calibrate import calibrate
 from sim.importers.calibration.parameters import parameter_from_unknown
 from sim.importers.loadtests.reading import read_load_tests
 from sim.importers.loadtests.stage import Stage
-from sim.scenario._variants.unknowns import Unknown
+from sim.scenario.variants.unknowns import Unknown
 
 DATA = Path(__file__).parents[2] / "importers/loadtests/data"
 SERVER = """\

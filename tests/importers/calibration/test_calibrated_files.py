@@ -10,8 +10,8 @@ import pytest
 
 import sim
 from sim.importers.calibration import evaluation
-from sim.scenario._editing.editing import set_value_in_text
 from sim.scenario.analysis import saturation_range
+from sim.scenario.editing.editing import set_value_in_text
 from sim.ui.cli import app
 from tests.ui.cli.command import CachingRunner
 

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 import sim
-from sim.importers.fitting._from_traces.survivors import RequestCalls, request_weights
+from sim.importers.fitting.from_traces.survivors import RequestCalls, request_weights
 from sim.importers.telemetry.formats import read_document
 from sim.importers.telemetry.spans import SpanCollector
 from tests.importers.fitting.recorded import CLIENT, SERVER, otlp, simulated

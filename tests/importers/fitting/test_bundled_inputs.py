@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from sim.core.errors import DsimError
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 
 TRACES = "scenarios/traces/shop.jsonl.zst"
 

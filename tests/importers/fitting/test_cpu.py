@@ -9,9 +9,9 @@ import numpy as np
 import pytest
 
 import sim
-from sim.importers.fitting._cpu.cpu_metrics import measured_cpu
-from sim.importers.fitting._cpu.cpu_model import queueing_factor
-from sim.importers.fitting._cpu.slowdown import relative_speeds
+from sim.importers.fitting.cpu.cpu_metrics import measured_cpu
+from sim.importers.fitting.cpu.cpu_model import queueing_factor
+from sim.importers.fitting.cpu.slowdown import relative_speeds
 from sim.importers.known import Fact, MeasuredLoad, SystemFacts, SystemPart
 from sim.scenario.analysis import saturation_range
 from tests.importers.fitting.recorded import CLIENT, fit, otlp, scenario, simulated, tree

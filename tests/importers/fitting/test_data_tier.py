@@ -12,10 +12,10 @@ import pytest
 import yaml
 
 import sim
-from sim.importers.fitting._from_traces.quorum_stores import replica_times_s
-from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.fitting.description import FitOptions, describe_metrics, describe_traces
-from sim.importers.manifests._roles.store_settings import parse_lock_timeout
+from sim.importers.fitting.from_traces.quorum_stores import replica_times_s
+from sim.importers.fitting.inputs.sources import read_sources
+from sim.importers.manifests.roles.store_settings import parse_lock_timeout
 from sim.importers.telemetry.reading import read_spans
 from tests.importers.fitting.recorded import CLIENT, SERVER, START_US, Span, otlp
 

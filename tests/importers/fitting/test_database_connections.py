@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from sim.engine import simulate
-from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.fitting.description import FitOptions, describe_metrics
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.known import Fact, MeasuredLoad, SystemFacts, SystemPart
 from sim.scenario import load_text
 from sim.scenario.analysis import saturation_range

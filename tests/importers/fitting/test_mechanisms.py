@@ -12,7 +12,7 @@ import yaml
 
 import sim
 from sim.core.units import parse_duration
-from sim.importers.fitting._writing.distributions import fit_distribution
+from sim.importers.fitting.writing.distributions import fit_distribution
 from sim.model.forms.scalar import to_inline_yaml
 from tests.importers.fitting.recorded import SERVER, Span, fit, scenario, simulated, tree, without
 from tests.importers.fitting.systems import fitted

@@ -8,7 +8,7 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from sim.importers.fitting._from_traces.outages import find_outage
+from sim.importers.fitting.from_traces.outages import find_outage
 from tests.importers.fitting.recorded import simulated
 from tests.importers.fitting.test_broken_traces import fitted
 

@@ -3,7 +3,7 @@
 import numpy as np
 import pytest
 
-from sim.importers.fitting._writing.names import group_paths_into_routes
+from sim.importers.fitting.writing.names import group_paths_into_routes
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from sim.ui.report.fit import forecast
+from sim.ui.report.commands.fit import forecast
 from tests.importers.fitting.recorded import fit, simulated, tree
 from tests.importers.monitoring.written import NOW_S, fitted
 

@@ -12,10 +12,10 @@ from typing import Any
 import numpy as np
 import pytest
 
-from sim.importers.fitting._from_traces.gathering import build_recording
-from sim.importers.fitting._limits.policies import infer_policies
-from sim.importers.fitting._spans.recording import Recording
-from sim.importers.fitting._spans.sampling import sampled_share
+from sim.importers.fitting.from_traces.gathering import build_recording
+from sim.importers.fitting.limits.policies import infer_policies
+from sim.importers.fitting.spans.recording import Recording
+from sim.importers.fitting.spans.sampling import sampled_share
 from sim.importers.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER, route_template
 from sim.importers.telemetry.patterns import statement_shape
 from sim.importers.telemetry.processes import process_of

@@ -6,8 +6,8 @@ import yaml
 from scipy import signal
 
 import sim
-from sim.importers.fitting._cpu.cpu_history import cpu_history
-from sim.importers.fitting._cpu.cpu_model import _latency_elasticity
+from sim.importers.fitting.cpu.cpu_history import cpu_history
+from sim.importers.fitting.cpu.cpu_model import _latency_elasticity
 from tests.importers.forecasts.files import counter, log, write
 
 WINDOWS, PER_S = 60, 5

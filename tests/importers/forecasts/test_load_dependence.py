@@ -5,7 +5,7 @@ import pytest
 
 import sim
 from sim.engine import simulate
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.scenario.analysis.ranges import saturation_point
 from tests.importers.forecasts.files import counter, log, write
 

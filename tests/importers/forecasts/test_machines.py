@@ -10,10 +10,10 @@ from sim.engine import simulate
 from sim.importers.calibration.candidates import CandidateParameters
 from sim.importers.calibration.evaluation import CalibrationEvaluator
 from sim.importers.calibration.evidence import LoadTestEvidence
-from sim.importers.fitting._cpu.machine_speed import estimate_speed_variation
+from sim.importers.fitting.cpu.machine_speed import estimate_speed_variation
 from sim.importers.known import RequestTimes
 from sim.importers.loadtests.stage import Stage
-from sim.systems._speed_variation import speed_factors
+from sim.systems.speed_variation import speed_factors
 
 
 def users(service: str, arrivals: str, duration: str):

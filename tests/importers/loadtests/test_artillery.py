@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests._artillery_periods import Period, _build_stage
+from sim.importers.loadtests.artillery_periods import Period, _build_stage
 from sim.importers.loadtests.reading import read_load_test
 
 DATA = Path(__file__).parent / "data"

@@ -8,7 +8,7 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
-from sim.importers.loadtests import _hey, jmeter, locust
+from sim.importers.loadtests import hey, jmeter, locust
 from sim.importers.loadtests.reading import read_load_tests
 
 JMETER_HEADER = "timeStamp,elapsed,label,responseCode,threadName,success,IdleTime\n"
@@ -86,13 +86,13 @@ def hey_csv(workers: int, failure_status: int | None) -> str:
 @pytest.mark.parametrize("workers", [1, 8])
 @pytest.mark.parametrize("failure_status", [None, 504])
 def test_a_hey_run_with_errors_is_closed_loop(workers: int, failure_status: int | None) -> None:
-    (stage,) = _hey.read_csv(hey_csv(workers, failure_status), "hey.csv")
+    (stage,) = hey.read_csv(hey_csv(workers, failure_status), "hey.csv")
     assert stage.users == workers
     assert bool(stage.think_s) == ("omitted failures" in str(stage.notes)) == (failure_status is None)
 
 
 def test_appended_hey_runs_are_not_concurrent() -> None:
-    assert [stage.users for stage in _hey.read_csv(hey_csv(2, 200) + hey_csv(8, 200), "hey.csv")] == [2, 8]
+    assert [stage.users for stage in hey.read_csv(hey_csv(2, 200) + hey_csv(8, 200), "hey.csv")] == [2, 8]
 
 
 def test_load_tests_need_a_successful_request(tmp_path: Path) -> None:
@@ -184,26 +184,26 @@ def test_a_real_hey_run_with_timeouts_has_no_known_error_rate() -> None:
 
 def test_hey_writes_only_a_header_if_every_request_times_out() -> None:
     with pytest.raises(DsimError, match="hey omits timeouts"):
-        _hey.read_csv(HEY_HEADER, "hey.csv")
+        hey.read_csv(HEY_HEADER, "hey.csv")
 
 
 def test_a_hey_run_at_the_limit_of_rows_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_hey, "MAX_KEPT", (text := hey_csv(2, 200)).count("\n") - 1)
-    assert "may lack the end" in str(_hey.read_csv(text, "hey.csv"))
+    monkeypatch.setattr(hey, "MAX_KEPT", (text := hey_csv(2, 200)).count("\n") - 1)
+    assert "may lack the end" in str(hey.read_csv(text, "hey.csv"))
 
 
 @pytest.mark.parametrize("command, effect", [("", "more workers"), ("hey -c 8 URL", "think time")])
 def test_the_timeouts_in_a_hey_summary_are_not_timed(command: str, effect: str) -> None:
     report = "Total: 2.0 secs\nAverage: 0.04 secs\nRequests/sec: 100\n[200] 192 responses\nError distribution:\n[8] Get"
-    assert effect in str(_hey.read_summary(f"{command}\nSummary:\n{report}", "a")[0].notes)
+    assert effect in str(hey.read_summary(f"{command}\nSummary:\n{report}", "a")[0].notes)
 
 
 def test_a_smoke_test_does_not_merge_later_hey_runs() -> None:
     smoke = "".join(hey_csv(1, 200).splitlines(keepends=True)[:11])
-    stages = _hey.read_csv(smoke + hey_csv(2, 200) + hey_csv(8, 200), "hey.csv")
+    stages = hey.read_csv(smoke + hey_csv(2, 200) + hey_csv(8, 200), "hey.csv")
     assert [stage.users for stage in stages] == [2, 8] and "very short runs" in str(stages)
 
 
 def test_slow_responses_do_not_split_a_sorted_hey_run() -> None:
     rows = (f"{15.0 if n in (200, 400) else 0.02},0,200,{n / 50}\n" for n in range(2000))
-    assert "run 2" not in str(_hey.read_csv(HEY_HEADER + "".join(rows), "hey.csv"))
+    assert "run 2" not in str(hey.read_csv(HEY_HEADER + "".join(rows), "hey.csv"))

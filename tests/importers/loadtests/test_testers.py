@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from sim.core.errors import DsimError
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.loadtests.reading import read_load_test, read_load_tests
 from sim.importers.loadtests.stage import Stage
 

@@ -10,10 +10,10 @@ import yaml
 
 import sim
 from sim.core.errors import DsimError
-from sim.importers.fitting._from_metrics.graph import CallGraph
-from sim.importers.fitting._inputs.joining import join_sources
-from sim.importers.fitting._inputs.sources import read_sources
-from sim.ui.report.fit import entry_sentences, fit_document, services_grid
+from sim.importers.fitting.from_metrics.graph import CallGraph
+from sim.importers.fitting.inputs.joining import join_sources
+from sim.importers.fitting.inputs.sources import read_sources
+from sim.ui.report.commands.fit import entry_sentences, fit_document, services_grid
 from tests.importers.manifests.clusters import deployment, service, thing
 from tests.importers.manifests.test_compose import calls, fitted, tree
 

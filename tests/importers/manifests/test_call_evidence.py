@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from tests.importers.manifests.test_platforms import project
 
 CART = "cart: {build: cart, ports: ['80:80']}, stock: {image: stock}, tax-engine: {image: tax}"

@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 import yaml
 
-from sim.core._confinement import confined
-from sim.importers.manifests._calls.dependencies import store_drivers
+from sim.core.confinement import confined
+from sim.importers.manifests.calls.dependencies import store_drivers
 from tests.importers.manifests.clusters import deployment, service, thing
 from tests.importers.manifests.test_platforms import Fitted, write_files
 

@@ -9,8 +9,8 @@ import yaml
 
 import sim
 from sim.core.errors import DsimError
-from sim.importers.manifests._syntax.variables import interpolate
-from sim.ui.report.fit import fit_document
+from sim.importers.manifests.syntax.variables import interpolate
+from sim.ui.report.commands.fit import fit_document
 
 
 def fitted(folder: Path, text: str, **others: str):

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.known import SystemFacts
 from tests.importers.manifests.test_compose import fitted
 

@@ -9,7 +9,7 @@ import yaml
 
 import sim
 from sim.importers.manifests.kubernetes import mesh_edits
-from sim.scenario._calls.calls import iter_calls_with_policies
+from sim.scenario.calls.calls import iter_calls_with_policies
 from sim.ui.cli.commands import app
 from tests.importers.manifests.clusters import MESHED, deployment, fitted, pair, service, thing
 from tests.importers.manifests.test_kubernetes import FULL, TARGET, route

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from benchmarks.manifests import SERVICE, WORKLOAD
-from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.fitting.description import FitOptions, describe_metrics
+from sim.importers.fitting.inputs.sources import read_sources
 
 pytestmark = pytest.mark.slow
 

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from sim.core._confinement import confined
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.core.confinement import confined
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.known import Basis, SystemPart
 from tests.importers.manifests.test_platforms import Fitted, project, write_files
 

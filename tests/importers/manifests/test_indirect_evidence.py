@@ -8,7 +8,7 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
-from sim.importers.manifests._syntax.nginx_syntax import parse
+from sim.importers.manifests.syntax.nginx_syntax import parse
 from sim.scenario import load_text
 from tests.importers.manifests.test_platforms import Fitted, project, write_files
 

@@ -14,7 +14,7 @@ from sim.importers.manifests.kubernetes import routes
 from sim.importers.manifests.kubernetes.objects import parse_quantity
 from sim.scenario.diagnostics import scenario_notes
 from sim.scenario.notes import summarize_notes
-from sim.ui.report.fit import fit_document
+from sim.ui.report.commands.fit import fit_document
 from tests.importers.manifests.clusters import deployment, fitted, pair, service, thing, tree
 from tests.importers.manifests.test_compose import calls
 

@@ -8,8 +8,8 @@ import pytest
 import yaml
 
 from sim.core.errors import DsimError
-from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.fitting.description import FitOptions, describe_metrics
+from sim.importers.fitting.inputs.sources import read_sources
 
 SECRET = "hunter2"
 FPM = f"[www]\n;pm.max_children = 5\npm.max_children = 12 ; tuned\nenv[KEY] = {SECRET}\n"

@@ -10,8 +10,8 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
-from sim.importers.fitting._inputs.sources import read_sources
 from sim.importers.fitting.description import FitOptions, describe_metrics
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.model.steps.step import calls_in
 
 MOUNT = 'volumes: ["./nginx.conf:/etc/nginx/nginx.conf:ro"]'

@@ -10,9 +10,9 @@ import pytest
 import yaml
 
 import sim
-from sim.core._confinement import confined
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.core.confinement import confined
 from sim.importers.fitting.description import FitOptions, describe_metrics
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.scenario import load_text
 
 DATA = Path(__file__).parents[1] / "data"

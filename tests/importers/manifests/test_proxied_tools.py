@@ -2,7 +2,7 @@
 
 import pytest
 
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from sim.core.errors import DsimError
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.known import SystemPart
 
 

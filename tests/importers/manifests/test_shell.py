@@ -10,9 +10,9 @@ import subprocess
 import numpy as np
 import pytest
 
-from sim.importers.manifests._shell.interpreter import Script, ShellInterpreter
-from sim.importers.manifests._shell.state import UnsupportedScriptError
-from sim.importers.manifests._syntax.unknown_numbers import UNKNOWN, UNSET
+from sim.importers.manifests.shell.interpreter import Script, ShellInterpreter
+from sim.importers.manifests.shell.state import UnsupportedScriptError
+from sim.importers.manifests.syntax.unknown_numbers import UNKNOWN, UNSET
 
 GRAMMAR = {
     "name": ["A", "B", "C", "D"],

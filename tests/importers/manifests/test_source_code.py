@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from sim.core._confinement import confined
-from sim.importers.manifests._cloud.procfile import read_procfiles
-from sim.importers.manifests._roles.source_code import search_source_code
-from sim.importers.manifests._syntax.dockerfiles import parse_dockerfile
+from sim.core.confinement import confined
+from sim.importers.manifests.cloud.procfile import read_procfiles
+from sim.importers.manifests.roles.source_code import search_source_code
+from sim.importers.manifests.syntax.dockerfiles import parse_dockerfile
 from tests.importers.manifests.test_platforms import project, write_files
 from tests.platforms.features import needs_symlinks
 
@@ -122,7 +122,7 @@ def test_limits_of_the_search_do_not_make_a_variable_look_unused(
     write_files(tmp_path, {"a.py": "a = 1; " * 99 + "environ['STOCK_URL']", "b/b.py": "pass"})
     code = search_source_code(tmp_path)
     assert code.is_complete and "STOCK_URL" in code.words
-    monkeypatch.setattr("sim.importers.manifests._roles.source_code.MAX_FOLDERS", 1)
+    monkeypatch.setattr("sim.importers.manifests.roles.source_code.MAX_FOLDERS", 1)
     assert not search_source_code(tmp_path).is_complete
 
 

@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 import sim
-from sim.answer._remarks import remarks_on
+from sim.answer.findings.remarks import remarks_on
 from tests.importers.manifests.clusters import deployment, service, thing
 from tests.importers.manifests.test_kubernetes import FULL
 

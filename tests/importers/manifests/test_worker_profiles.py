@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 import sim
-from sim.importers.fitting._products import add_worker_profiles
+from sim.importers.fitting.products import add_worker_profiles
 from sim.importers.known import Basis, Fact, ObservedConcurrency, QueueConsumer, SystemFacts, SystemPart
 from tests.importers.manifests.test_compose import fitted
 

@@ -3,7 +3,7 @@
 import pytest
 
 import sim
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.model.steps.step import calls_in
 
 SUCCESS = (

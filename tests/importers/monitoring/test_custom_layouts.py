@@ -6,7 +6,7 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.monitoring.lines import parse_log_line
 
 REQUEST = {"ts": 1_700_000_000, "method": "GET", "path": "/a", "status_code": 502}

@@ -11,7 +11,7 @@ from contextlib import contextmanager, suppress
 import pytest
 
 from sim.core.errors import DsimError
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.input_limits import METRICS_SIZE
 from sim.importers.monitoring import server
 from sim.importers.monitoring.credentials import TENANT, TENANT_HEADER, TOKEN

@@ -14,10 +14,10 @@ from typer.testing import CliRunner
 
 import sim
 from sim.core.errors import DsimError
-from sim.importers.fitting._inputs.sources import read_sources
-from sim.importers.monitoring._log_entries import AccessLogLine
-from sim.importers.monitoring._log_format.option import parse_log_format
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.monitoring.lines import parse_log_line
+from sim.importers.monitoring.log_entries import AccessLogLine
+from sim.importers.monitoring.log_format.option import parse_log_format
 from sim.ui.cli import app
 from tests.importers.formats_written import LOG_FORMATS, LOGS, requests, write_requests
 

@@ -9,7 +9,7 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
-from sim.importers.fitting._cpu.self_time import sample_distribution
+from sim.importers.fitting.cpu.self_time import sample_distribution
 from sim.importers.monitoring import metrics
 from sim.importers.monitoring.families import classify_metric, has_failed, route_of, workload_of
 from sim.importers.monitoring.latency import latency_from_buckets

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 
 
 @pytest.mark.parametrize("inbound", ["inbound|8080||", "InboundPassthroughClusterIpv4"])

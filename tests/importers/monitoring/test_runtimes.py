@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.importers.fitting._inputs.joining import join_sources
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.joining import join_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.scenario.analysis import saturation_range
 from tests.importers.monitoring.test_server import prometheus, serving
 

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from sim.importers.fitting._inputs.sources import read_sources
+from sim.importers.fitting.inputs.sources import read_sources
 from sim.importers.monitoring.lines import parse_log_line
 
 COMMON = '192.0.2.1 - - [03/Mar/2026:09:00:00 +0000] "GET /a HTTP/1.1" 200 5 "-" "-" 7 '

@@ -12,7 +12,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from sim.answer.trends import deadlock_sentence
+from sim.answer.findings.trends import deadlock_sentence
 from sim.core.traffic import Trace
 from sim.engine import Run, Simulation
 from sim.kernel.rpc.caches import link_entry, unlink_entry

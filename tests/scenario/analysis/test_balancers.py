@@ -10,9 +10,9 @@ from sim.engine import simulate
 from sim.engine.observed.traces import Tracing
 from sim.model.balancing import POLICIES
 from sim.scenario import Scenario
-from sim.scenario.analysis._demands import station_demands
-from sim.scenario.analysis._overload import overload_sentences
+from sim.scenario.analysis.demands import station_demands
 from sim.scenario.analysis.operational import analyse_model, explain
+from sim.scenario.analysis.overload import overload_sentences
 
 SYSTEM = """
 scenario: unequal

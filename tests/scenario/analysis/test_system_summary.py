@@ -8,9 +8,9 @@ from typing import Any, get_type_hints
 import pytest
 
 import sim
-from sim.scenario.analysis._overload import overload_sentences
-from sim.scenario.analysis._system_summary import CallLimits, SystemSummary
 from sim.scenario.analysis.explanation import Explanation
+from sim.scenario.analysis.overload import overload_sentences
+from sim.scenario.analysis.system_summary import CallLimits, SystemSummary
 
 SHOP = """
 scenario: shop

@@ -10,8 +10,8 @@ import pytest
 from matplotlib.figure import Figure
 from matplotlib.text import Text
 
-from sim.ui.report.layers import layered_layout
-from sim.ui.report.topology import topology
+from sim.ui.report.diagrams.topology import topology
+from sim.ui.report.drawing.layers import layered_layout
 from tests.scenario.analysis.simulate import model_from, model_of
 from tests.scenario.analysis.test_sentences import SHOP
 

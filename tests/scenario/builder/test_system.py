@@ -15,9 +15,9 @@ import pytest
 import sim
 from sim import build
 from sim.build import call, cpu, exponential, poisson
-from sim.scenario._variants.ranges import read_ranges
 from sim.scenario.gallery import gallery_scenarios
 from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.variants.ranges import read_ranges
 from tests.ui.page.test_report import held
 from tools.reference import builder
 

@@ -11,7 +11,7 @@ import re
 from pathlib import Path
 from typing import Any
 
-from sim.scenario._yaml.reader import parse_yaml_value
+from sim.scenario.yaml.reader import parse_yaml_value
 
 VALID, IDLE, INVALID = (Path(__file__).parent / name for name in ("valid", "idle", "invalid"))
 OWN = re.compile(r"((?:^# .*\n)+)((?:^(?!# ).*\n)+)", re.MULTILINE)

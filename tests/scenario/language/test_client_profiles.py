@@ -6,9 +6,9 @@ import sim
 from sim.core.errors import ScenarioErrors
 from sim.model import Ideal
 from sim.model.steps.step import calls_in
-from sim.scenario._profiles.catalog import built_in_profile, written_client_keys
-from sim.scenario._sections.profile_names import BUILT_IN
 from sim.scenario.diagnostics import scenario_notes
+from sim.scenario.profiles.catalog import built_in_profile, written_client_keys
+from sim.scenario.sections.profile_names import BUILT_IN
 
 pytestmark = pytest.mark.quick
 

@@ -13,7 +13,7 @@ from sim.core.traffic import ARRIVALS
 from sim.engine import simulate
 from sim.model.forms import STEP_FORMS, Form
 from sim.scenario import load_text
-from sim.scenario._sections.document import ScenarioForm
+from sim.scenario.sections.document import ScenarioForm
 from tools.reference import keys as tables
 
 FOLDER = Path(__file__).parents[3] / "docs/reference/scenario"

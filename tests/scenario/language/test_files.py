@@ -10,8 +10,8 @@ import pytest
 
 from sim.core.errors import ScenarioErrors
 from sim.scenario import load, load_text
-from sim.scenario._yaml.files import MAX_FILE_BYTES
-from sim.scenario._yaml.reader import MAX_DEPTH, MAX_VALUES
+from sim.scenario.yaml.files import MAX_FILE_BYTES
+from sim.scenario.yaml.reader import MAX_DEPTH, MAX_VALUES
 
 PLAIN = """\
 scenario: s

@@ -16,8 +16,8 @@ from hypothesis import strategies as st
 
 from sim.core.errors import ScenarioErrors
 from sim.scenario import Scenario, load, load_text
-from sim.scenario._variants.includes import MAX_FILES, MAX_INCLUDE_DEPTH, read_document
-from sim.scenario._yaml.files import MAX_FILE_BYTES
+from sim.scenario.variants.includes import MAX_FILES, MAX_INCLUDE_DEPTH, read_document
+from sim.scenario.yaml.files import MAX_FILE_BYTES
 from tests.platforms.features import needs_symlinks
 from tests.scenario.language.test_variants import DOCUMENTS, merged_by_the_rfc
 
@@ -160,7 +160,7 @@ def test_the_number_of_included_files_is_limited(folder: Path) -> None:
 
 def test_all_files_together_have_one_limit(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Of fewer values than in earnest, which take seconds to read."""
-    for module in ("sim.scenario._variants.includes", "sim.scenario._yaml.reader"):
+    for module in ("sim.scenario.variants.includes", "sim.scenario.yaml.reader"):
         monkeypatch.setattr(f"{module}.MAX_VALUES", 1000)
     (folder / "long.yaml").write_text("#" * (MAX_FILE_BYTES - 100) + "\nrun: {seed: 3}\n")
     (folder / "wide.yaml").write_text(f"failures: [{', '.join(['1'] * 995)}]\n")

@@ -22,7 +22,7 @@ import pandas as pd
 import pytest
 
 import sim
-from sim.answer._remarks import primary_measure_text
+from sim.answer.findings.remarks import primary_measure_text
 from sim.core import distributions, traffic
 from sim.core.distributions import Parameter
 from sim.core.parameters import Settings
@@ -37,15 +37,15 @@ from sim.model.forms import Form
 from sim.model.forms.base import fields_by_key
 from sim.model.limits import LIMITS
 from sim.scenario import Scenario, load, load_text
-from sim.scenario._resolution.validation import RemainderForm
-from sim.scenario._sections.profiles import AcceptedForm, ProfileForm
-from sim.scenario._sections.topologies import GeneratedForm
-from sim.scenario._sections.traffic import TrafficDefaultsForm
+from sim.scenario.resolution.validation import RemainderForm
 from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.sections.profiles import AcceptedForm, ProfileForm
+from sim.scenario.sections.topologies import GeneratedForm
+from sim.scenario.sections.traffic import TrafficDefaultsForm
 from sim.systems.base import System
 from sim.systems.rollouts import STRATEGIES
 from sim.systems.scaling import SCALERS
-from sim.systems.stores._placement import PlacedStore
+from sim.systems.stores.placement import PlacedStore
 from tests.scenario.language import inert_cases as cases
 from tests.scenario.language import inert_pods as pods
 from tests.scenario.language.inert_cases import PLAIN, Case, case

@@ -15,7 +15,7 @@ from sim.core.errors import ScenarioErrors
 from sim.core.traffic import ARRIVALS
 from sim.model.forms import Form
 from sim.scenario import load_text
-from sim.scenario._sections.document import ScenarioForm
+from sim.scenario.sections.document import ScenarioForm
 from tests.scenario.files.texts import VALID, texts
 
 VALID_TEXTS = sorted(texts(VALID).values())

@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from sim.scenario import Scenario, load, load_text
-from sim.scenario._variants.patch import apply_variant, value_at_dotted_key
-from sim.scenario._yaml.reader import parse_yaml_value, read_tree
-from sim.scenario._yaml.tree import YamlMapping
+from sim.scenario.variants.patch import apply_variant, value_at_dotted_key
+from sim.scenario.yaml.reader import parse_yaml_value, read_tree
+from sim.scenario.yaml.tree import YamlMapping
 
 SHOP = """\
 scenario: s

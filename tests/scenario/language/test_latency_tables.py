@@ -11,7 +11,7 @@ import sim
 from sim.core.errors import DsimError
 from sim.scenario.diagnostics import scenario_notes
 from sim.scenario.notes import raise_notes_as_errors
-from sim.ui.page.session import _page_notes
+from sim.ui.page.serving.session import _page_notes
 from tests.marks import slow_except
 
 SCENARIO = """\

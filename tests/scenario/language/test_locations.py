@@ -10,10 +10,10 @@ import pytest
 import sim
 from sim.core.errors import DsimError
 from sim.engine import simulate
-from sim.scenario._sections.geography import read_place
 from sim.scenario.diagnostics import scenario_notes
-from sim.ui.page.session import _page_notes
-from sim.ui.report.network_content import link_label
+from sim.scenario.sections.geography import read_place
+from sim.ui.page.serving.session import _page_notes
+from sim.ui.report.networks.content import link_label
 
 REGIONS = """\
 run: {duration: 5s, warmup: 1s}

@@ -8,7 +8,7 @@ import pytest
 
 from sim.core.errors import ScenarioErrors
 from sim.scenario import load, load_text
-from sim.scenario._yaml.reader import read_tree
+from sim.scenario.yaml.reader import read_tree
 
 PLAIN = """\
 scenario: shop

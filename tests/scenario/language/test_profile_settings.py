@@ -13,9 +13,9 @@ import pytest
 import sim
 from sim.model import EventLoop, Threads
 from sim.model.steps.step import calls_in
-from sim.scenario._profiles.catalog import built_in_profile, written_client_keys, written_service_keys
-from sim.scenario._sections.profile_names import BUILT_IN
-from sim.scenario._yaml.reader import parse_yaml_value
+from sim.scenario.profiles.catalog import built_in_profile, written_client_keys, written_service_keys
+from sim.scenario.sections.profile_names import BUILT_IN
+from sim.scenario.yaml.reader import parse_yaml_value
 
 pytestmark = pytest.mark.quick
 

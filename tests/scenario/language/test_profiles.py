@@ -12,10 +12,10 @@ import sim
 from sim.core.errors import ScenarioErrors
 from sim.model import Threads
 from sim.model.steps.step import calls_in
-from sim.scenario._profiles.catalog import built_in_profile, written_client_keys, written_service_keys
-from sim.scenario._sections.profile_names import BUILT_IN
 from sim.scenario.diagnostics import scenario_notes
+from sim.scenario.profiles.catalog import built_in_profile, written_client_keys, written_service_keys
 from sim.scenario.resolved import model_to_plain_data
+from sim.scenario.sections.profile_names import BUILT_IN
 
 pytestmark = pytest.mark.quick
 
@@ -64,7 +64,7 @@ def test_a_profile_equals_its_keys_written_out_and_gets_no_notes(name):
 
 
 def test_no_code_that_applies_profiles_names_a_product():
-    for file in (Path(sim.__file__).parent / "scenario" / "_profiles").glob("*.py"):
+    for file in (Path(sim.__file__).parent / "scenario" / "profiles").glob("*.py"):
         assert not re.search("|".join(f"[\"']{name}[\"']" for name in BUILT_IN), file.read_text("utf-8")), file
 
 

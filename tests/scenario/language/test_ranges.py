@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from sim.core.errors import DsimError
-from sim.scenario._variants.ranges import MAX_POINTS, read_range, read_ranges
+from sim.scenario.variants.ranges import MAX_POINTS, read_range, read_ranges
 
 pytestmark = pytest.mark.quick
 

@@ -16,14 +16,14 @@ from sim.core.distributions import DISTRIBUTIONS
 from sim.core.errors import ScenarioErrors
 from sim.core.traffic import ARRIVALS
 from sim.engine.measures import CLAIMED, MEASURES
-from sim.engine.measures._names import claim_names
+from sim.engine.measures.names import claim_names
 from sim.model.balancing import POLICIES
 from sim.model.forms import STEP_FORMS, MistakeError
 from sim.model.forms.declared import ARRIVAL, DISTRIBUTION, ClassFamily, canonical_example
 from sim.scenario import load_text, schema
-from sim.scenario._sections.document import FILE_ONLY, ScenarioForm
-from sim.scenario._sections.expectations import parse_claims
-from sim.scenario._yaml.reader import parse_yaml_value
+from sim.scenario.sections.document import FILE_ONLY, ScenarioForm
+from sim.scenario.sections.expectations import parse_claims
+from sim.scenario.yaml.reader import parse_yaml_value
 from tests.scenario.files.texts import IDLE, INVALID, VALID, data_of, texts
 
 ROOT = Path(__file__).parents[3]

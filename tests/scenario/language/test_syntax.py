@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 from sim.core.errors import ScenarioErrors
-from sim.scenario._yaml import reader, syntax
-from sim.scenario._yaml.tree import YamlList, YamlMapping
+from sim.scenario.yaml import reader, syntax
+from sim.scenario.yaml.tree import YamlList, YamlMapping
 from tests.validation.swarm.files import originals
 
 PIECES = (

@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.scenario import Scenario, load_text
-from sim.scenario._variants.patch import apply_variant
-from sim.scenario._yaml.reader import read_tree
+from sim.scenario.variants.patch import apply_variant
+from sim.scenario.yaml.reader import read_tree
 
 pytestmark = pytest.mark.quick
 

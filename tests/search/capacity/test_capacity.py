@@ -12,7 +12,7 @@ from sim.search.capacity.goals import CapacityGoal
 from sim.search.capacity.highest_load import find_capacity
 from sim.search.capacity.results import Capacity
 from sim.search.stability import NoBacklogGrowthGoal
-from sim.ui.report.capacity import curve_grid
+from sim.ui.report.commands.capacity import curve_grid
 
 pytestmark = pytest.mark.slow
 

@@ -1,10 +1,10 @@
 """What `--why` knows before its reruns: the causes that it would test, and what it has observed."""
 
-from sim.answer.cause import RootCause
+from sim.answer.causes.cause import RootCause
+from sim.answer.causes.failures import summarize_failures
 from sim.answer.diagnosis import Diagnosis, _account_of, _ranked
-from sim.answer.failures import summarize_failures
-from sim.answer.queues import summarize_queues
-from sim.answer.trends import find_backlog_growth
+from sim.answer.findings.queues import summarize_queues
+from sim.answer.findings.trends import find_backlog_growth
 from sim.experiment import Results
 
 

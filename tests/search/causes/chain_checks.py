@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 
-from sim.search.causes._catalogue import catalogue
+from sim.search.causes.catalogue import catalogue
 
 KEPT = ("lock", "mutex", "transaction", "two_phase_commit", "saga", "guard", "cache")
 

@@ -10,9 +10,9 @@ from statistics import fmean
 from typing import NamedTuple
 
 import sim
-from sim.answer.cause import RootCause
-from sim.answer.harm import Harm, find_harm
-from sim.answer.queues import summarize_queues
+from sim.answer.causes.cause import RootCause
+from sim.answer.causes.harm import Harm, find_harm
+from sim.answer.findings.queues import summarize_queues
 from tests.search.causes.chain_checks import check_events, check_fixes
 from tests.search.causes.plants import PLANTS, Site, threads
 

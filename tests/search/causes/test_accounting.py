@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer.harm import Harm
+from sim.answer.causes.harm import Harm
 from sim.core.errors import DsimError
 from sim.scenario import Scenario
 from sim.search.causes.reruns import Step, overrides

@@ -5,8 +5,8 @@ import json
 import pytest
 
 import sim
-from sim.answer.harm import find_harm
-from sim.answer.queues import summarize_queues
+from sim.answer.causes.harm import find_harm
+from sim.answer.findings.queues import summarize_queues
 from tests.search.causes.candidates import candidates_of
 from tests.search.causes.planted import system
 

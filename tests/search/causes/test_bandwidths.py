@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sim
-from sim.answer.cause import RootCause
+from sim.answer.causes.cause import RootCause
 
 SYSTEM = """
 run: {duration: 15s, warmup: 2s, drain: 3s, replications: 2}

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer._remarks import remarks_on
+from sim.answer.findings.remarks import remarks_on
 from sim.engine.measures.availability import pooled_availability
 from tests.marks import slow_except
 from tests.search.causes.candidates import failed_text, known_cause

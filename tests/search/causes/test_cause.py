@@ -13,13 +13,13 @@ from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.engine.observed import blame
 from sim.engine.observed.traces import Tracing
-from sim.experiment._running.work import run_work
+from sim.experiment.running.work import run_work
 from sim.experiment.store import save_results
-from sim.scenario._choices import changed_facts
-from sim.search._work import health_check_work
+from sim.scenario.choices import changed_facts
 from sim.search.budget import BudgetSpentError
 from sim.search.causes.reruns import Counterfactual, Reruns
 from sim.search.causes.why import prove_cause
+from sim.search.work import health_check_work
 from tests.marks import slow_for
 from tests.search.causes.candidates import known_cause
 from tests.search.causes.injected_causes import KINDS, cause_in, is_named, plant, system, tried

@@ -12,14 +12,14 @@ from rich.console import Console
 
 import sim
 from sim.accounting.registry import mechanisms
-from sim.answer._why.event_kinds import KINDS
-from sim.answer._why.groups import PHRASES, STANDING
-from sim.answer.cause import RootCause
-from sim.engine.observed._flow_backlogs import notable_backlogs
+from sim.answer.causes.cause import RootCause
+from sim.answer.why.event_kinds import KINDS
+from sim.answer.why.groups import PHRASES, STANDING
+from sim.engine.observed.flow_backlogs import notable_backlogs
 from sim.model.filters import FILTERS
-from sim.search.causes._catalogue import catalogue, keeps_its_parts
-from sim.search.causes._holders import AT_HOLDER
-from sim.search.causes._proposals import DEFENCES, PROPOSALS
+from sim.search.causes.catalogue import catalogue, keeps_its_parts
+from sim.search.causes.holders import AT_HOLDER
+from sim.search.causes.proposals import DEFENCES, PROPOSALS
 from sim.ui.report import print_summary, results_html
 from tests.answer.recomputed import check_wording
 from tests.marks import slow_except

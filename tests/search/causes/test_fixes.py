@@ -8,9 +8,9 @@ import pytest
 from rich.console import Console
 
 import sim
-from sim.answer.cause import RootCause
+from sim.answer.causes.cause import RootCause
 from sim.engine import simulate
-from sim.search.causes._same_work import lost_work
+from sim.search.causes.same_work import lost_work
 from sim.search.causes.why import prove_cause
 from sim.ui.report import print_summary
 from tests.search.causes.chain_checks import check_fixes

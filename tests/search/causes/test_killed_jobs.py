@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer._outcome import outcome_sentence
+from sim.answer.judgements.outcome import outcome_sentence
 from tests.ui.cli.command import Command
 
 JOBS = """

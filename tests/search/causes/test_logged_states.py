@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 import sim
-from sim.answer._overview.acted_timers import NamedTimers
-from sim.answer._overview.events import Events
-from sim.answer._why.event_kinds import KINDS
+from sim.answer.overview.acted_timers import NamedTimers
+from sim.answer.overview.events import Events
+from sim.answer.why.event_kinds import KINDS
 from sim.model.filters import FILTERS
 from tests.search.causes.candidates import known_cause
 from tests.search.causes.chain_checks import check_events

@@ -7,10 +7,10 @@ import pytest
 from sim.accounting.registry import mechanisms
 from sim.model.forms import CallPolicyForm
 from sim.model.steps import STEP_FORMS
-from sim.scenario._sections.document import FILE_ONLY, TEXTS, ScenarioForm
-from sim.scenario._sections.links import LinkForm
-from sim.scenario._sections.machines import PoolForm
-from sim.scenario._sections.services import ServiceForm
+from sim.scenario.sections.document import FILE_ONLY, TEXTS, ScenarioForm
+from sim.scenario.sections.links import LinkForm
+from sim.scenario.sections.machines import PoolForm
+from sim.scenario.sections.services import ServiceForm
 from sim.systems.stores import STORES
 from tests.marks import slow_except
 from tests.search.causes.planted import MECHANISMS, score, tally

@@ -10,15 +10,15 @@ from rich.console import Console
 
 import sim
 from sim.answer import Overview
-from sim.experiment._verdicts.concerns import concerns, objectives
-from sim.experiment._verdicts.judging import judge_claim
-from sim.scenario._choices import changed_facts
+from sim.experiment.verdicts.concerns import concerns, objectives
+from sim.experiment.verdicts.judging import judge_claim
+from sim.scenario.choices import changed_facts
 from sim.scenario.gallery import gallery_scenarios
-from sim.ui._mcp.worker import Worker
-from sim.ui.page.difference import change_verdict
-from sim.ui.page.headline import StateResults
+from sim.ui.mcp.worker import Worker
+from sim.ui.page.content.difference import change_verdict
+from sim.ui.page.content.headline import StateResults
 from sim.ui.report import print_comparison
-from sim.ui.report.comparison import comparison_html
+from sim.ui.report.commands.comparison import comparison_html
 from sim.ui.report.finding.selection import plan_picture
 from tests.search.causes.chain_checks import check_events, check_fixes
 from tests.search.causes.planted import kinds_of, system

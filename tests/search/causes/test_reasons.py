@@ -11,14 +11,14 @@ import pytest
 from rich.console import Console
 
 import sim
-from sim.answer._failure_counts import FailureCounter
-from sim.answer.cause import RootCause
-from sim.answer.failures import FailureSummary, summarize_failures
+from sim.answer.causes.cause import RootCause
+from sim.answer.causes.failure_counts import FailureCounter
+from sim.answer.causes.failures import FailureSummary, summarize_failures
 from sim.engine.observed.run import CALLS
 from sim.experiment.store import load_results, save_results
-from sim.model._reasons import PHRASES
 from sim.model.filters import FILTERS
 from sim.model.limits import LIMITS
+from sim.model.reasons import PHRASES
 from sim.ui.report import print_summary
 from tests.search.causes.candidates import failed_text, known_cause
 from tests.search.causes.chain_checks import check_events

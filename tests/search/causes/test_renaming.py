@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer._why.event_log import CausalLog
+from sim.answer.why.event_log import CausalLog
 from sim.ui.cli import app
 from tests.search.causes.candidates import failed_text, known_cause
 from tests.ui.cli.command import CachingRunner

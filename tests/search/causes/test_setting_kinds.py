@@ -7,10 +7,10 @@ from typing import get_args
 import pytest
 
 import sim
-from sim.core._tuning import SettingKind
-from sim.search.causes._catalogue import catalogue
-from sim.search.causes._fix_options import scaled_values
-from sim.search.causes._settings import declared_settings, within_ranges
+from sim.core.tuning import SettingKind
+from sim.search.causes.catalogue import catalogue
+from sim.search.causes.fix_options import scaled_values
+from sim.search.causes.settings import declared_settings, within_ranges
 from tools.reference.remedies import tuned_keys
 
 BASE = """

@@ -8,7 +8,7 @@ import pytest
 
 import sim
 from sim.accounting import registry
-from sim.answer.harm import Harm
+from sim.answer.causes.harm import Harm
 from sim.core.station_kinds import INSTANCE_CAPACITIES, STATION_KINDS
 from tests.answer.limit_cases import CASES
 from tests.marks import slow_for

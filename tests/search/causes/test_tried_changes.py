@@ -11,11 +11,11 @@ import pytest
 from rich.console import Console
 
 import sim
-from sim.answer._outcome import outcome_sentence
-from sim.answer.cause import RootCause
-from sim.answer.claims import claim_lines
-from sim.search.causes._rerun_text import changed_keys
-from sim.ui.report._causes import cause_html, print_fixes, print_why
+from sim.answer.causes.cause import RootCause
+from sim.answer.judgements.claims import claim_lines
+from sim.answer.judgements.outcome import outcome_sentence
+from sim.search.causes.rerun_text import changed_keys
+from sim.ui.report.tables.causes import cause_html, print_fixes, print_why
 from tests.search.causes.candidates import known_cause
 from tests.search.causes.chain_checks import check_events, check_fixes
 from tests.search.causes.test_cases import CASES

@@ -10,9 +10,9 @@ import sim
 from sim.accounting import registry
 from sim.accounting.registry import Candidate, mechanisms
 from sim.accounting.resource import Relaxation, Resource
-from sim.answer.cause import Factor, RootCause
+from sim.answer.causes.cause import Factor, RootCause
 from sim.core.errors import DsimError
-from sim.search.causes._catalogue import catalogue, remedy_for
+from sim.search.causes.catalogue import catalogue, remedy_for
 from sim.search.causes.reruns import Step
 from sim.search.causes.why import prove_cause
 from tests.search.causes.candidates import diagnosis_of, known_cause

@@ -10,19 +10,19 @@ import pytest
 from typer.testing import CliRunner
 
 import sim
-from sim.engine._processes.operations import Operations
-from sim.model.steps._process import PROCESSES
-from sim.scenario._links import pack_link
-from sim.search import _step_limit
-from sim.search._counterexamples.coverage import Probes, functions_of, sources_of
-from sim.search.challenges import _lab_grading, _lab_search
-from sim.search.challenges._lab_code import execute_solution
+from sim.engine.processes.operations import Operations
+from sim.model.steps.process import PROCESSES
+from sim.scenario.links import pack_link
+from sim.search import step_limit
+from sim.search.challenges import lab_grading, lab_search
 from sim.search.challenges.definition import _bundled_files, catalog_files
 from sim.search.challenges.grading import Grade, grading_seed
-from sim.ui._site.challenges import scenario_file, scores
-from sim.ui._site.exercise import Exercise
-from sim.ui._site.pool import InProcessPool
+from sim.search.challenges.lab_code import execute_solution
+from sim.search.counterexamples.coverage import Probes, functions_of, sources_of
 from sim.ui.cli import app
+from sim.ui.site.challenges import scenario_file, scores
+from sim.ui.site.exercise import Exercise
+from sim.ui.site.pool import InProcessPool
 from tests.search.challenges.solutions import lab_solution
 
 LABS = [name for name in _bundled_files() if name not in catalog_files()]
@@ -65,14 +65,14 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, without_plugins: Non
 
 def grade(name: str, code: str, seed: int | None = None) -> Grade:
     lab = sim.challenge(name).definition
-    return _lab_grading.grade_code(lab, code, "mine.py", grading_seed(lab, seed), lambda progress: None)
+    return lab_grading.grade_code(lab, code, "mine.py", grading_seed(lab, seed), lambda progress: None)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", LABS)
 def test_the_reference_passes_and_the_starter_fails(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     assert grade(name, sim.challenge(name).starting_text).status == "failed"
-    monkeypatch.setattr(_lab_search, "MOST_RUNS", 20)  # the test with secret seeds has the whole search
+    monkeypatch.setattr(lab_search, "MOST_RUNS", 20)  # the test with secret seeds has the whole search
     assert grade(name, lab_solution(name)).is_passed
 
 
@@ -152,7 +152,7 @@ def test_one_solution_cannot_end_or_hang_the_grading_of_a_class(monkeypatch: pyt
     lab = sim.challenge("unique-ids")
     ended, passed, other = lab.grade_folder(".", run_code=True).grades
     assert "exit status 3" in ended.problems[0] and passed.is_passed and "must end in .py" in other.problems[0]
-    monkeypatch.setattr(_lab_grading, "MAX_STALL_S", 0.2)
+    monkeypatch.setattr(lab_grading, "MAX_STALL_S", 0.2)
     Path("a.py").write_text("any(iter(int, 1))")
     assert "was stopped" in lab.grade("a.py", run_code=True).problems[0]
 
@@ -169,7 +169,7 @@ def test_one_solution_cannot_end_or_hang_the_grading_of_a_class(monkeypatch: pyt
 )
 def test_an_endless_loop_ends_by_a_count(loop: str, problem: str, monkeypatch: pytest.MonkeyPatch) -> None:
     for name, value in {"FREE_STEPS": 5000, "STEPS_PER_S": 0, "FREE_TURNS": 500, "TURNS_PER_S": 0}.items():
-        monkeypatch.setattr(_step_limit, name, value)
+        monkeypatch.setattr(step_limit, name, value)
     (found,) = grade("unique-ids", lab_solution("unique-ids").replace("await self.saved", loop)).problems
     assert problem in found and re.search(r"mine.py:1[57], in", found)
     assert "endless loop" in grade("unique-ids", "while True: pass").problems[0]
@@ -212,7 +212,7 @@ def test_a_failure_can_be_repeated_from_the_handed_in_file_alone() -> None:
 def test_the_replay_of_a_counterexample_judges_only_the_guarantees() -> None:
     lab = sim.challenge("unique-ids")
     execute_solution(lab.starting_text, "my_lab.py")
-    (test,) = _lab_search.search_tests(lab.definition, "my_lab.yaml", 1, lambda text: None)
+    (test,) = lab_search.search_tests(lab.definition, "my_lab.yaml", 1, lambda text: None)
     results = sim.run(sim.load_text(scenario_file(lab, "", test._overrides).text, "my_lab.yaml"), workers=1)
     unique, *others = (score["is_met"] for score in scores(lab, results))
     assert unique is False and set(others) == {None}

@@ -13,7 +13,7 @@ import numpy as np
 import pytest
 
 import sim
-from sim.search.challenges._memory import MAX_MEMORY_BYTES, resident_bytes
+from sim.search.challenges.memory import MAX_MEMORY_BYTES, resident_bytes
 from tests.search.challenges.solutions import (
     ADS_OPTIONAL,
     CACHE,
@@ -128,7 +128,7 @@ def test_a_huge_table_is_rejected_before_it_is_built():
 
 def test_grading_stops_at_its_memory_limit(monkeypatch):
     readings = count(step=MAX_MEMORY_BYTES)
-    monkeypatch.setattr("sim.search.challenges._memory.resident_bytes", lambda: next(readings))
+    monkeypatch.setattr("sim.search.challenges.memory.resident_bytes", lambda: next(readings))
     assert "of memory" in sim.challenge("slow-server").grade(workers=1).problems[0]
 
 

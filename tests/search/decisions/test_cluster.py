@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sim
-from sim.experiment._running.cluster import dask_executor
+from sim.experiment.running.cluster import dask_executor
 
 pytestmark = pytest.mark.slow
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import sim
 from sim.engine import Simulation
-from sim.engine.observed._processes import WARNING
-from sim.systems._data.value_store import value_stores
+from sim.engine.observed.processes import WARNING
+from sim.systems.data.value_store import value_stores
 
 STORE_ENDPOINTS = {
     name: (kind._value_endpoints.write, *kind._value_endpoints.reads) for name, kind in value_stores().items()

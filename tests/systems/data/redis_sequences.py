@@ -8,7 +8,7 @@ from typing import NamedTuple
 import numpy as np
 import redis.asyncio
 
-from sim.systems.stores.redis._data.commands import parse_operation
+from sim.systems.stores.redis.data.commands import parse_operation
 
 LENGTH = 60
 YEAR_2100_S = 4_102_444_800

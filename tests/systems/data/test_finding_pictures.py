@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 import sim
-from sim.ui.report._data_selection import MOST_DATA_EVENTS
+from sim.ui.report.events.data_selection import MOST_DATA_EVENTS
 from sim.workloads import Violation, Workload
 from tests.marks import slow_for
 from tests.systems.data.buggy_applications import BUGS, scenario

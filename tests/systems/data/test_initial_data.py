@@ -8,10 +8,10 @@ import pytest
 
 import sim
 from sim.engine import Simulation
-from sim.engine._event_log import record_events
+from sim.engine.inspection.event_log import record_events
 from sim.scenario import load_text
-from sim.scenario._editing.editing import edited_scenario
-from sim.scenario._yaml.reader import parse_yaml_value
+from sim.scenario.editing.editing import edited_scenario
+from sim.scenario.yaml.reader import parse_yaml_value
 from tests.systems.data.programs import STORE_ENDPOINTS, simulated
 from tests.systems.data.test_plain_calls import STORES
 

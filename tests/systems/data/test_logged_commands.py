@@ -7,12 +7,12 @@ import pytest
 from redis.asyncio import Redis
 
 import sim
-from sim.engine._event_log import record_events
-from sim.systems.registries.consul._data.client import Consul, Session
-from sim.systems.registries.etcd._data.client import Etcd, Lease
-from sim.systems.stores.cassandra._data.client import Cassandra
-from sim.systems.stores.memcached._data.client import Memcached
-from sim.systems.stores.postgres._data.client import Statements
+from sim.engine.inspection.event_log import record_events
+from sim.systems.registries.consul.data.client import Consul, Session
+from sim.systems.registries.etcd.data.client import Etcd, Lease
+from sim.systems.stores.cassandra.data.client import Cassandra
+from sim.systems.stores.memcached.data.client import Memcached
+from sim.systems.stores.postgres.data.client import Statements
 from sim.workloads import KeyValue
 from tests.systems.data.programs import STORE_ENDPOINTS
 from tests.systems.data.test_queues import BROKERS

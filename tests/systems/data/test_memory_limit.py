@@ -6,7 +6,7 @@ from contextlib import suppress
 import pytest
 
 import sim
-from sim.model.forms._initial_data import TABLE_KINDS
+from sim.model.forms.initial_data import TABLE_KINDS
 from sim.systems.base import STORES
 from tests.systems.data.programs import STORE_ENDPOINTS, run_once, simulated
 from tests.systems.data.test_queues import BROKERS
@@ -17,7 +17,7 @@ KINDS = ["postgres", "etcd", "consul", "cassandra", "memcached", *BROKERS]
 
 @pytest.fixture(autouse=True)
 def small_limit(monkeypatch):
-    monkeypatch.setattr("sim.engine._processes.store_memory.LIMIT_BYTES", VALUES_AT_LIMIT * VALUE_BYTES)
+    monkeypatch.setattr("sim.engine.processes.store_memory.LIMIT_BYTES", VALUES_AT_LIMIT * VALUE_BYTES)
 
 
 def write(kinds, keys, written):

@@ -70,5 +70,5 @@ def test_an_evicted_consumer_cannot_commit():
 
 @pytest.mark.parametrize("kind", BROKERS)
 def test_a_backlog_keeps_its_values(kind, monkeypatch):
-    monkeypatch.setattr("sim.engine._processes.network._MOST_NEW_BYTES", -1)  # collects at each message
+    monkeypatch.setattr("sim.engine.processes.network._MOST_NEW_BYTES", -1)  # collects at each message
     assert sorted(one.value["n"] for one in consumed(kind, count=60)) == list(range(60))

@@ -8,7 +8,7 @@ import pytest
 from redis.asyncio import Connection, Redis
 
 from sim.engine.measures.lost_writes import EVENT as LOST_WRITES
-from sim.systems.stores.redis._data import history
+from sim.systems.stores.redis.data import history
 from tests.marks import slow_except
 from tests.systems.data.programs import run_once, simulated
 from tests.systems.data.redis_sequences import TEMPLATES, ask, random_words

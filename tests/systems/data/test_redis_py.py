@@ -15,8 +15,8 @@ from redis.asyncio import BlockingConnectionPool, ConnectionPool, Redis, from_ur
 from redis.asyncio.lock import Lock
 
 import sim
-from sim.engine._processes import store_memory
-from sim.systems.stores.redis._data import lua
+from sim.engine.processes import store_memory
+from sim.systems.stores.redis.data import lua
 from tests.systems.data.programs import run_once, simulated
 
 CACHE = {"cache": "redis"}

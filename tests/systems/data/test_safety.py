@@ -15,8 +15,8 @@ import pytest
 import sim
 from sim.data import DatabaseError
 from sim.engine.measures.lost_writes import lost_writes
-from sim.engine.observed._workloads import check_outcomes
-from sim.systems._workloads.base import WORKLOADS
+from sim.engine.observed.workloads import check_outcomes
+from sim.systems.workloads.base import WORKLOADS
 from sim.workloads import KeyValue
 from tests.systems.data.programs import run_once, simulated
 

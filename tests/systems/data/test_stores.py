@@ -8,10 +8,10 @@ import pytest
 
 import sim
 from sim import workloads
-from sim.core._user_code import definitions
-from sim.engine._event_log import record_events
-from sim.systems._workloads.base import WORKLOADS
-from sim.systems.stores.redis._data.commands import SUPPORTED
+from sim.core.user_code import definitions
+from sim.engine.inspection.event_log import record_events
+from sim.systems.stores.redis.data.commands import SUPPORTED
+from sim.systems.workloads.base import WORKLOADS
 from sim.workloads import KeyValue
 from tests.systems.data.programs import outcome, simulated, warnings
 from tests.tidy.sources import ROOT

@@ -7,7 +7,7 @@ from itertools import takewhile
 import numpy as np
 import pytest
 
-from sim.engine._lifecycle.episodes import fault_episodes
+from sim.engine.lifecycle.episodes import fault_episodes
 from sim.model import Fault
 from tests.systems.failures.recorder import model_with
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from sim.core.distributions import Constant
-from sim.engine._tables.network import LinkChange
+from sim.engine.tables.network import LinkChange
 from sim.model import Once
 from sim.systems.failures import FAULT_FORMS, ClockJump
 from tests.systems.failures.recorder import Recorder, acts_of, model_with

@@ -14,7 +14,7 @@ from sim.model import Renewal
 from sim.model.forms import declared
 from sim.scenario.analysis.words import describe_schedule
 from sim.systems.failures import FAULT_FORMS
-from sim.ui.page.labels import value_label
+from sim.ui.page.controls.labels import value_label
 
 FILE = """
 scenario: lockstep

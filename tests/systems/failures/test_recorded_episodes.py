@@ -13,14 +13,14 @@ import pytest
 import sim
 from sim.core.distributions import Exponential
 from sim.core.errors import DsimError
-from sim.engine._lifecycle.episodes import episodes_until, fault_episodes
-from sim.experiment._running.fingerprint import model_digest
+from sim.engine.lifecycle.episodes import episodes_until, fault_episodes
+from sim.experiment.running.fingerprint import model_digest
 from sim.model import Fault, Recorded, Renewal
 from sim.scenario.analysis.words import describe_schedule
 from sim.scenario.diagnostics import scenario_notes
 from sim.scenario.resolved import model_to_plain_data
 from sim.systems.failures import Crash
-from sim.ui.report.faults import _never_occurred_sentences
+from sim.ui.report.terminal.faults import _never_occurred_sentences
 from tests.systems.failures.outage_files import DAY_S, HOUR_S, SCENARIO, WEEK_S, faults_of, load, schedules_of
 
 SECONDS = "host,start_s,end_s\napp-2,1,2\napp-1,3,4\n"

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.experiment._long_run.budget import Subject
-from sim.experiment._long_run.summary import estimate_long_run
+from sim.experiment.long_run.budget import Subject
+from sim.experiment.long_run.summary import estimate_long_run
 from sim.scenario import load_text
 from tests.systems.failures.outage_files import load
 

@@ -14,7 +14,7 @@ from sim.systems.failures import FAULT_FORMS, MachinesForm
 from sim.systems.failures.impairment import ImpairmentForm
 from sim.systems.failures.slow import MachinesOrServicesForm
 from sim.systems.registries import STORES
-from sim.ui.page._moments import network_faults
+from sim.ui.page.content.moments import network_faults
 
 FILE = """
 scenario: s
@@ -37,7 +37,7 @@ SETTINGS = {
     "clock_jump": "by: 1s",
     "clock_drift": "by: 1%",
 }
-BUILT_IN = {kind: form for kind, form in FAULT_FORMS.items() if "_python" not in form.__module__}
+BUILT_IN = {kind: form for kind, form in FAULT_FORMS.items() if "python" not in form.__module__}
 ON_MACHINES = [kind for kind, form in BUILT_IN.items() if issubclass(form, MachinesForm)]
 IMPAIRMENTS = {"loss": "loss: 100%", "latency": "latency: 10s"}
 OWN_TESTS = {"partition", "drain", "replica_lag"}

@@ -11,15 +11,15 @@ from random import Random
 import pytest
 
 import sim
-from sim.systems._maelstrom.kafka import KafkaClients
-from sim.systems._maelstrom.launch import maelstrom
-from sim.systems._maelstrom.network import Network
-from sim.systems._maelstrom.program import Program
-from sim.systems._maelstrom.settings import Settings
-from sim.systems._maelstrom.transactions import TransactionClients
-from sim.systems._workloads import anomalies
-from sim.systems._workloads.history import Operation
-from sim.systems._workloads.register_anomalies import RegisterDependencies
+from sim.systems.maelstrom.kafka import KafkaClients
+from sim.systems.maelstrom.launch import maelstrom
+from sim.systems.maelstrom.network import Network
+from sim.systems.maelstrom.program import Program
+from sim.systems.maelstrom.settings import Settings
+from sim.systems.maelstrom.transactions import TransactionClients
+from sim.systems.workloads import anomalies
+from sim.systems.workloads.history import Operation
+from sim.systems.workloads.register_anomalies import RegisterDependencies
 from tests.systems.maelstrom.nodes import write_node
 from tests.ui.cli.command import Command
 

@@ -9,7 +9,7 @@ from random import Random
 import pytest
 
 import sim
-from sim.systems._maelstrom.services import SEQUENTIAL_STATES, SequentialStore
+from sim.systems.maelstrom.services import SEQUENTIAL_STATES, SequentialStore
 from tests.systems.maelstrom.nodes import COUNTER, FLOOD, GOSSIP, PROXY, write_node
 from tests.ui.cli.command import Command
 

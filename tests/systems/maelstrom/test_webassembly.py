@@ -11,12 +11,12 @@ import pytest
 import wasmtime
 
 import sim
-from sim.systems._maelstrom import launch
-from sim.systems._maelstrom.clients import Clients
-from sim.systems._maelstrom.network import Network
-from sim.systems._maelstrom.settings import Settings
-from sim.systems._maelstrom.wasm import node
-from sim.systems._maelstrom.wasm.guest import CompiledProgram
+from sim.systems.maelstrom import launch
+from sim.systems.maelstrom.clients import Clients
+from sim.systems.maelstrom.network import Network
+from sim.systems.maelstrom.settings import Settings
+from sim.systems.maelstrom.wasm import node
+from sim.systems.maelstrom.wasm.guest import CompiledProgram
 
 EXAMPLE, PROBE = Path(__file__).parents[3] / "docs/extending/broadcast.go", Path(__file__).with_name("probe.go")
 MODULE = """(module

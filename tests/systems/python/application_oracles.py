@@ -4,7 +4,7 @@ from itertools import combinations, permutations, product
 from math import inf
 from random import Random
 
-from sim.systems._workloads.labs import Membership, SellOut
+from sim.systems.workloads.labs import Membership, SellOut
 from sim.workloads import Bank, Delivery, ListAppend, Mutex, Operation, Stock
 
 

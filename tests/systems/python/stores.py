@@ -1,7 +1,7 @@
 """Small protocols with known guarantees."""
 
 import sim
-from sim.core._user_code import scenario_value
+from sim.core.user_code import scenario_value
 
 LAB = """
 run: {duration: 3s, warmup: 0s, replications: 2}

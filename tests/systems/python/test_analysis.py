@@ -4,10 +4,10 @@ import pytest
 
 import sim
 from sim.scenario.analysis.outlook import Outlook, outlook
-from sim.search._work import PYTHON_STEP_EVENTS, python_events_per_run
 from sim.search.linting.rules.no_timeout import no_timeout
 from sim.search.system import LintedSystem
-from sim.ui.report.lint import untried_and_unexplained_notes
+from sim.search.work import PYTHON_STEP_EVENTS, python_events_per_run
+from sim.ui.report.commands.lint import untried_and_unexplained_notes
 
 
 @pytest.fixture(params=["process", "handler"])

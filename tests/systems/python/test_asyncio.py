@@ -10,9 +10,9 @@ import weakref
 import pytest
 
 import sim
-from sim.core._memory import paused_garbage_collection
+from sim.core.memory import paused_garbage_collection
 from sim.engine import Simulation
-from sim.engine._processes import cleanup, isolation
+from sim.engine.processes import cleanup, isolation
 from tests.systems.python import programs
 from tests.systems.python.test_processes import failure, lab, node_class, processes, result
 

@@ -11,7 +11,7 @@ from random import Random
 import pytest
 
 from benchmarks.linearizability import valid_history
-from sim.systems._workloads.base import WORKLOADS
+from sim.systems.workloads.base import WORKLOADS
 from sim.workloads import Broadcast, Counter, KeyValue, Operation, UniqueIds
 from tests.systems.python.application_oracles import APPLICATION_ORACLES, application_history
 from tests.systems.python.test_histories import has_order

@@ -7,9 +7,9 @@ import pytest
 import sim
 from sim.engine import Simulation
 from sim.engine.measures import CLAIMED, MEASURES
-from sim.engine.observed._workloads import check_outcomes
-from sim.scenario._calls import processes as resolution
-from sim.ui.page.time_series import call_flow_series
+from sim.engine.observed.workloads import check_outcomes
+from sim.scenario.calls import processes as resolution
+from sim.ui.page.content.time_series import call_flow_series
 from tests.systems.python.test_processes import lab, node_class, processes, result
 
 SHORT = {"run.duration": "2s", "run.replications": 1}

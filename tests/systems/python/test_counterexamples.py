@@ -10,7 +10,7 @@ import pytest
 from matplotlib.figure import Figure
 
 import sim
-from sim.answer.claims import claim_lines
+from sim.answer.judgements.claims import claim_lines
 from sim.workloads import Counter, KeyValue, UniqueIds
 from tests.systems.python import stores
 from tests.systems.python.stores import Replicated, Spreading, lab

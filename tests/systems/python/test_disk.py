@@ -6,8 +6,8 @@ from dataclasses import dataclass
 import numpy as np
 import pytest
 
-from sim.engine._processes import mutations
-from sim.engine._processes.messages import thaw
+from sim.engine.processes import mutations
+from sim.engine.processes.messages import thaw
 from tests.systems.python.test_processes import result
 
 

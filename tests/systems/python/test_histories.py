@@ -4,7 +4,7 @@ import numpy as np
 import pytest
 
 from benchmarks.linearizability import valid_history
-from sim.systems._workloads.register import Register, apply_to_register
+from sim.systems.workloads.register import Register, apply_to_register
 from sim.workloads import check_linearizable
 
 

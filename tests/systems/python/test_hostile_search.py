@@ -8,9 +8,9 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import sim
-from sim.answer.claims import claim_lines
+from sim.answer.judgements.claims import claim_lines
 from sim.build import closed
-from sim.search._counterexamples.coverage import Probes, functions_of, sources_of
+from sim.search.counterexamples.coverage import Probes, functions_of, sources_of
 from sim.workloads import Counter, KeyValue, Mutex, UniqueIds, Workload
 
 

@@ -7,7 +7,7 @@ import yaml
 
 import sim
 from sim.engine import Simulation
-from sim.scenario._sections.services import ServiceForm
+from sim.scenario.sections.services import ServiceForm
 
 LAB = """
 run: {duration: 1s, warmup: 0s, drain: 2s}

@@ -10,8 +10,8 @@ import simpy
 from pandas.testing import assert_frame_equal
 
 import sim
-from sim.core._user_code import scenario_value
 from sim.core.plugins import load_plugin
+from sim.core.user_code import scenario_value
 from tests.raw_tables import scope_table
 from tests.systems.python.cells import BALANCE, handled_by, mean_s, run, scenario, served
 

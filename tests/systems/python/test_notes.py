@@ -7,7 +7,7 @@ from functools import cache
 import pytest
 
 import sim
-from sim.core._user_code import scenario_value
+from sim.core.user_code import scenario_value
 from sim.engine import simulate
 from sim.engine.daemons import Daemon
 from sim.systems.registries import REGISTRIES, Registry

@@ -13,10 +13,10 @@ from time import monotonic
 import pytest
 
 import sim
-from sim.core._user_code import scenario_value
+from sim.core.user_code import scenario_value
 from sim.engine import Simulation, simulate
-from sim.engine._processes import event_loop, isolation
-from sim.engine._processes.event_loop import UPTIME_S
+from sim.engine.processes import event_loop, isolation
+from sim.engine.processes.event_loop import UPTIME_S
 
 global_random, global_state = random.random, random.getstate  # a process must neither use nor change that state
 LAB = """

@@ -9,18 +9,18 @@ from types import SimpleNamespace
 import pytest
 
 import sim
-from sim.answer.claims import claim_lines
-from sim.core._tuning import INTERVAL, LEASE
+from sim.answer.judgements.claims import claim_lines
 from sim.core.parameters import Settings, setting
-from sim.engine._processes.interception import Envelope
-from sim.search._counterexamples import campaign, faults, timeouts, weights
-from sim.search._counterexamples.batches import Batches
-from sim.search._counterexamples.broadcasts import Broadcasts
-from sim.search._counterexamples.plans import LOW_LOAD, Plan, PlannedOperation, Planner
-from sim.search._counterexamples.runs import Runs
-from sim.search._counterexamples.shrinking import Shrinker
+from sim.core.tuning import INTERVAL, LEASE
+from sim.engine.processes.interception import Envelope
+from sim.search.counterexamples import campaign, faults, timeouts, weights
+from sim.search.counterexamples.batches import Batches
+from sim.search.counterexamples.broadcasts import Broadcasts
+from sim.search.counterexamples.plans import LOW_LOAD, Plan, PlannedOperation, Planner
+from sim.search.counterexamples.runs import Runs
+from sim.search.counterexamples.shrinking import Shrinker
 from sim.search.system import LintedSystem
-from sim.systems._workloads.script import read_script
+from sim.systems.workloads.script import read_script
 from sim.workloads import Delivery, KeyValue, UniqueIds, Violation, Workload
 from tests.validation.protocols.bugs import BROKERS, BUGS
 

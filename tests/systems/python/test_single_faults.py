@@ -6,7 +6,7 @@ import pytest
 
 import sim
 from sim.engine import Simulation
-from sim.engine._processes.event_loop import UPTIME_S
+from sim.engine.processes.event_loop import UPTIME_S
 
 
 def simulate(process, *faults, cache=None):

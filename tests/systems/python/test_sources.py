@@ -14,7 +14,7 @@ import numpy as np
 import pytest
 
 import sim
-from sim.engine._processes.sources import SOURCES
+from sim.engine.processes.sources import SOURCES
 from tests.systems.maelstrom.nodes import write_node
 from tests.systems.python.test_processes import result
 

@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.engine import _event_log
-from sim.engine.observed._workloads import CheckOutcome
-from sim.experiment._events import replay_violation
+from sim.engine.inspection import event_log
+from sim.engine.observed.workloads import CheckOutcome
+from sim.experiment.replays.events import replay_violation
 from sim.workloads import UniqueIds
 from tests.systems.python.stores import lab
 from tests.ui.report.shown_events import select_events
@@ -60,7 +60,7 @@ def labels(log):
 
 
 def test_busy_messages_displace_neither_the_last_step_nor_an_early_change(monkeypatch):
-    monkeypatch.setattr(_event_log, "MOST_EVENTS", 100)
+    monkeypatch.setattr(event_log, "MOST_EVENTS", 100)
     log = log_of(Chatty(calls=80))
     shown = labels(log)
     assert {"arm(0.3333)", "level = 0.3333", "culprit()", "is_sound = False"} <= set(shown)

@@ -5,11 +5,11 @@ import math
 import pytest
 
 import sim
-from sim.answer.claims import claim_lines
+from sim.answer.judgements.claims import claim_lines
 from sim.engine import simulate
-from sim.engine.observed._workloads import check_outcomes, workload_statistics
+from sim.engine.observed.workloads import check_outcomes, workload_statistics
 from sim.experiment.store import save_results
-from sim.systems._workloads import history
+from sim.systems.workloads import history
 from sim.workloads import Broadcast, Counter, KeyValue, UniqueIds, Workload
 from tests.systems.python.stores import Replicated, Spreading, lab
 

@@ -7,10 +7,10 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
-from sim.engine._control import quiescence
+from sim.engine.control import quiescence
 from sim.engine.simulation import Simulation
 from sim.scenario import load_text
-from sim.systems.registries.consul._dns.lookups import ConsulDnsListener, DnsInterface
+from sim.systems.registries.consul.dns.lookups import ConsulDnsListener, DnsInterface
 from tests.systems.registries.story import Story, model_of, stories
 
 AT_S = 60.0

@@ -6,9 +6,9 @@ import numpy as np
 import pytest
 
 from sim.core.errors import DsimError
-from sim.engine._control import quiescence
+from sim.engine.control import quiescence
 from sim.scenario import load_text
-from sim.systems.registries.consul._ttl_checks import TtlCheckAgent, TtlReporter
+from sim.systems.registries.consul.ttl_checks import TtlCheckAgent, TtlReporter
 from tests.systems.registries.story import SYSTEM, Story, model_of, stories
 
 AT_S = 60.0

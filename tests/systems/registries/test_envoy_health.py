@@ -7,10 +7,10 @@ import pytest
 
 from sim.core.errors import DsimError
 from sim.engine import Run, simulate
-from sim.engine._control import quiescence
+from sim.engine.control import quiescence
 from sim.scenario import load_text
 from sim.systems.registries import health_watch
-from sim.systems.registries._envoy_checks import EnvoyHealthChecker
+from sim.systems.registries.envoy_checks import EnvoyHealthChecker
 
 pytestmark = pytest.mark.quick
 

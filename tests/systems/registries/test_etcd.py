@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from sim.engine import Simulation
-from sim.engine._control.control_messages import MessageRecord
+from sim.engine.control.control_messages import MessageRecord
 from sim.model import Model
 from sim.systems.registries.etcd.client import EtcdClient, Session
 from sim.systems.registries.etcd.renewals import LeaseKeeper

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from sim.engine._control import quiescence
 from sim.engine.cluster import Cluster
+from sim.engine.control import quiescence
 from sim.model.checks.events import MembershipState, ObserverRestarted
 from sim.model.checks.swim import SwimCheck
 from sim.systems.protocols.swim import SERF, Record

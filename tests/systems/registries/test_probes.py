@@ -104,11 +104,11 @@ def check_side_by_side() -> None:
         assert [*times(run, "down"), *times(run, "up")] == pytest.approx([16.0, 36.0])
 
 
-PROBES, STOP = "sim.systems.registries.kubernetes.probes", "sim.engine._lifecycle.stops"
+PROBES, STOP = "sim.systems.registries.kubernetes.probes", "sim.engine.lifecycle.stops"
 MUTANTS = [
     (check_a_process_that_hangs, Mutant(PROBES, "ProbedContainer._record_result", "failures >=", "failures >")),
     (check_failures_in_a_row, Mutant(PROBES, "ProbedContainer._record_result", "0 if passed", "before if passed")),
-    (check_the_back_off, Mutant("sim.engine._lifecycle.memory", "OomKiller.restart", "self._backoff_s(name)", "0.0")),
+    (check_the_back_off, Mutant("sim.engine.lifecycle.memory", "OomKiller.restart", "self._backoff_s(name)", "0.0")),
     (check_a_slow_boot, Mutant(PROBES, "ProbedContainer._is_probed", "self.has_started == (kind == LIVENESS)", "True")),
     (check_readiness_waits, Mutant(PROBES, "ProbedContainer._record_result", "self.on_started()", "pass")),
     (check_sigterm, Mutant(STOP, "PodTerminator._run_termination", 'row["closed"] = 1', "pass")),

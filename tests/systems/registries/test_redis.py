@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from sim.engine._control.control_messages import MessageRecord
+from sim.engine.control.control_messages import MessageRecord
 from sim.systems.registries.redis.sentinel import Sentinel
 from sim.systems.registries.redis.server import CommandReply, DelCommand, RedisServer, ScanCommand, SetCommand
 from tests.systems.registries.story import Story, model_of, stories

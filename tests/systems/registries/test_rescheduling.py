@@ -12,7 +12,7 @@ import pytest
 
 import sim
 from sim.engine.observed.run import Run
-from sim.systems.registries.kubernetes import _evictions
+from sim.systems.registries.kubernetes import evictions
 
 TEXT = """
 scenario: s
@@ -103,7 +103,7 @@ def test_a_small_zone_that_has_lost_most_of_its_nodes_evicts_no_more() -> None:
     "lost, nodes, interval_s", [(2, 3, 10), (3, 3, 10), (3, 6, 10), (3, 5, inf), (28, 50, inf), (29, 51, 100)]
 )
 def test_the_rate_of_taints(lost: int, nodes: int, interval_s: float) -> None:
-    assert _evictions.taint_interval_s(lost, nodes) == interval_s
+    assert evictions.taint_interval_s(lost, nodes) == interval_s
 
 
 @pytest.mark.parametrize(
@@ -115,7 +115,7 @@ def test_the_rate_of_taints(lost: int, nodes: int, interval_s: float) -> None:
     ids=["no rate limit", "no disrupted zones"],
 )
 def test_mutants_are_caught(monkeypatch: pytest.MonkeyPatch, name: str, value: float, example) -> None:
-    monkeypatch.setattr(_evictions, name, value)
+    monkeypatch.setattr(evictions, name, value)
     with pytest.raises(AssertionError):
         example()
 

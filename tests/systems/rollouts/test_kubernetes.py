@@ -158,7 +158,7 @@ def test_updates_that_wait(check: Callable[[], None]) -> None:
     [
         ("systems.rollouts.kubernetes", "RollingUpdate._available", "self._min_ready_s", "0.0", check_min_ready),
         ("systems.rollouts.in_place", "RecreateUpdate.stop_old_pods", "if pod.instance]", "if False]", check_recreate),
-        ("engine._lifecycle.pods", "PodScheduler.replace", "predecessor=True", "predecessor=False", check_statefulset),
+        ("engine.lifecycle.pods", "PodScheduler.replace", "predecessor=True", "predecessor=False", check_statefulset),
     ],
 )
 def test_mutants_of_waiting_are_caught(module: str, where: str, right: str, wrong: str, check) -> None:

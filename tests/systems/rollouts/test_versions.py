@@ -8,7 +8,7 @@ from itertools import product
 import pytest
 
 import sim
-from sim.answer.releases import summarize_releases
+from sim.answer.findings.releases import summarize_releases
 from sim.systems.rollouts import STRATEGIES
 from sim.workloads import KeyValue, UniqueIds
 

@@ -207,7 +207,7 @@ def test_invalid_node_settings_are_reported(text: str, changes: dict[str, str], 
             test_a_disruption_budget_makes_a_drain_wait,
         ),
         (
-            "engine._lifecycle.pods",
+            "engine.lifecycle.pods",
             "PodScheduler._candidate",
             "min(len(free_slots), room)",
             "len(free_slots)",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sim
 from sim.engine import simulate
-from sim.systems._sharding.router import shard_maps
+from sim.systems.sharding.router import shard_maps
 
 
 def scenario_of(*steps, db=None, users=None, api=None, **sections):

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.experiment._verdicts.judging import judge_all_claims
+from sim.experiment.verdicts.judging import judge_all_claims
 
 pytestmark = pytest.mark.slow
 

@@ -9,7 +9,7 @@ import pytest
 import sim.build
 from sim.engine import simulate
 from sim.engine.measures import CLAIMED, MeasureInput
-from sim.engine.observed._effects import effect_totals
+from sim.engine.observed.effects import effect_totals
 from sim.scenario.analysis import explain
 from tests.systems.sharding.sharded import calls, failed_share, run_of, scenario_of, users
 

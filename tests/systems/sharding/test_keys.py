@@ -7,7 +7,7 @@ import yaml
 
 import sim
 from sim.engine import simulate
-from sim.engine._processes.keys import key_number
+from sim.engine.processes.keys import key_number
 from sim.systems.registries import STORES
 from sim.systems.roles import Locks
 from sim.workloads import KeyValue

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sim
-from sim.scenario._editing.references import with_renamed_part
+from sim.scenario.editing.references import with_renamed_part
 from tests.systems.sharding.sharded import calls, failed_share, measures_of, run_of, scenario_of, users
 
 DB, KEYED = {"shards": 3, "io": "1ms"}, {"key": "zipf(100)"}

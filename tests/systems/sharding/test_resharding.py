@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sim
-from sim.answer.releases import summarize_releases
+from sim.answer.findings.releases import summarize_releases
 from tests.systems.sharding.sharded import calls, failed_share, run_of, scenario_of, users
 
 CALL, DB = {"call": "db"}, {"shards": 1, "cpu": "1ms", "scheduler": "none"}

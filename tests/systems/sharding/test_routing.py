@@ -9,10 +9,10 @@ import pytest
 
 from sim.core.errors import DsimError
 from sim.engine import simulate
-from sim.scenario._editing.references import with_renamed_part
 from sim.scenario.analysis import explain
-from sim.systems._sharding.maps import request_shares
-from sim.ui.report.boxes import _stack_shards, call_graph, diagram_boxes
+from sim.scenario.editing.references import with_renamed_part
+from sim.systems.sharding.maps import request_shares
+from sim.ui.report.diagrams.boxes import _stack_shards, call_graph, diagram_boxes
 from tests.systems.sharding.sharded import calls, failed_share, map_of, run_of, scenario_of, users
 
 CALL, DB = {"call": "db"}, {"shards": 4, "io": "1ms"}

@@ -11,8 +11,8 @@ import pytest
 
 from sim.core.compiled.draws import draw, name_hash
 from sim.engine.sampling.eligibility import sampling_obstacle
-from sim.systems.stores.cassandra._compiled import tables
-from sim.systems.stores.cassandra._compiled.coordinator import latency_quantile
+from sim.systems.stores.cassandra.compiled import tables
+from sim.systems.stores.cassandra.compiled.coordinator import latency_quantile
 from sim.systems.stores.cassandra.keyspace import Location
 from sim.systems.stores.cassandra.liveness import Driver
 from tests.systems.stores.test_cassandra import levels, results_of, run_of, simulation_of

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sim
-from sim.answer.queues import summarize_queues
+from sim.answer.findings.queues import summarize_queues
 
 DEPLOY = """
 scenario: consumer-exits-without-leaving

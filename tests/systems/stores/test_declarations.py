@@ -10,12 +10,12 @@ import pytest
 import sim
 from sim.data import Redis
 from sim.model import Model
-from sim.systems._data.direct import DirectAccess
-from sim.systems._data.value_store import value_stores
 from sim.systems.base import REGISTRIES, STORES
+from sim.systems.data.direct import DirectAccess
+from sim.systems.data.value_store import value_stores
 from sim.systems.stores import Store
-from sim.systems.stores.redis._data.access import RedisAccess
-from sim.ui.page.structure import build_structure
+from sim.systems.stores.redis.data.access import RedisAccess
+from sim.ui.page.content.structure import build_structure
 
 REQUIRED = {"kafka": {"topics": {"jobs": {}}}, "rabbitmq": {"queues": {"jobs": {}}}, "sqs": {"queues": {"jobs": {}}}}
 OTHER_DEPLOYMENTS = [

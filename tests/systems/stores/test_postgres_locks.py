@@ -7,7 +7,7 @@ import pytest
 import sim
 from sim.core.errors import ScenarioErrors
 from sim.engine import Simulation
-from sim.engine._locks import lock_table
+from sim.engine.locks import lock_table
 from sim.engine.observed.locks import LOCK_CONTENTION, LockContention
 from sim.engine.observed.run import Run
 from tests.answer.busiest import busiest

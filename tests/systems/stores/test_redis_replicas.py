@@ -8,7 +8,8 @@ import sim
 from sim.core.errors import ScenarioErrors
 from sim.engine import Simulation, simulate
 from sim.engine.measures.lost_writes import lost_writes
-from sim.systems.stores.redis import data, deployment
+from sim.systems.stores.redis import dataset as data
+from sim.systems.stores.redis import deployment
 
 SYSTEM = """
 run: {{duration: 40s, warmup: 0s}}

@@ -11,7 +11,7 @@ import pytest
 
 import sim
 import sim.systems.stores
-from sim.answer.queues import QueueSummary
+from sim.answer.findings.queues import QueueSummary
 from sim.core.plugins import import_all_modules
 from sim.engine.measures import MEASURES
 from sim.scenario import load_text

@@ -10,13 +10,13 @@ from typing import Any
 import pytest
 import simpy
 
-from sim.answer.queues import summarize_queues
+from sim.answer.findings.queues import summarize_queues
 from sim.core.errors import DsimError
 from sim.engine import Run, simulate
 from sim.experiment import run_scenario
 from sim.scenario import Scenario, load_text
 from sim.systems.stores.store import broker_for_traces
-from sim.ui.page.simplified import simplifications_used
+from sim.ui.page.content.simplified import simplifications_used
 from tests.importers.manifests.test_compose import tree
 
 TEXT = """

@@ -7,10 +7,10 @@ import math
 import pytest
 
 import sim
-from sim.answer._remarks import remarks_on
+from sim.answer.findings.remarks import remarks_on
 from sim.engine import simulate
-from sim.engine._recording.stale_reads import StaleReadLog
 from sim.engine.observed.stale_reads import STALE_READS, ReadCounts
+from sim.engine.recording.stale_reads import StaleReadLog
 from sim.kernel.rpc import versions
 from sim.kernel.state.tables import annex, new_state
 from sim.systems.stores.postgres import row_versions

@@ -8,12 +8,12 @@ from dataclasses import replace
 import pytest
 
 import sim
-from sim.answer._remarks import remarks_on
+from sim.answer.findings.remarks import remarks_on
 from sim.core.errors import ScenarioErrors
 from sim.engine import simulate
 from sim.engine.observed.run import Run
 from sim.engine.observed.stale_reads import STALE_READS, ReadCounts
-from sim.experiment._verdicts.judging import judge_all_claims
+from sim.experiment.verdicts.judging import judge_all_claims
 from sim.systems.stores.postgres import Postgres, row_versions
 from tests.answer.printed import lines_of
 

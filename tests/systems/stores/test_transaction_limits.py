@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 import sim
-from sim.engine.observed._effects import mean_count
+from sim.engine.observed.effects import mean_count
 from sim.engine.observed.run import Run
 from sim.model.filters import FILTERS
 

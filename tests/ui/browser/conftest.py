@@ -10,8 +10,8 @@ import pytest
 
 from sim.core.plugins import load_plugin
 from sim.scenario import Scenario, load_text
-from sim.scenario._yaml.files import read_scenario
 from sim.scenario.gallery import gallery_scenarios, plugins_of
+from sim.scenario.yaml.files import read_scenario
 from tests.ui.browser.tab import Server, launched, played
 
 if TYPE_CHECKING:

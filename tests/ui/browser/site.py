@@ -76,7 +76,7 @@ async def first_answer(name: str, text: str) -> str:
     """Return the first headline of a scenario, a challenge, or the starting code of a lab."""
     import json
 
-    from sim.ui._site.worker import SiteWorker
+    from sim.ui.site.worker import SiteWorker
 
     worker = SiteWorker(runs_code=True)
     start = await anext(worker.replies("start", json.dumps({"file": {"name": name, "text": text, "changes": []}})))
@@ -104,7 +104,7 @@ def measure_run(text: str, variant: str | None = None, replication: int = 0) -> 
 
     from sim.engine.observed.blame import default_tracing
     from sim.scenario.loader import load_untrusted_text
-    from sim.ui.page.worker import simulate_for_page
+    from sim.ui.page.running.worker import simulate_for_page
 
     scenario = load_untrusted_text(text, "measured.yaml")
     model, started_s = scenario.resolve(variant or scenario.baseline), time.perf_counter()

@@ -17,8 +17,8 @@ from typer.testing import CliRunner
 import sim
 from sim.scenario import Scenario, load_text
 from sim.ui.cli import app
-from sim.ui.page._canvas import Gesture, draw
-from sim.ui.page.structure import build_structure
+from sim.ui.page.content.structure import build_structure
+from sim.ui.page.editing.canvas import Gesture, draw
 from tests.ui.browser.canvas import Canvas
 from tests.ui.browser.tab import Server, chromium, opened, try_changes, wait_for_runs, wait_until
 

@@ -12,7 +12,7 @@ pytest.importorskip("playwright", reason="needs Playwright: pip install playwrig
 from playwright.sync_api import Browser, Page
 
 import sim
-from sim.engine._event_log import record_events
+from sim.engine.inspection.event_log import record_events
 from sim.scenario.gallery import gallery_scenarios
 from tests.ui.browser.canvas import Canvas
 from tests.ui.browser.picture import (

@@ -81,7 +81,7 @@ def jupyter_lab(folder: Path) -> Iterator[str]:
         file.write_text(json.dumps(settings))
     startup = home / "profile_default/startup/progress.py"  # so that the bar appears on a fast machine too
     startup.parent.mkdir(parents=True)
-    startup.write_text("from sim.experiment._running import cell_progress\ncell_progress.DELAY_S = 0")
+    startup.write_text("from sim.experiment.running import cell_progress\ncell_progress.DELAY_S = 0")
     folders = dict.fromkeys(("JUPYTER_CONFIG_DIR", "JUPYTER_DATA_DIR", "JUPYTER_RUNTIME_DIR", "IPYTHONDIR"), str(home))
     variables = os.environ | folders | {"JUPYTER_TOKEN": token, "DSIM_STORE": "off"}
     variables.pop("MPLBACKEND", None)

@@ -19,8 +19,8 @@ from playwright.sync_api import Browser, Page
 import sim
 from sim.scenario import Scenario
 from sim.scenario.gallery import gallery_scenarios
-from sim.ui._site.lesson import View
-from sim.ui._site.recording import record
+from sim.ui.site.lesson import View
+from sim.ui.site.recording import record
 from tests.ui.browser.canvas import Canvas
 from tests.ui.browser.picture import SCREEN, TWO_FRAMES, UNREADABLE, illegible
 from tests.ui.browser.tab import Server, check_access, chromium, opened, wait_for_runs, wait_until, write_report

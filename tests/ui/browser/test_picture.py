@@ -14,8 +14,8 @@ pytest.importorskip("playwright", reason="needs Playwright: pip install playwrig
 from playwright.sync_api import Browser, Page
 
 from sim.scenario import Scenario, load_text
-from sim.ui.page._canvas import drawing_of
-from sim.ui.page.structure import build_structure
+from sim.ui.page.content.structure import build_structure
+from sim.ui.page.editing.canvas import drawing_of
 from tests.ui.browser.picture import (
     NAME_PX,
     PHONE,

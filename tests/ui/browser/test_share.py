@@ -17,7 +17,7 @@ from matplotlib.image import imread
 from playwright.sync_api import Browser, Locator, Page
 
 from sim.scenario import load
-from sim.ui.page.link import read_link
+from sim.ui.page.editing.link import read_link
 from tests.ui.browser.tab import (
     Server,
     check_access,

@@ -26,8 +26,8 @@ from typer.testing import CliRunner
 import sim
 from sim.scenario.gallery import gallery_scenarios
 from sim.search.challenges.definition import catalog_files
-from sim.ui._site.content import _read_entry
 from sim.ui.cli import app
+from sim.ui.site.content import _read_entry
 from tests.kernel.digests import FOLDER
 from tests.ui.browser.site import IS_LIVE, NO_WORKER, check_layout, first_answer, in_worker, measure_run, press, served
 from tests.ui.browser.tab import check_access, chromium, opened, wait_until
@@ -277,8 +277,8 @@ def collect_a_methodcaller() -> bool:
 def reply_from_high_memory() -> None:
     import gc
 
-    from sim.core.compiled._wasm_memory import _grow_memory
-    from sim.ui._site.worker import SiteWorker
+    from sim.core.compiled.wasm_memory import _grow_memory
+    from sim.ui.site.worker import SiteWorker
 
     _grow_memory(max(2**31 - _grow_memory(0), 0))
     replies = ["x" * 100_000]

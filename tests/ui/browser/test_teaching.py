@@ -15,9 +15,9 @@ pytest.importorskip("playwright", reason="needs Playwright: pip install playwrig
 from playwright.sync_api import Browser, Page
 
 import sim
-from sim.scenario._links import pack_link
+from sim.scenario.links import pack_link
 from sim.search.challenges.definition import _bundled_files
-from sim.ui._site.lesson import BUNDLED
+from sim.ui.site.lesson import BUNDLED
 from tests.search.challenges.solutions import lab_solution
 from tests.ui.browser.site import check_layout, open_cards, press, served
 from tests.ui.browser.tab import check_access, chromium, opened, wait_until

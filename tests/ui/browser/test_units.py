@@ -14,7 +14,7 @@ pytest.importorskip("playwright", reason="needs Playwright: pip install playwrig
 
 from playwright.sync_api import Browser, expect
 
-from sim.search.challenges._course_folder import COURSE_FOLDER, NOTEBOOK_FOLDER
+from sim.search.challenges.course_folder import COURSE_FOLDER, NOTEBOOK_FOLDER
 from tests.ui.browser.picture import illegible
 from tests.ui.browser.site import CLIPPED, NO_WORKER, press, served
 from tests.ui.browser.tab import check_access, chromium, opened, wait_until

@@ -11,8 +11,8 @@ from rich.console import Console
 
 import sim
 from sim.core.grid import TextTable
-from sim.ui.report._table_lines import table_lines
-from sim.ui.report._wide_tables import print_tables
+from sim.ui.report.terminal.table_lines import table_lines
+from sim.ui.report.terminal.wide_tables import print_tables
 from tests.search.causes.candidates import known_cause
 from tests.ui.cli.command import Command
 

@@ -48,10 +48,10 @@ variants: {baseline: {}, plain: {services: {api: {cpu: 2ms}}}}
 """The scenario around a part of one."""
 SMALL_BUDGETS = {
     "sim.importers.fitting.agreement.MAX_RUNS": 1,
-    "sim.importers.fitting._spans.traffic.RUN_VISITS": 10_000,
-    "sim.importers.fitting._spans.traffic.RUN_REQUESTS": 500,
+    "sim.importers.fitting.spans.traffic.RUN_VISITS": 10_000,
+    "sim.importers.fitting.spans.traffic.RUN_REQUESTS": 500,
     "sim.importers.calibration.evaluation.MAX_REQUESTS": 2000,
-    "sim.experiment._verdicts.robustness.MOST_SUSPECTS": 1,
+    "sim.experiment.verdicts.robustness.MOST_SUSPECTS": 1,
 }
 """Constants that set how much `dsim fit` simulates, how long its scenarios run, and how often they are compared."""
 

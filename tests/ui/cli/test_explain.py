@@ -121,7 +121,8 @@ def test_nothing_is_compiled_or_simulated(folder: Path) -> None:
         "import sys; from sim.ui.cli import app\n"
         "try: app(['explain', 'shop.yaml'])\n"
         "except SystemExit as end: status = end.code\n"
-        "heavy = [m for m in ('sim.engine.loop', 'pandas', 'matplotlib', 'networkx', 'simpy') if m in sys.modules]\n"
+        "heavy = [m for m in ('sim.engine.kernel_loop.loop', 'pandas', 'matplotlib', 'networkx', 'simpy')"
+        " if m in sys.modules]\n"
         "print('LOADED', status, heavy)\n"
     )
     environment = os.environ | {"PYTHONPATH": str(ROOT), "DSIM_CACHE_DIR": str(cache)}

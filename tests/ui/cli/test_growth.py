@@ -18,7 +18,7 @@ import pytest
 
 import sim
 from benchmarks.stages import SHAPES, Tree, run_stages
-from sim.core._recent import RecentValues
+from sim.core.recent import RecentValues
 from sim.core.statistics import samples
 
 pytestmark = pytest.mark.slow

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.core._shell import quote_argument
+from sim.core.shell import quote_argument
 from sim.search.linting.rule import RULES
 from tests.marks import slow_except
 from tests.search.linting.test_rules import USERS, WEAK

@@ -17,8 +17,8 @@ from sim.model.filters.clients import CLIENTS
 from sim.model.forms import STEP_FORMS
 from sim.model.forms.clients import TRANSPORTS
 from sim.model.limits import LIMITS
-from sim.scenario._sections.profile_names import BUILT_IN
 from sim.scenario.gallery import gallery_scenarios
+from sim.scenario.sections.profile_names import BUILT_IN
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.rollouts import STRATEGIES
 from sim.systems.stores import STORES

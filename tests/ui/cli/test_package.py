@@ -33,7 +33,7 @@ def test_an_installed_package_has_the_gallery(tmp_path: Path) -> None:
     manual = {f"sim/manual/{name}" for name in pages if "/python/" not in name}
     course = {f"sim/course/{name}" for name in files("course")}
     notebooks = {f"sim/course/notebooks/{name}" for name in files("notebooks")}
-    code = {f"sim/{name}" for name in files("sim")} | {"_dsim_pytest.py"}
+    code = {f"sim/{name}" for name in files("sim")} | {"dsim_pytest.py"}
     assert names == code | gallery | manual | course | notebooks
 
     script = "import sim\nprint(sim.__file__, sim.load('quickstart').name)"

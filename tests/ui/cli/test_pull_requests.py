@@ -17,7 +17,7 @@ from markdown_it import MarkdownIt
 import sim
 from sim.core.grid import TextTable
 from sim.core.markdown import code_span, escape_markdown, markdown_table
-from sim.scenario._editing.pairing import pair_scenarios
+from sim.scenario.editing.pairing import pair_scenarios
 from tests.ui.cli.command import Command
 
 ROOT = Path(__file__).resolve().parents[3]

@@ -14,8 +14,8 @@ from rich.console import Console
 import sim
 from sim.experiment import Results
 from sim.ui.report import document, print_summary, results_html
-from sim.ui.report.evidence import stop_sentences
-from sim.ui.report.faults import fault_sentences
+from sim.ui.report.tables.evidence import stop_sentences
+from sim.ui.report.terminal.faults import fault_sentences
 from tests.experiment import fakes
 
 pytestmark = pytest.mark.quick

@@ -11,7 +11,7 @@ from typing import Any
 import pandas as pd
 import pytest
 
-from sim.experiment.sweep import load_sweep
+from sim.experiment.sweeps.sweep import load_sweep
 from tests.ui.cli.command import Command
 
 ROOT = Path(__file__).resolve().parents[3]

@@ -16,15 +16,15 @@ import sim
 HEAVY = ("numba", "numpy", "pandas", "scipy", "simpy", "matplotlib", "pyarrow", "networkx", "pydantic", "rich.progress")
 NOT_FOR_RUNS = (
     "matplotlib", "networkx", "pandas", "pyarrow", "scipy", "sim.scenario.analysis",
-    "multiprocessing", "rich.progress", "sim.experiment._metrics.registry", "sim.experiment.states",
-    "sim.ui.report.evidence", "numpy.ma", "sim.systems.stores.kafka.rules", "sim.ui.cli.fit",
-    "asyncio", "sim.engine._event_log",
+    "multiprocessing", "rich.progress", "sim.experiment.metrics.registry", "sim.experiment.states",
+    "sim.ui.report.tables.evidence", "numpy.ma", "sim.systems.stores.kafka.rules", "sim.ui.cli.fit",
+    "asyncio", "sim.engine.inspection.event_log",
 )  # fmt: skip
 """Each takes a noticeable part of the time of a small run."""
 NOT_FOR_COMPARISONS = (
-    "rich.table", "sim.core.traffic._tables.columns", "sim.engine.sampling.sampler",
-    "sim.model.network._latency_columns", "sim.scenario.analysis.outlook",
-    "sim.systems.failures._outages.reader",
+    "rich.table", "sim.core.traffic.rate_tables.columns", "sim.engine.sampling.sampler",
+    "sim.model.network.latency_columns", "sim.scenario.analysis.outlook",
+    "sim.systems.failures.outages.reader",
 )  # fmt: skip
 """These serve data files, runs of many hours, wide tables and the outlook."""
 KNEE = """\

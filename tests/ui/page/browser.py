@@ -11,9 +11,9 @@ from typing import Any
 
 from starlette.types import ASGIApp, Message
 
-from sim.ui.page.server import PageServer
-from sim.ui.page.session import PageSession
-from sim.ui.page.source_file import WatchedFile
+from sim.ui.page.editing.source_file import WatchedFile
+from sim.ui.page.serving.server import PageServer
+from sim.ui.page.serving.session import PageSession
 
 TOKEN, PORT = "secret", 8000
 

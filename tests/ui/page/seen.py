@@ -8,7 +8,7 @@ from dataclasses import replace
 import sim
 from sim.engine import simulate
 from sim.scenario import Scenario
-from sim.ui.page.view_data import SimulatedState
+from sim.ui.page.content.view_data import SimulatedState
 
 WINDOWS = 50
 

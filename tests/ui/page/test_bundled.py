@@ -11,11 +11,11 @@ import pytest
 from sim.core.plugins import load_plugin
 from sim.scenario.gallery import gallery_scenarios, plugins_of
 from sim.search.challenges.definition import _bundled_files
-from sim.ui._site.content import read_entries, stored_content
-from sim.ui._site.pool import InProcessPool
-from sim.ui.page._dispatch import to_json
-from sim.ui.page.session import Line, PageSession, TabQuery
-from sim.ui.page.source_file import WatchedFile
+from sim.ui.page.editing.source_file import WatchedFile
+from sim.ui.page.serving.dispatch import to_json
+from sim.ui.page.serving.session import Line, PageSession, TabQuery
+from sim.ui.site.content import read_entries, stored_content
+from sim.ui.site.pool import InProcessPool
 from tests.marks import slow_except, slow_for
 
 

@@ -15,8 +15,8 @@ from sim.model.forms.base import fields_by_key
 from sim.model.forms.scalar import to_inline_yaml
 from sim.model.steps.step import calls_in
 from sim.scenario import Scenario
-from sim.ui.page.controls import variant_controls, variant_value
-from sim.ui.page.labels import AS_IT_IS
+from sim.ui.page.controls.knobs import variant_controls, variant_value
+from sim.ui.page.controls.labels import AS_IT_IS
 
 BLOCKS = (
     "profiles.own.client",

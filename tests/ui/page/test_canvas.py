@@ -14,12 +14,12 @@ import pytest
 
 from sim.core.errors import DsimError
 from sim.scenario import load, load_text
-from sim.scenario._editing.rewriting import plain_document, rewrite
-from sim.scenario._yaml.reader import parse_yaml_value
+from sim.scenario.editing.rewriting import plain_document, rewrite
 from sim.scenario.gallery import gallery_scenarios
-from sim.ui.page._canvas import Gesture, draw, file_version, save_text
-from sim.ui.page.link import LinkContent
-from sim.ui.page.source_file import WatchedFile
+from sim.scenario.yaml.reader import parse_yaml_value
+from sim.ui.page.editing.canvas import Gesture, draw, file_version, save_text
+from sim.ui.page.editing.link import LinkContent
+from sim.ui.page.editing.source_file import WatchedFile
 from tests.marks import slow_for
 
 ROOT = Path(__file__).parents[3]

@@ -9,10 +9,10 @@ import pytest
 
 from sim.core.plugins import load_plugin
 from sim.scenario import load, load_text
-from sim.scenario._variants.ranges import read_range
 from sim.scenario.gallery import gallery_scenarios, plugins_of
-from sim.ui.page.controls import control_for_range, variant_controls
-from sim.ui.page.labels import AS_IT_IS, key_display_label, short_labels, value_label, value_labels
+from sim.scenario.variants.ranges import read_range
+from sim.ui.page.controls.knobs import control_for_range, variant_controls
+from sim.ui.page.controls.labels import AS_IT_IS, key_display_label, short_labels, value_label, value_labels
 
 SHOP = """\
 scenario: s

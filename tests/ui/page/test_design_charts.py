@@ -5,8 +5,8 @@ import pytest
 
 import sim
 from sim.engine import Simulation
-from sim.ui.page._design_charts import design_charts, flows_with_hits
-from sim.ui.page.incidents import InstanceOutages
+from sim.ui.page.content.design_charts import design_charts, flows_with_hits
+from sim.ui.page.content.incidents import InstanceOutages
 
 USERS = """
 run: {duration: 40s, warmup: 0s, window: 1s}

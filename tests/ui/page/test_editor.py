@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 
 from sim.scenario import Scenario, load
-from sim.ui.page._dispatch import problems_of_text
-from sim.ui.page.controls import variant_controls
-from sim.ui.page.link import LinkContent
-from sim.ui.page.structure import structure_of
-from sim.ui.page.suggested_controls import suggested_controls
+from sim.ui.page.content.structure import structure_of
+from sim.ui.page.controls.knobs import variant_controls
+from sim.ui.page.controls.suggested import suggested_controls
+from sim.ui.page.editing.link import LinkContent
+from sim.ui.page.serving.dispatch import problems_of_text
 
 TEXT = """scenario: s
 services: {api: {cpu: 1ms}}
@@ -23,7 +23,7 @@ traffic: {users: {to: api, arrivals: poisson(9/s)}}
 @pytest.fixture(autouse=True)
 def no_plugins(monkeypatch: pytest.MonkeyPatch) -> None:
     """Other tests load plugins into this process."""
-    monkeypatch.setattr("sim.ui.page._canvas.loaded_plugins", tuple)
+    monkeypatch.setattr("sim.ui.page.editing.canvas.loaded_plugins", tuple)
 
 
 @cache
@@ -55,7 +55,7 @@ def test_edited_text_reads_no_file_and_uses_no_plugin(tmp_path: Path, monkeypatc
     monkeypatch.chdir(tmp_path)
     assert error_lines("scenario: s\ninclude: base.yaml\n") == [2]
     assert error_lines(TEXT.replace("poisson(9/s)", "{trace: {file: times.csv}}")) == [3]
-    monkeypatch.setattr("sim.ui.page._canvas.loaded_plugins", lambda: ("plugin",))
+    monkeypatch.setattr("sim.ui.page.editing.canvas.loaded_plugins", lambda: ("plugin",))
     assert error_lines(TEXT) == [None]
 
 

@@ -8,11 +8,11 @@ from pathlib import Path
 from sim.engine.observed.run import Run
 from sim.engine.observed.traces import Tracing
 from sim.model import Model
-from sim.ui._site.pool import InProcessPool
-from sim.ui.page.session import PageSession, TabQuery
-from sim.ui.page.source_file import WatchedFile
-from sim.ui.page.state_cache import CachedState, _new_state
-from sim.ui.page.workers import Watch
+from sim.ui.page.editing.source_file import WatchedFile
+from sim.ui.page.running.pool import Watch
+from sim.ui.page.serving.session import PageSession, TabQuery
+from sim.ui.page.serving.state_cache import CachedState, _new_state
+from sim.ui.site.pool import InProcessPool
 from tests.ui.page.systems import tree
 
 STATE = {"variant": "baseline", "set": {"run.load": "90%"}, "acts": []}

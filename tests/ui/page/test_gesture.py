@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from sim.ui.page.difference import describe_state_change
+from sim.ui.page.content.difference import describe_state_change
 
 KNOB = {
     "key": "run.load",

@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 import sim
-from sim.answer._remarks import remarks_on
+from sim.answer.findings.remarks import remarks_on
 from sim.core.statistics.paired import sign_test
-from sim.ui.page.view_data import SimulatedState, state_json
+from sim.ui.page.content.view_data import SimulatedState, state_json
 from tests.ui.page.seen import seen
 
 API = """

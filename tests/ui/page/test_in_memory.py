@@ -14,10 +14,10 @@ from urllib.request import ProxyHandler, build_opener
 import pytest
 
 import sim
-from sim.ui._notebook.widget import SessionThread
-from sim.ui.page._in_memory import CodeSnapshot, MemorySource
-from sim.ui.page.session import PageSession
-from sim.ui.page.workers import WorkerPool
+from sim.ui.notebook.widget import SessionThread
+from sim.ui.page.editing.in_memory import CodeSnapshot, MemorySource
+from sim.ui.page.running.pool import WorkerPool
+from sim.ui.page.serving.session import PageSession
 
 CELL = """
 import sim

@@ -9,7 +9,7 @@ import pytest
 from sim.core.errors import DsimError
 from sim.model import Once
 from sim.scenario import load_text
-from sim.ui.page.injected_faults import available_faults, scenario_of_state, state_overrides
+from sim.ui.page.controls.injected_faults import available_faults, scenario_of_state, state_overrides
 
 SHOP = load_text(
     """\

@@ -9,11 +9,11 @@ from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.engine.observed.traces import Tracing
 from sim.model import Model
-from sim.ui.page._inside import LogWindow, event_log_json
-from sim.ui.page._moments import moments, network_faults
-from sim.ui.page.injected_faults import scenario_of_state
-from sim.ui.page.request_path import animated_messages
-from sim.ui.page.structure import build_structure
+from sim.ui.page.content.inside import LogWindow, event_log_json
+from sim.ui.page.content.moments import moments, network_faults
+from sim.ui.page.content.request_path import animated_messages
+from sim.ui.page.content.structure import build_structure
+from sim.ui.page.controls.injected_faults import scenario_of_state
 from tests.ui.page.traced_requests import request_trace
 
 DEAD_HOST = """

@@ -9,12 +9,12 @@ from typing import Any
 
 import pytest
 
-from sim.answer._budget.wording import IN_RUNS
-from sim.experiment._running.pool import JobCancelled
+from sim.answer.budget.wording import IN_RUNS
+from sim.experiment.running.pool import JobCancelled
 from sim.scenario import load_text
-from sim.ui._site.pool import InProcessPool
-from sim.ui.page._long_run import NOT_ESTIMATED, estimate_for_page
-from sim.ui.page.workers import WorkerPool
+from sim.ui.page.content.long_run import NOT_ESTIMATED, estimate_for_page
+from sim.ui.page.running.pool import WorkerPool
+from sim.ui.site.pool import InProcessPool
 from tests.answer.budgets import SINGLE
 from tests.ui.page.browser import Tab
 from tests.ui.page.test_report import baked

@@ -10,9 +10,9 @@ import pytest
 
 from sim.core.errors import DsimError
 from sim.scenario import Scenario, load, load_text
-from sim.scenario._yaml.reader import read_tree
-from sim.ui.page.injected_faults import scenario_of_state
-from sim.ui.page.patch import patch_text, save_as_variant
+from sim.scenario.yaml.reader import read_tree
+from sim.ui.page.controls.injected_faults import scenario_of_state
+from sim.ui.page.editing.patch import patch_text, save_as_variant
 
 SYSTEM = """\
 # My shop.

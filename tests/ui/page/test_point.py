@@ -10,10 +10,10 @@ from statistics import fmean
 import pytest
 
 from sim.engine.observed.series import Series, SeriesBlock
-from sim.ui.page.incidents import InstanceOutages
-from sim.ui.page.structure import Cell
-from sim.ui.page.time_series import cell_series, traffic_series
-from sim.ui.page.view_data import SimulatedState, partial_run_json, state_json
+from sim.ui.page.content.incidents import InstanceOutages
+from sim.ui.page.content.structure import Cell
+from sim.ui.page.content.time_series import cell_series, traffic_series
+from sim.ui.page.content.view_data import SimulatedState, partial_run_json, state_json
 from tests.ui.page.seen import WINDOWS, seen
 
 SHORT = {

@@ -5,9 +5,9 @@ from itertools import permutations
 import pytest
 
 from sim.scenario import load_text
-from sim.ui.page._canvas import Gesture, draw
-from sim.ui.page.injected_faults import scenario_of_state, state_overrides
-from sim.ui.page.link import LinkContent
+from sim.ui.page.controls.injected_faults import scenario_of_state, state_overrides
+from sim.ui.page.editing.canvas import Gesture, draw
+from sim.ui.page.editing.link import LinkContent
 
 SCENARIO = """\
 services: {web: {instances: 2, cpu: 5ms}}

@@ -8,8 +8,8 @@ from sim.engine import simulate
 from sim.engine.observed.run import Run
 from sim.model import Model
 from sim.scenario import Scenario, load_text
-from sim.ui.page.controls import MAX_KNOBS, variant_controls
-from sim.ui.page.probe import probe
+from sim.ui.page.controls.knobs import MAX_KNOBS, variant_controls
+from sim.ui.page.controls.probe import probe
 
 STORM = """\
 scenario: s

@@ -16,18 +16,18 @@ from sim.core.errors import DsimError
 from sim.engine import simulate
 from sim.engine.observed.blame import default_tracing
 from sim.experiment import Results, run_scenario
-from sim.experiment._running.execution import run_experiments
-from sim.experiment._storage.origin import ResultProvenance
 from sim.experiment.results import build_results
+from sim.experiment.running.execution import run_experiments
+from sim.experiment.running.origin import ResultProvenance
 from sim.experiment.store import load_results
 from sim.scenario import Scenario, load_text
-from sim.scenario._variants.ranges import read_ranges
+from sim.scenario.variants.ranges import read_ranges
 from sim.ui.page import bundle
-from sim.ui.page.precomputed import PrecomputedReport, rebuild_scenario
-from sim.ui.page.report import report
-from sim.ui.page.simplified import all_simplifications, simplifications_used
-from sim.ui.page.state_cache import adapt_model_for_page
-from sim.ui.page.view_data import SimulatedState, state_json
+from sim.ui.page.content.simplified import all_simplifications, simplifications_used
+from sim.ui.page.content.view_data import SimulatedState, state_json
+from sim.ui.page.html_report.document import report
+from sim.ui.page.html_report.precomputed import PrecomputedReport, rebuild_scenario
+from sim.ui.page.serving.state_cache import adapt_model_for_page
 
 TEXT = """
 scenario: tiny

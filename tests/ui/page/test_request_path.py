@@ -11,18 +11,18 @@ import pytest
 
 import sim
 from sim.engine import simulate
-from sim.engine._recording import paths
-from sim.engine.observed._path_totals import PathFocus
 from sim.engine.observed.blame import default_tracing
+from sim.engine.observed.path_totals import PathFocus
 from sim.engine.observed.traces import MOST_SHOWN, Traced, Tracing
-from sim.experiment._selection.breakdown.traced_request import request_traces, without_warmup
+from sim.engine.recording import paths
 from sim.experiment.live import follow
-from sim.model import _waits
+from sim.experiment.selection.breakdown.traced_request import request_traces, without_warmup
+from sim.model.reporting import waits
 from sim.scenario import load_text
-from sim.ui.page._request_json import request_json
-from sim.ui.page._request_sentence import LEAST, PHRASES
-from sim.ui.page.request_path import animated_messages, tracing_for_window
-from sim.ui.page.structure import build_structure
+from sim.ui.page.content.request_json import request_json
+from sim.ui.page.content.request_path import animated_messages, tracing_for_window
+from sim.ui.page.content.request_sentence import LEAST, PHRASES
+from sim.ui.page.content.structure import build_structure
 from tests.experiment.breakdown.plants import PLANTS, planted_system
 from tests.kernel.fingerprint import everything
 from tests.marks import slow_for
@@ -101,7 +101,7 @@ def test_the_largest_part_of_a_request_is_that_of_its_waterfall(name: str) -> No
     request = traces.at_quantile(from_s, 20.0, 0.99)
     replay = simulate(model, tracing=Tracing(_focus=PathFocus(only_index=request.number)))
     (path,) = (path for path in replay._path_totals.paths if path.key.kind == "request")
-    expected_s: Counter[_waits.Wait] = Counter()
+    expected_s: Counter[waits.Wait] = Counter()
     for segment in path.segments:
         expected_s[segment.wait] += segment.to_s - segment.from_s
     assert request.parts_s == pytest.approx(dict(expected_s), rel=1e-5)

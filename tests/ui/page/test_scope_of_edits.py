@@ -8,8 +8,8 @@ import pytest
 
 from sim.core.errors import DsimError
 from sim.scenario import load_text
-from sim.ui.page._canvas import Gesture, draw
-from sim.ui.page.link import LinkContent
+from sim.ui.page.editing.canvas import Gesture, draw
+from sim.ui.page.editing.link import LinkContent
 
 SHARED = """\
 nodes: {hosts: {count: 3, zones: [a, b, c]}}

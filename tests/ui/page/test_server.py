@@ -11,17 +11,17 @@ import pytest
 
 from sim.core.errors import DsimError
 from sim.engine import Run, simulate
-from sim.experiment._long_run.budget import LongRun
+from sim.experiment.long_run.budget import LongRun
 from sim.model import Model
 from sim.scenario import load_text
 from sim.ui.cli import app
-from sim.ui.page._long_run import estimate_for_page
-from sim.ui.page.server import WEB
-from sim.ui.page.session import TabQuery
-from sim.ui.page.source_file import WatchedFile
-from sim.ui.page.state_cache import StateCache, adapt_model_for_page
-from sim.ui.page.worker import simulate_for_page
-from sim.ui.page.workers import WorkerPool
+from sim.ui.page.content.long_run import estimate_for_page
+from sim.ui.page.editing.source_file import WatchedFile
+from sim.ui.page.running.pool import WorkerPool
+from sim.ui.page.running.worker import simulate_for_page
+from sim.ui.page.serving.server import WEB
+from sim.ui.page.serving.session import TabQuery
+from sim.ui.page.serving.state_cache import StateCache, adapt_model_for_page
 from tests.ui.cli.command import CachingRunner
 from tests.ui.page.browser import Tab, opened
 

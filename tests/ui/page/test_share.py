@@ -14,11 +14,12 @@ import pytest
 from sim.core.errors import DsimError
 from sim.scenario import load, load_text
 from sim.ui.cli.report import RemainingTimeEstimator
-from sim.ui.page import link, token
-from sim.ui.page.link import LinkContent, LinkedSource, read_link
-from sim.ui.page.patch import save_faults
-from sim.ui.page.sequential_comparison import confidence_by_runs, next_interim_run_count
-from sim.ui.page.values import describe_edits, editable_numbers, slider_for_number
+from sim.ui.page.content.sequential_comparison import confidence_by_runs, next_interim_run_count
+from sim.ui.page.controls.values import describe_edits, editable_numbers, slider_for_number
+from sim.ui.page.editing import link
+from sim.ui.page.editing.link import LinkContent, LinkedSource, read_link
+from sim.ui.page.editing.patch import save_faults
+from sim.ui.page.serving import token
 from tests.ui.page.test_server import MORE, ONE, TINY, visit
 
 pytestmark = pytest.mark.usefixtures("without_plugins")

@@ -11,8 +11,8 @@ from functools import cache
 import pytest
 
 import sim
-from sim.ui.page._schema_outline import outline_json
-from sim.ui.page.simplified import Keys, all_simplifications, simplifications_used
+from sim.ui.page.content.simplified import Keys, all_simplifications, simplifications_used
+from sim.ui.page.editing.schema_outline import outline_json
 
 DEEPEST = 7
 NESTED_STEPS = ("parallel", "choose", "steps")

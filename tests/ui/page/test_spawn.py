@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from sim.ui.page import spawn
+from sim.ui.page.running import spawn
 
 
 def test_unclaimed_processes_are_stopped_and_claimed_ones_keep_running(monkeypatch: pytest.MonkeyPatch) -> None:

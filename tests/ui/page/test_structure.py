@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.engine._lowering.lower import build_kernel_tables
+from sim.engine.lowering.lower import build_kernel_tables
 from sim.model import Instance, Node
-from sim.ui.page.structure import MOST_CELLS, SystemLayout, build_structure
+from sim.ui.page.content.structure import MOST_CELLS, SystemLayout, build_structure
 from tests.validation.gallery.gallery import FOLDER, loaded
 
 SCENARIOS = sorted(FOLDER.rglob("*.yaml"))

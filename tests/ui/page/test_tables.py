@@ -17,12 +17,12 @@ from sim.core.grid import TextTable
 from sim.engine import simulate
 from sim.engine.observed.traces import Tracing
 from sim.experiment import Results
-from sim.ui._site.pool import InProcessPool
 from sim.ui.cli import app
-from sim.ui.page._dispatch import PageRequest, dispatch, to_json
-from sim.ui.page.request_path import tracing_for_window
-from sim.ui.page.session import Line, PageSession, TabQuery
-from sim.ui.page.source_file import WatchedFile
+from sim.ui.page.content.request_path import tracing_for_window
+from sim.ui.page.editing.source_file import WatchedFile
+from sim.ui.page.serving.dispatch import PageRequest, dispatch, to_json
+from sim.ui.page.serving.session import Line, PageSession, TabQuery
+from sim.ui.site.pool import InProcessPool
 from tests.ui.page.test_report import held
 from tests.ui.page.traced_requests import request_trace
 

@@ -6,8 +6,8 @@ import pytest
 
 from sim.engine import simulate
 from sim.scenario import load_text
-from sim.ui.page.structure import build_structure
-from sim.ui.page.time_series import call_flow_series, cell_series
+from sim.ui.page.content.structure import build_structure
+from sim.ui.page.content.time_series import call_flow_series, cell_series
 from tests.ui.page.systems import STOREFRONT
 
 pytestmark = pytest.mark.quick

@@ -20,9 +20,9 @@ from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.engine.observed.traces import Tracing
 from sim.model import Model
-from sim.ui.page.spawn import START
-from sim.ui.page.worker import WorkerJob
-from sim.ui.page.workers import WorkerPool
+from sim.ui.page.running.pool import WorkerPool
+from sim.ui.page.running.spawn import START
+from sim.ui.page.running.worker import WorkerJob
 from tests.kernel.fingerprint import fingerprint
 
 LONG = """
@@ -33,7 +33,7 @@ traffic: {users: {arrivals: poisson(500/s), to: api}}
 """
 SERVER = """
 import asyncio
-from sim.ui.page.workers import WorkerPool
+from sim.ui.page.running.pool import WorkerPool
 
 async def serve():
     workers = WorkerPool()
@@ -112,7 +112,7 @@ def test_a_preview_is_not_queued(server: Server, model: Model) -> None:
 
 @pytest.mark.slow
 def test_a_delayed_preview_reports_the_delay(server: Server, model: Model, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("sim.ui.page.workers.BUSY_S", 0.2)
+    monkeypatch.setattr("sim.ui.page.running.pool.BUSY_S", 0.2)
 
     async def look() -> None:
         long = sim.load_text(LONG, "long").resolve("baseline")

@@ -1,7 +1,7 @@
 """The trace of one request, as the page receives it."""
 
-from sim.experiment._selection.breakdown.traced_request import RequestTraces
-from sim.ui.page._request_json import request_json
+from sim.experiment.selection.breakdown.traced_request import RequestTraces
+from sim.ui.page.content.request_json import request_json
 
 
 def request_trace(traced, at_s, window_s, slow, model=None):

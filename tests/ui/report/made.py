@@ -6,8 +6,8 @@ import math
 from typing import Any
 
 from sim.core.statistics import Estimate
-from sim.experiment._verdicts.comparison import Comparison
-from sim.experiment._verdicts.differences import Difference
+from sim.experiment.verdicts.comparison import Comparison
+from sim.experiment.verdicts.differences import Difference
 
 MEANT = {"throughput_per_s": 400.0, "latency_p99_s": 0.1, "availability": 0.98, "latency_mean_s": 0.02}
 

@@ -1,6 +1,6 @@
 """The events of a log that its space-time diagram draws."""
 
-from sim.ui.report._space_time import _first_positions, _selection
+from sim.ui.report.events.space_time import _first_positions, _selection
 
 
 def select_events(log):

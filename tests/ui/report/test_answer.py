@@ -15,9 +15,9 @@ import pytest
 import sim
 from sim.answer import Overview
 from sim.experiment import Results
-from sim.experiment._storage.origin import ResultProvenance
+from sim.experiment.running.origin import ResultProvenance
 from sim.experiment.store import load_results
-from sim.model.claims import Claim, Expectation
+from sim.model.reporting.claims import Claim, Expectation
 from sim.ui.report.answer import answer
 from sim.ui.report.finding.selection import PicturePlan, plan_picture
 from tests.experiment import fakes

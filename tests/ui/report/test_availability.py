@@ -14,9 +14,9 @@ from sim.core.errors import DsimError
 from sim.experiment import Results, run_scenario
 from sim.scenario import load_text
 from sim.ui.report import print_summary, results_html
-from sim.ui.report.availability import availability_grids
-from sim.ui.report.availability_timeline import DOWN, IMPAIRED, STALLED, UP
-from sim.ui.report.document import document
+from sim.ui.report.charts.availability_timeline import DOWN, IMPAIRED, STALLED, UP
+from sim.ui.report.commands.document import document
+from sim.ui.report.tables.availability import availability_grids
 
 TEXT = """
 scenario: zones

@@ -15,7 +15,7 @@ from sim.core.grid import TextTable, split_to_width, to_html
 from sim.engine.measures import MEASURES
 from sim.engine.observed.journal import JournalEntry
 from sim.experiment import Results
-from sim.experiment._storage.origin import ResultProvenance
+from sim.experiment.running.origin import ResultProvenance
 from sim.ui.report import print_comparison
 from tests.experiment import fakes
 from tests.ui.report.made import comparison, difference, withheld

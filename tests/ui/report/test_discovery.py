@@ -14,11 +14,11 @@ from rich.console import Console
 
 from sim.core.errors import DsimError
 from sim.experiment import Results
-from sim.experiment._metrics.registry import journal_of
+from sim.experiment.metrics.registry import journal_of
 from sim.ui.report import document, print_comparison, print_summary
-from sim.ui.report.discovery import discovery_grids
-from sim.ui.report.elections import elections, leaderships, variants_with_elections
-from sim.ui.report.views import STALE, variants_with_views, views
+from sim.ui.report.charts.elections import elections, leaderships, variants_with_elections
+from sim.ui.report.charts.views import STALE, variants_with_views, views
+from sim.ui.report.tables.discovery import discovery_grids
 from tests.experiment.journals import results
 from tests.experiment.metrics.test_coordination import LOCK
 from tests.experiment.metrics.test_discovery import KILL

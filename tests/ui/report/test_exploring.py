@@ -7,7 +7,7 @@ from pandas.testing import assert_frame_equal
 
 import sim
 from sim.engine.measures import CLAIMED, MEASURES
-from sim.scenario._sections.expectations import parse_claims
+from sim.scenario.sections.expectations import parse_claims
 from sim.search.objectives import read_metric
 
 SYSTEM = """

@@ -6,7 +6,7 @@ import re
 
 from sim.experiment import run_scenario
 from sim.scenario import load_text
-from sim.ui.report.faults import episodes, fault_sentences
+from sim.ui.report.terminal.faults import episodes, fault_sentences
 
 TEXT = """
 scenario: s

@@ -9,7 +9,7 @@ import pytest
 from matplotlib.colors import to_hex
 
 from sim.ui.report import style
-from sim.ui.report.forest import forest
+from sim.ui.report.charts.forest import forest
 from tests.ui.report.made import comparison, difference, withheld
 
 pytestmark = pytest.mark.quick

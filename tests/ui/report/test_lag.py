@@ -7,7 +7,7 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
-from sim.ui.report.lag import lag
+from sim.ui.report.charts.lag import lag
 
 AWAY = """
 scenario: s

@@ -19,7 +19,7 @@ from sim.experiment import Results
 from sim.scenario.analysis import words
 from sim.scenario.description import describe_model
 from sim.ui.report import style
-from sim.ui.report.latency import latency_ccdf
+from sim.ui.report.charts.latency import latency_ccdf
 from tests.experiment import fakes
 
 

@@ -14,15 +14,15 @@ from matplotlib.backends.backend_agg import FigureCanvasAgg
 import sim
 from sim.core.errors import DsimError
 from sim.core.plugins import load_plugin
-from sim.experiment._selection.activity import activities
+from sim.experiment.selection.activity import activities
 from sim.scenario.description import describe_model
 from sim.scenario.gallery import gallery_scenarios, plugins_of
-from sim.ui.report._picture.build import machine_picture
-from sim.ui.report._picture.faults import declared_faults, targets_of
-from sim.ui.report._picture.notes import notes_of
-from sim.ui.report._picture.readings import readings_json
+from sim.ui.report.diagrams.topology import topology
+from sim.ui.report.picture.build import machine_picture
+from sim.ui.report.picture.faults import declared_faults, targets_of
+from sim.ui.report.picture.notes import notes_of
+from sim.ui.report.picture.readings import readings_json
 from sim.ui.report.pictures import write_pictures
-from sim.ui.report.topology import topology
 
 PHOTOS = """
 scenario: photos

@@ -13,8 +13,8 @@ from matplotlib.text import Text
 from sim.core.errors import DsimError
 from sim.network import fat_tree, leaf_spine, ring, star
 from sim.scenario import load, load_text
-from sim.ui.report.arrangement import graph_layout, zone_layout
-from sim.ui.report.network import network
+from sim.ui.report.networks.arrangement import graph_layout, zone_layout
+from sim.ui.report.networks.plot import network
 
 VALID = Path(__file__).parents[2] / "scenario/files/valid"
 RACKS = """

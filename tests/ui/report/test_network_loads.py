@@ -13,9 +13,9 @@ from matplotlib.figure import Figure
 import sim
 from sim.network import fat_tree, from_graph, leaf_spine, ring, star
 from sim.ui.report import plots, style
-from sim.ui.report._load_content import MOST_VERTICES, load_content
-from sim.ui.report._map_layout import map_layout, spread
-from sim.ui.report._network_loads import draw_loads
+from sim.ui.report.networks.load_content import MOST_VERTICES, load_content
+from sim.ui.report.networks.loads import draw_loads
+from sim.ui.report.networks.map_layout import map_layout, spread
 from tests.experiment.test_network_graph import LINE, results_of
 
 

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer.claims import claim_lines
+from sim.answer.judgements.claims import claim_lines
 from sim.ui.report import document
-from sim.ui.report.faults import fault_sentences, has_random_faults
+from sim.ui.report.terminal.faults import fault_sentences, has_random_faults
 
 SCENARIO = """
 scenario: told

@@ -14,9 +14,9 @@ from sim.core.numbers import format_estimate, format_share_estimate
 from sim.core.statistics import Estimate
 from sim.core.traffic.simple import Poisson
 from sim.experiment import Results
-from sim.experiment._storage.origin import ResultProvenance
+from sim.experiment.running.origin import ResultProvenance
 from sim.scenario.description import describe_with_digests
-from sim.ui.report.overview import overview
+from sim.ui.report.charts.overview import overview
 from tests.experiment import fakes
 
 

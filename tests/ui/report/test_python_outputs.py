@@ -13,8 +13,8 @@ import pytest
 from matplotlib.figure import Figure
 
 import sim
-from sim.core._ipython import in_python_terms
-from sim.experiment._swept_values import with_numeric_keys
+from sim.core.ipython import in_python_terms
+from sim.experiment.selection.swept_values import with_numeric_keys
 from tests.raw_tables import window_table
 
 SHOP = {

@@ -8,12 +8,12 @@ from matplotlib.colors import to_hex
 from matplotlib.patches import Rectangle
 
 from sim.core.errors import DsimError
-from sim.engine._control.control_messages import MessageRecord
+from sim.engine.control.control_messages import MessageRecord
 from sim.engine.daemons import RpcResult
 from sim.engine.observed.journal import JournalEntry
 from sim.systems.protocols.raft.messages import Heartbeat, VoteReply, VoteRequest
-from sim.ui.report._space_time import message_kind_label
-from sim.ui.report.sequence import ROLES, message_label, sequence
+from sim.ui.report.events.sequence import ROLES, message_label, sequence
+from sim.ui.report.events.space_time import message_kind_label
 
 A, B, C = "etcd-1/raft", "etcd-2/raft", "etcd-10/raft"
 

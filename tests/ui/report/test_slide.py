@@ -11,12 +11,12 @@ from typing import Any
 import pytest
 
 import sim
-from sim.answer._breakdown_tables import Scale
+from sim.answer.tables.breakdown_tables import Scale
 from sim.core.numbers import DisplayUnit
 from sim.core.statistics import Estimate
 from sim.experiment import Results
-from sim.ui.report._budget_plots import plot_downtime
-from sim.ui.report._slide.changes import describe_changes
+from sim.ui.report.charts.budget import plot_downtime
+from sim.ui.report.slide.changes import describe_changes
 
 SHOP = """
 title: A <b>shop</b>
@@ -81,7 +81,7 @@ def test_a_comparison_and_loaded_results_show_the_same_slide(results: Results, s
 @pytest.mark.slow
 def test_the_output_is_small_and_keeps_its_styles_and_tables(results: Results) -> None:
     html = results._repr_html_()
-    sheet = (Path(sim.__file__).parent / "ui/report/_slide/slide.css").read_text("utf-8")
+    sheet = (Path(sim.__file__).parent / "ui/report/slide/slide.css").read_text("utf-8")
     assert sheet in html and "Events in run" in html and len(html) < 120_000
 
 

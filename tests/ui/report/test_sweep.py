@@ -9,10 +9,10 @@ import pytest
 import sim
 from sim.core.statistics import Estimate
 from sim.engine.measures import CLAIMED
-from sim.experiment.sweep import Objective, Sweep, SweepPoint
-from sim.scenario._variants.ranges import read_ranges
-from sim.ui.report.sweep import sweep_sentences
-from sim.ui.report.sweep_lines import plot_sweep
+from sim.experiment.sweeps.sweep import Objective, Sweep, SweepPoint
+from sim.scenario.variants.ranges import read_ranges
+from sim.ui.report.commands.sweep import sweep_sentences
+from sim.ui.report.commands.sweep_lines import plot_sweep
 
 
 def sweep(p99_ms: list[float], over: str = "1..4", limit_ms: float = 100.0) -> Sweep:

@@ -14,7 +14,7 @@ from pandas.testing import assert_frame_equal
 
 import sim
 from sim.ui.report import style
-from sim.ui.report._breakdown_plot import colour_numbers
+from sim.ui.report.charts.breakdown import colour_numbers
 from tests.ui.cli.command import Command
 
 FARM = """

@@ -12,10 +12,10 @@ from matplotlib.colors import to_hex
 
 from sim.engine.observed.series import series_from_frame
 from sim.experiment import Results
-from sim.experiment._selection.window_curves import POINTS, average_windows
+from sim.experiment.selection.window_curves import POINTS, average_windows
 from sim.ui.report import style
-from sim.ui.report.groups import plot_groups
-from sim.ui.report.time_series import GroupSeries, group_series, time_series
+from sim.ui.report.charts.time_series import GroupSeries, group_series, time_series
+from sim.ui.report.drawing.groups import plot_groups
 from tests.experiment import fakes
 
 STARTS = np.arange(0.0, 12.0, 2.5)

@@ -8,7 +8,7 @@ import pytest
 
 from sim.experiment import Results, run_scenario
 from sim.scenario import load_text
-from sim.ui.report.wasted_work import wasted_work_sentences
+from sim.ui.report.tables.wasted_work import wasted_work_sentences
 
 SLOW = """
 scenario: s

@@ -9,9 +9,9 @@ from matplotlib.figure import Figure
 from matplotlib.text import Text
 
 import sim
-from sim.experiment._metrics.cuts import NetworkCuts
-from sim.experiment._metrics.registry import journal_of
-from sim.ui.report.views import MISSING, STALE
+from sim.experiment.metrics.cuts import NetworkCuts
+from sim.experiment.metrics.registry import journal_of
+from sim.ui.report.charts.views import MISSING, STALE
 from tests.ui.report.test_discovery import area
 
 SCENARIO = """

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sim
-from sim.engine.observed._clients import CONNECTED, client_counts
+from sim.engine.observed.clients import CONNECTED, client_counts
 from tests.validation.effects.designs import load, runs_of
 from tests.validation.effects.test_long_lived import CLIENTS, system
 

@@ -6,8 +6,8 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
-from sim.engine._effects import recorder
-from sim.engine.observed._effects import effect_counts, mean_count
+from sim.engine.effects import recorder
+from sim.engine.observed.effects import effect_counts, mean_count
 from sim.search.confirmation import summarize_confirmation_runs
 from tests.answer.printed import lines_of
 from tests.validation.effects.designs import SINGLE, block, effect, load, runs_of, service, shipping

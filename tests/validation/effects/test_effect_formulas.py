@@ -7,8 +7,8 @@ import math
 import numpy as np
 import pytest
 
-from sim.engine._effects.recorder import _p99
-from sim.engine.observed._effects import effect_totals, mean_count
+from sim.engine.effects.recorder import _p99
+from sim.engine.observed.effects import effect_totals, mean_count
 from tests.validation.effects.designs import BROKERS, SINGLE, block, effect, runs_of, service, shipping
 
 

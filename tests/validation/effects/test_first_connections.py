@@ -7,7 +7,7 @@ from scipy.stats import binom
 
 import sim
 from sim.engine import simulate
-from sim.engine.observed._clients import CONNECTED, client_counts
+from sim.engine.observed.clients import CONNECTED, client_counts
 from sim.model.balancing import POLICIES
 from sim.scenario import load_text
 

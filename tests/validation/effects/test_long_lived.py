@@ -8,7 +8,7 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
-from sim.engine.observed._clients import CONNECTED, client_counts
+from sim.engine.observed.clients import CONNECTED, client_counts
 from sim.model.forms.clients import TRANSPORTS
 from tests.validation.effects.designs import load, runs_of
 

@@ -8,8 +8,8 @@ import sys
 
 import pytest
 
-from sim.answer._why.violations import timeline_sentence
-from sim.engine.observed._effects import effect_totals, mean_count
+from sim.answer.why.violations import timeline_sentence
+from sim.engine.observed.effects import effect_totals, mean_count
 from tests.marks import slow_for
 from tests.validation.effects.designs import SAFE, UNSAFE, under_random_faults
 

@@ -6,7 +6,7 @@ import math
 
 import pytest
 
-from sim.engine.observed._clients import TENANTS, client_counts
+from sim.engine.observed.clients import TENANTS, client_counts
 from tests.validation.effects.designs import runs_of
 from tests.validation.effects.test_effect_formulas import about_share
 

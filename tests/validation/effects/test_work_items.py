@@ -9,8 +9,8 @@ import pytest
 
 import sim
 from sim.engine import simulate
-from sim.engine._effects.code_calls import AMBIGUOUS_CALL, CallNumbers
-from sim.engine.observed._effects import TIMELINE, effect_totals, mean_count
+from sim.engine.effects.code_calls import AMBIGUOUS_CALL, CallNumbers
+from sim.engine.observed.effects import TIMELINE, effect_totals, mean_count
 from tests.validation.effects.designs import BROKERS, SINGLE, block, effect, runs_of, service
 
 REQUESTS = 10

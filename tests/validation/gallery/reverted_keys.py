@@ -16,9 +16,9 @@ from sim.core.errors import ScenarioErrors
 from sim.engine import Simulation
 from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario, load
-from sim.scenario._variants.patch import apply_variant, read_variants
-from sim.scenario._yaml.python_values import plain_value
 from sim.scenario.gallery import gallery_scenarios
+from sim.scenario.variants.patch import apply_variant, read_variants
+from sim.scenario.yaml.python_values import plain_value
 
 SHARES_OF_THE_RUN = (0.03, 0.4, 1.0)
 """Most keys show their effect early, so the longer runs are rarely needed."""

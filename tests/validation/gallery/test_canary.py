@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sim.answer.releases import ReleaseSummary, summarize_releases
+from sim.answer.findings.releases import ReleaseSummary, summarize_releases
 from tests.validation.gallery.gallery import results
 
 

@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from sim.experiment import Results
-from sim.experiment._verdicts.comparison import Comparison
+from sim.experiment.verdicts.comparison import Comparison
 from tests.validation.gallery.gallery import available, results
 
 UNTIL = "run.duration=50s"

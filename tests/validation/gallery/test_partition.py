@@ -9,7 +9,7 @@ import pandas as pd
 import pytest
 
 from sim.experiment import Results
-from sim.ui.report.wasted_work import wasted_requests
+from sim.ui.report.tables.wasted_work import wasted_requests
 from tests.validation.gallery.gallery import results
 
 CUT_S = (20.0, 40.0)

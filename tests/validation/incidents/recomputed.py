@@ -15,9 +15,9 @@ import pandas as pd
 import pytest
 
 import sim
-from sim.answer._overview.blocks import Paragraph
-from sim.answer._overview.overview import Overview
-from sim.answer._tables.incident_table import NO_EPISODE, NO_FAULT, NO_HARM, UNHARMED
+from sim.answer.overview.blocks import Paragraph
+from sim.answer.overview.overview import Overview
+from sim.answer.tables.incident_table import NO_EPISODE, NO_FAULT, NO_HARM, UNHARMED
 from sim.core.grid import TextTable
 from tests.raw_tables import window_table
 

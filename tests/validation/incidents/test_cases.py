@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer._overview.events import typical_replication
-from sim.answer.claims import claim_lines
+from sim.answer.judgements.claims import claim_lines
+from sim.answer.overview.events import typical_replication
 
 CASES = Path(__file__).with_name("cases")
 OVERLOAD = """

@@ -7,8 +7,8 @@ from collections import Counter
 import pytest
 
 import sim
-from sim.answer._tables import Tables
-from sim.answer._tables.incident_rows import COUNTS
+from sim.answer.tables import Tables
+from sim.answer.tables.incident_rows import COUNTS
 from tests.validation.incidents.recomputed import Checker
 from tests.validation.incidents.systems import KINDS, generated
 

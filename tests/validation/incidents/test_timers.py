@@ -7,7 +7,7 @@ import re
 import pytest
 
 import sim
-from sim.answer._overview.acted_timers import MOST_NAMED
+from sim.answer.overview.acted_timers import MOST_NAMED
 from sim.scenario.analysis.timers import Timers
 from tests.validation.incidents.doubling import DESIGNS, findings
 

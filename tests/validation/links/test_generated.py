@@ -10,7 +10,7 @@ import pytest
 
 import sim
 from sim.engine import Simulation
-from sim.engine.observed._link_usage import link_users
+from sim.engine.observed.link_usage import link_users
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import annex
 from tests.validation.links import runs

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sim.engine.observed._link_usage import link_users
+from sim.engine.observed.link_usage import link_users
 from tests.validation.links.runs import mean_s, results, run, utilizations
 
 SIX_HOPS = """

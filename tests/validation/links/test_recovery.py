@@ -8,8 +8,8 @@ import pytest
 
 import sim
 from sim.model import Fault, Tcp
-from sim.scenario._profiles.catalog import built_in_profile
-from sim.scenario._sections.profile_names import BUILT_IN
+from sim.scenario.profiles.catalog import built_in_profile
+from sim.scenario.sections.profile_names import BUILT_IN
 from tests.marks import slow_except
 
 ROUND_TRIP_MS, RATE = 20, 100

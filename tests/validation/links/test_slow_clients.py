@@ -6,7 +6,7 @@ import pytest
 
 import sim
 from sim.engine import simulate
-from sim.model.steps._body import BodyTransfer
+from sim.model.steps.body import BodyTransfer
 from tests.marks import slow_for
 
 SYSTEM = """

@@ -8,7 +8,7 @@ from itertools import pairwise
 import numpy as np
 import pytest
 
-from sim.kernel.state._link_tables import MAX_TRANSFERS
+from sim.kernel.state.link_tables import MAX_TRANSFERS
 from tests.validation.links.runs import (
     BUFFER_BYTES,
     BYTES_PER_S,

@@ -10,8 +10,8 @@ from typing import NamedTuple
 import numpy as np
 
 import sim
-from sim.experiment._long_run.budget import Subject
-from sim.experiment._long_run.summary import estimate_long_run
+from sim.experiment.long_run.budget import Subject
+from sim.experiment.long_run.summary import estimate_long_run
 
 HOURS = 8
 REGISTRY_KINDS = ("consul", "dns", "etcd", "eureka", "go_micro", "kubernetes", "redis", "static")

@@ -6,7 +6,7 @@ import numpy as np
 import yaml
 
 from sim.model.forms.clients import TRANSPORTS
-from sim.scenario._sections.profile_names import BUILT_IN, FOLDER
+from sim.scenario.sections.profile_names import BUILT_IN, FOLDER
 
 PROFILES = {name: yaml.safe_load((FOLDER / f"{name}.yaml").read_text("utf-8")) for name in BUILT_IN}
 PROXIES = ("nginx", "haproxy", "envoy", "caddy")

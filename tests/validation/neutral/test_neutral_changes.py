@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from sim.model.forms.clients import TRANSPORTS
-from sim.scenario._sections.profile_names import BUILT_IN
+from sim.scenario.sections.profile_names import BUILT_IN
 from tests.validation.neutral.changes import CHANGES
 from tests.validation.neutral.compare import MEASURES, TOLERANCE, shifts
 from tests.validation.neutral.systems import CALLERS, PROFILES, PROXIES, system

@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.scenario._resolution.discovery import registry_kinds
+from sim.scenario.resolution.discovery import registry_kinds
 from sim.systems.registries import REGISTRIES
 
 BUILT_IN = {name: kind for name, kind in REGISTRIES.items() if kind.__module__.startswith("sim.")}
 INSIDE_ONLY = [name for name, kind in BUILT_IN.items() if kind._has_only_inside_clients]
-PRODUCTS = sorted((Path(sim.__file__).parent / "scenario/_profiles/products").glob("*.yaml"))
+PRODUCTS = sorted((Path(sim.__file__).parent / "scenario/profiles/products").glob("*.yaml"))
 PROXIES = [one.stem for one in PRODUCTS if "forwards_sizes: true" in one.read_text("utf-8") and one.stem != "cdn"]
 FRONT = """
 run: {duration: 60s, warmup: 2s, replications: 1}

@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 
 import sim
-from sim.experiment._metrics.registry import journals_of
+from sim.experiment.metrics.registry import journals_of
 from sim.model import RESOLVERS
 from sim.model.balancing import POLICIES
 from sim.model.filters import FILTERS
-from sim.scenario._resolution.discovery import registry_kinds
+from sim.scenario.resolution.discovery import registry_kinds
 from sim.systems.base import REGISTRIES
 
 REGION, ZONE = {"region": "north"}, {"zone": "north-a"}

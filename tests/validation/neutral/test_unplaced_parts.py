@@ -7,7 +7,7 @@ import pytest
 import sim
 from sim.scenario.diagnostics import scenario_notes
 from sim.systems.registries import STORES
-from sim.ui.report.network_content import zone_locations
+from sim.ui.report.networks.content import zone_locations
 
 QUEUES = {"kafka": "topics: {jobs: {}}", "rabbitmq": "queues: {jobs: {}}", "sqs": "queues: {jobs: {}}"}
 LOCK = "{lock: {store: db, key: item, mode: row, steps: []}}"

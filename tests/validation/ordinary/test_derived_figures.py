@@ -11,9 +11,9 @@ import sim
 from sim.engine.fault_free import FaultFreeRun
 from sim.experiment.state_runs import simulate_requests
 from sim.experiment.store import load_results
-from sim.ui.page.time_series import traffic_series
-from sim.ui.report.groups import plot_groups
-from sim.ui.report.time_series import group_series
+from sim.ui.page.content.time_series import traffic_series
+from sim.ui.report.charts.time_series import group_series
+from sim.ui.report.drawing.groups import plot_groups
 
 QUOTES_AND_PAYMENTS = """
 run: {duration: 20s, warmup: 0s, replications: 1, record: all}

@@ -19,7 +19,7 @@ from typing import Any
 from rich.console import Console
 
 import sim
-from sim.answer.trends import find_backlog_growth
+from sim.answer.findings.trends import find_backlog_growth
 from sim.core.errors import ScenarioErrors
 from sim.core.names import BacklogName
 from sim.core.startup import enable_garbage_collector

@@ -20,8 +20,8 @@ from rich.console import Console
 from sim.core.errors import ScenarioErrors
 from sim.engine import Simulation, simulate
 from sim.engine.observed.run import Run
-from sim.experiment._running.execution import Experiment
 from sim.experiment.results import build_results
+from sim.experiment.running.execution import Experiment
 from sim.kernel.state.tables import annex
 from sim.scenario import Scenario
 from sim.scenario.analysis import explain_scenario
@@ -30,7 +30,7 @@ from sim.scenario.diagnostics import scenario_notes
 from sim.scenario.notes import Note
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.scaling import Autoscaling
-from sim.ui.report.summary import print_summary
+from sim.ui.report.commands.summary import print_summary
 from tests.validation.pairs.covering import recorded_rows
 from tests.validation.pairs.features import (
     FRAGMENTS,

@@ -37,11 +37,11 @@ from sim.model.forms import STEP_FORMS
 from sim.model.forms.clients import TRANSPORTS
 from sim.model.limits import LIMITS
 from sim.scenario import Scenario, load_text
-from sim.systems._workloads.base import WORKLOADS
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.registries import REGISTRIES, STORES
 from sim.systems.rollouts import STRATEGIES
 from sim.systems.scaling import SCALERS
+from sim.systems.workloads.base import WORKLOADS
 
 Row = frozenset[str]
 """The features of one system."""

@@ -5,11 +5,11 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from sim.engine.observed._flow_scopes import flows_of_run
-from sim.engine.observed._path_totals import ENDINGS, PathFocus
+from sim.engine.observed.flow_scopes import flows_of_run
+from sim.engine.observed.path_totals import ENDINGS, PathFocus
 from sim.engine.observed.run import Run
 from sim.engine.observed.traces import Tracing
-from sim.model._waits import OTHER
+from sim.model.reporting.waits import OTHER
 
 FOLLOW_ALL = Tracing(to_s=0.0, _focus=PathFocus())
 

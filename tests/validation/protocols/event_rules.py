@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from sim.engine._log_entries import Countdown, Event
+from sim.engine.control.log_entries import Countdown, Event
 
 HANDLING_S = 0.002
 """The most CPU time between a message and its effect. The network's latency is at least ten times as long."""

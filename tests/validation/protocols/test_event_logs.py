@@ -8,10 +8,10 @@ import pytest
 
 import sim
 from sim.engine import Simulation
-from sim.engine._event_log import record_events
+from sim.engine.inspection.event_log import record_events
 from sim.scenario.gallery import gallery_scenarios
-from sim.systems._sharding.router import ROUTER
-from sim.ui.page._inside import LogWindow, event_log_json
+from sim.systems.sharding.router import ROUTER
+from sim.ui.page.content.inside import LogWindow, event_log_json
 from tests.marks import slow_except
 from tests.validation.protocols import event_rules as rules
 from tests.validation.swarm.rest import resting

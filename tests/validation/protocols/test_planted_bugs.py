@@ -3,7 +3,7 @@
 import pytest
 
 import sim
-from sim.answer.claims import claim_lines
+from sim.answer.judgements.claims import claim_lines
 from tests.validation.protocols.bugs import BUGS, CORRECT
 
 pytestmark = pytest.mark.slow

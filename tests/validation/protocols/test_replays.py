@@ -6,9 +6,9 @@ from collections import Counter
 import pytest
 
 import sim
-from sim.answer.claims import claim_lines
-from sim.search._counterexamples import exploration, schedules, weights
-from sim.search._counterexamples.campaign import Campaign
+from sim.answer.judgements.claims import claim_lines
+from sim.search.counterexamples import exploration, schedules, weights
+from sim.search.counterexamples.campaign import Campaign
 from tests.validation.protocols.bugs import CORRECT
 
 pytestmark = pytest.mark.slow

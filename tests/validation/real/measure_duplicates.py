@@ -19,7 +19,7 @@ import numpy as np
 
 import sim
 from sim.engine import simulate
-from sim.engine.observed._effects import effect_totals
+from sim.engine.observed.effects import effect_totals
 from tests.validation.real.measure_postgres import PORT, SETTINGS, Machine
 
 FOLDER = Path(__file__).parent

@@ -6,8 +6,8 @@ from itertools import combinations
 import pytest
 
 import sim
-from sim.importers._verification.forecast import Forecaster
 from sim.importers.loadtests.stage import Stage
+from sim.importers.verification.forecast import Forecaster
 from tests.validation.real.recordings import DATA
 
 pytestmark = pytest.mark.slow

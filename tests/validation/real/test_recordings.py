@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 import sim
-from sim.answer._remarks import remarks_on
+from sim.answer.findings.remarks import remarks_on
 from sim.scenario.analysis import saturation_range
 from tests.validation.real.recordings import DATA, SYSTEMS, at_rate, fit, latencies_ms
 

@@ -16,7 +16,7 @@ import redis.asyncio
 from redis import ResponseError, WatchError
 from redis.exceptions import LockNotOwnedError
 
-from sim.systems.stores.redis._data.commands import SUPPORTED, parse_operation
+from sim.systems.stores.redis.data.commands import SUPPORTED, parse_operation
 from tests.systems.data import redis_sequences
 from tests.systems.data.programs import simulated
 from tests.validation.real.servers import redis_server

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.answer._remarks import remarks_on
+from sim.answer.findings.remarks import remarks_on
 from sim.importers.fitting.fit import Fit
 
 pytestmark = pytest.mark.slow

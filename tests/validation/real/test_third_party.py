@@ -3,8 +3,8 @@
 import pytest
 
 import sim
-from sim.importers._verification.forecast import Forecaster
 from sim.importers.loadtests.stage import Stage
+from sim.importers.verification.forecast import Forecaster
 from tests.validation.real.third_party.rig import CLOSED_S, USERS
 from tests.validation.real.third_party.scores import DATA, MEASURED, scores
 

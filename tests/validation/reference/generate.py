@@ -42,7 +42,7 @@ from sim.model import (
     Target,
     Threads,
 )
-from sim.model.clients import Ideal
+from sim.model.policies.clients import Ideal
 from sim.model.steps.call import Call
 from sim.model.steps.choose import Choose
 from sim.model.steps.cpu import Cpu

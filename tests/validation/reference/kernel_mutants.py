@@ -63,7 +63,7 @@ MUTANTS = {
         "    if kind == 4:\n        return False\n    if kind == REPLY:",
     ),
     "timeouts that strike in a pause are lost": Mutant(
-        "sim.engine.dispatch", "expire_after_pause", "== codes.EXPIRED_IN_PAUSE", "== 9"
+        "sim.engine.kernel_loop.dispatch", "expire_after_pause", "== codes.EXPIRED_IN_PAUSE", "== 9"
     ),
     "a crash forgets who waits at the door": Mutant(
         "sim.kernel.resources.pauses", "targets_paused_process", "(instance.down > 0 and node.paused == 0)", "False"
@@ -74,7 +74,7 @@ MUTANTS = {
     "speed is ignored": Mutant("sim.kernel.resources.processors", "grant_cores", " * instance.speed", ""),
     "a dead host answers": Mutant("sim.kernel.rpc.servers", "kill_task", "if silent:", "if False:"),
     "a timeout stops the callee": Mutant(
-        "sim.engine.dispatch",
+        "sim.engine.kernel_loop.dispatch",
         "time_out_attempt",
         "    if S.task[row].state == codes.SILENT",
         "    handle_cancel(S, row)\n    if S.task[row].state == codes.SILENT",

@@ -14,7 +14,7 @@ from unittest.mock import patch
 from sim.engine import Simulation
 from sim.engine.cluster import Cluster
 from sim.model import Model
-from sim.systems import _initial_leaders
+from sim.systems import initial_leaders
 from sim.systems.base import System
 from tests.validation.roles.scenarios import model_of
 from tests.validation.roles.table import Deployment
@@ -56,13 +56,13 @@ def auxiliary_roles_in_source(kind: type[System]) -> set[str]:
 def _start(model: Model, replication: int) -> tuple[Cluster, list[Election]]:
     """Start a run, and return it with the leaders that it has drawn."""
     elections: list[Election] = []
-    draw_leader = _initial_leaders.draw_leader
+    draw_leader = initial_leaders.draw_leader
 
     def draw_and_record(cluster: Cluster, election: str, candidates: Sequence[str]) -> str:
         elections.append(Election(election.partition("/")[2], draw_leader(cluster, election, candidates)))
         return elections[-1].winner
 
-    with patch.object(_initial_leaders, "draw_leader", draw_and_record):
+    with patch.object(initial_leaders, "draw_leader", draw_and_record):
         simulation = Simulation(model, replication)
         simulation.env.run(until=1.0)
     return simulation.cluster, elections

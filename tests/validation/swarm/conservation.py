@@ -14,9 +14,9 @@ from sim.core.compiled.histogram import bin_edges
 from sim.engine import Simulation
 from sim.engine.observed.run import Counts, Run, Scope
 from sim.kernel.state.codes import FLYING, NONE
-from sim.model._default_health import services_with_default_health
-from sim.model.steps._effects.outbox import ROW_POLICY
-from sim.systems.stores.cassandra._compiled.deployment import CompiledDeployment
+from sim.model.default_health import services_with_default_health
+from sim.model.steps.effects.outbox import ROW_POLICY
+from sim.systems.stores.cassandra.compiled.deployment import CompiledDeployment
 from tests.validation.swarm.snapshot import ROUNDING, Snapshot
 
 CLIENT_KINDS = ("source", "request", "call")

@@ -8,7 +8,7 @@ from typing import Any
 import pandas as pd
 
 from sim.engine import Simulation
-from sim.engine._lifecycle.episodes import fault_episodes
+from sim.engine.lifecycle.episodes import fault_episodes
 from sim.kernel.state.codes import KILLED, NONE, OK, OUTCOMES, REPLYING, RESET, SILENT
 from sim.systems.failures import Crash
 from tests.validation.swarm.snapshot import Snapshot

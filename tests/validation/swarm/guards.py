@@ -9,7 +9,7 @@ from typing import Any
 
 import numpy as np
 
-from sim.engine._tables.call_filters import resolve_call_filters
+from sim.engine.tables.call_filters import resolve_call_filters
 from sim.kernel.state.codes import NONE
 from sim.model import RETRIED, CallPolicy, PluginChoice
 from sim.model.filters import FILTERS

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
-from sim.engine._tables.devices import ENDLESS
+from sim.engine.tables.devices import ENDLESS
 from sim.kernel.state.codes import CPU_WAIT, EVENT_LOOP, HELD_BACK, INTERRUPTED, NONE, ON_CPU, QUEUED, SILENT, THREADS
 from sim.kernel.state.tables import ATTEMPTS
 from tests.validation.swarm.snapshot import ROUNDING, Snapshot, chain, doubly_linked

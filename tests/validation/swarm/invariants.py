@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 
 import numpy as np
 
-from sim.engine._tables.lowered import KernelTables
+from sim.engine.tables.lowered import KernelTables
 from sim.kernel.rpc.hooked import compiled_hook_addresses
 from sim.kernel.state.codes import (
     ARRIVE,

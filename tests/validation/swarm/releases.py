@@ -7,7 +7,7 @@ from dataclasses import replace
 from sim.model import CallPolicy, Instance, Model, PluginChoice, Service
 from sim.model.balancing import POLICIES
 from sim.model.steps.fail import Fail
-from sim.scenario._sections.expectations import parse_claims
+from sim.scenario.sections.expectations import parse_claims
 from sim.systems.rollouts import Rollout
 from sim.systems.rollouts.flagger import Flagger
 from tests.validation.reference.hedges import with_policies

@@ -20,7 +20,7 @@ from typing import Any
 import numpy as np
 
 from sim.engine import Simulation
-from sim.engine._control import quiescence
+from sim.engine.control import quiescence
 from sim.engine.observed.run import Run
 from sim.model import Model
 from sim.scenario import load_text

@@ -9,8 +9,8 @@ from typing import Any
 import numpy as np
 
 from sim.core.compiled.jit import KERNEL
-from sim.engine._tables.lowered import KernelTables
-from sim.kernel.resources._calendar_tuning import empty_calendar
+from sim.engine.tables.lowered import KernelTables
+from sim.kernel.resources.calendar_tuning import empty_calendar
 from sim.kernel.rpc.filters import HEDGES
 from sim.kernel.state.codes import (
     AT_CHANNEL,

@@ -21,7 +21,7 @@ import pandas as pd
 
 from sim.core.traffic import Trace
 from sim.engine import Simulation, clock
-from sim.engine._locks.deadlocks import find_deadlock
+from sim.engine.locks.deadlocks import find_deadlock
 from sim.kernel.state.codes import AT_CHANNEL, INTERRUPTED, NONE, OPEN, QUEUED, SILENT
 from sim.kernel.state.tables import annex
 from sim.model import BalancerChoice, Model, Service

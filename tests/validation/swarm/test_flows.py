@@ -13,7 +13,7 @@ from random import Random
 import pytest
 
 import sim
-from sim.engine.observed._flow_scopes import combine_flow, flows_of_run
+from sim.engine.observed.flow_scopes import combine_flow, flows_of_run
 from sim.engine.observed.traces import Tracing
 from sim.engine.simulation import Simulation
 from sim.systems.stores import STORES

@@ -10,7 +10,7 @@ import pytest
 import sim
 from sim.engine import Simulation, simulate
 from sim.scenario.analysis import explain
-from sim.scenario.analysis._churn import concurrency_distribution, reconnect_share
+from sim.scenario.analysis.churn import concurrency_distribution, reconnect_share
 from tests.answer.busiest import busiest
 
 SYSTEM = """\

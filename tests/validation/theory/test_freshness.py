@@ -9,7 +9,7 @@ import pytest
 import sim
 from sim.core.errors import DsimError
 from sim.engine.measures import CLAIMED, MeasureInput
-from sim.experiment._verdicts.judging import judge_all_claims
+from sim.experiment.verdicts.judging import judge_all_claims
 from tests.validation.effects.designs import BROKERS, load, runs_of
 
 OUTDATE, UPDATE, READ = ({"read_model": {action: "view"}} for action in ("outdate", "update", "read"))

@@ -8,8 +8,8 @@ import numpy as np
 import pytest
 
 from sim.core.traffic.keys import ZipfKeys
-from sim.model.forms._sharding import Sharding
-from sim.systems._sharding.maps import BUCKETS, ShardMap, request_shares
+from sim.model.forms.sharding import Sharding
+from sim.systems.sharding.maps import BUCKETS, ShardMap, request_shares
 from tests.systems.sharding.sharded import calls, run_of, users
 
 

@@ -12,9 +12,9 @@ from scipy import stats
 import sim
 from sim.core.errors import DsimError
 from sim.engine import simulate
-from sim.engine._lifecycle.episodes import fault_episodes
+from sim.engine.lifecycle.episodes import fault_episodes
 from sim.experiment import run_scenario
-from sim.experiment._long_run.instance_counts import InstanceCounter
+from sim.experiment.long_run.instance_counts import InstanceCounter
 from sim.experiment.state_runs import simulate_requests
 from sim.experiment.states import _down_crossings
 from sim.scenario import Scenario, load_text

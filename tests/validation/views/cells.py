@@ -10,8 +10,8 @@ from typing import NamedTuple
 
 import sim
 from sim.core.statistics import Estimate
-from sim.experiment._selection.selection import Selection
-from sim.experiment._verdicts.comparison import Comparison
+from sim.experiment.selection.selection import Selection
+from sim.experiment.verdicts.comparison import Comparison
 from sim.scenario import Scenario
 
 ROUNDING = 1e-9

@@ -9,10 +9,10 @@ from io import StringIO
 
 from rich.console import Console
 
-from sim.answer._overview.overview import Overview
-from sim.answer._tables.figures import Figure
-from sim.experiment._verdicts.concerns import NOTABLE_SHARE
-from sim.ui.report._blocks import print_blocks
+from sim.answer.overview.overview import Overview
+from sim.answer.tables.figures import Figure
+from sim.experiment.verdicts.concerns import NOTABLE_SHARE
+from sim.ui.report.terminal.blocks import print_blocks
 from tests.validation.views.cells import Case, Check, same_estimate
 
 WIDTH = 100

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 
 import numpy as np
 
-from sim.ui.page._flow_table import _flow_values
-from sim.ui.page._stored_periods import stored_periods
+from sim.ui.page.content.flow_table import _flow_values
+from sim.ui.page.html_report.stored_periods import stored_periods
+from sim.ui.report.charts.time_series import group_series
+from sim.ui.report.drawing.groups import PlotGroup
 from sim.ui.report.finding.timelines import _named_timeline
-from sim.ui.report.groups import PlotGroup
-from sim.ui.report.time_series import group_series
 from tests.validation.views.cells import Case, Check
 
 STORED_DIGITS = 1e-4

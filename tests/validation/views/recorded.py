@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import numpy as np
 import pandas as pd
 
-from sim.engine.observed._flow_periods import RESOLUTION
+from sim.engine.observed.flow_periods import RESOLUTION
 from tests.validation.views.cells import Case, Check
 
 WITHIN_S = 0.05

@@ -6,9 +6,9 @@ import math
 from collections.abc import Iterator
 
 import sim
-from sim.answer._tables import Tables
+from sim.answer.tables import Tables
 from sim.core.statistics import Estimate
-from sim.experiment._selection.components import components_of
+from sim.experiment.selection.components import components_of
 from sim.ui.report import document
 from tests.validation.views.cells import Case, Check, same_estimate
 

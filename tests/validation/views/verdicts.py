@@ -7,11 +7,11 @@ from collections.abc import Iterator
 
 from sim.core.statistics import Estimate
 from sim.engine.measures import CLAIMED
-from sim.experiment._long_run.questions import is_about_long_run
-from sim.experiment._selection.budgets import has_long_run
-from sim.experiment._verdicts.judging import judge_all_claims
-from sim.model.claims import Claim
-from sim.ui.report.document import _to_json_data
+from sim.experiment.long_run.questions import is_about_long_run
+from sim.experiment.selection.budgets import has_long_run
+from sim.experiment.verdicts.judging import judge_all_claims
+from sim.model.reporting.claims import Claim
+from sim.ui.report.commands.document import _to_json_data
 from tests.validation.views.cells import Case, Check, same_estimate
 from tests.validation.views.tables import TRAFFIC_COLUMNS
 

@@ -1,9 +1,9 @@
-// How a place, a machine, an instance and a link look. sim/ui/report/_machine_plot.py draws the same with Matplotlib.
+// How a place, a machine, an instance and a link look. sim/ui/report/diagrams/machines.py draws the same with Matplotlib.
 
 import { type KeyboardEvent, memo } from "react";
 import type { MachinePart } from "../../data/protocol";
 
-const [HEADER, ROW, PADDING] = [21, 15, 7]; // as in sim/ui/report/_picture/parts.py
+const [HEADER, ROW, PADDING] = [21, 15, 7]; // as in sim/ui/report/picture/parts.py
 const FIGURE_ROOM = 40;
 const [HIGH, FULL] = [70, 90];
 

@@ -10,10 +10,10 @@ from collections.abc import Sequence
 
 from sim.core.words import listed, truncate_names
 from sim.importers.known import Basis, Fact, SystemFacts
-from sim.importers.manifests._syntax.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import ObjectIndex
 from sim.importers.manifests.kubernetes.pods import KubernetesWorkload
 from sim.importers.manifests.kubernetes.routes import IN_MESH, service_protocol
+from sim.importers.manifests.syntax.documents import ManifestMap
 
 INJECT = "sidecar.istio.io/inject"
 GRPC_RETRY = Fact("istio_grpc", "the default of Istio for gRPC: two retries", Basis.ASSUMED)

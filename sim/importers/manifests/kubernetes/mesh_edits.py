@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from sim.importers.manifests._syntax.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import ObjectIndex, without_none
 from sim.importers.manifests.kubernetes.origins import (
     ROUTES,
@@ -24,6 +23,7 @@ from sim.importers.manifests.kubernetes.routes import (
     default_rule,
     service_key,
 )
+from sim.importers.manifests.syntax.documents import ManifestMap
 from sim.model import CallPolicy, Retry
 from sim.model.filters.outliers import NEVER_AN_OUTLIER
 

@@ -9,12 +9,12 @@ from dataclasses import dataclass
 from pathlib import PurePath
 from typing import Any
 
-from sim.core._shell import quote_argument
 from sim.core.errors import DsimError
+from sim.core.shell import quote_argument
 from sim.core.units import format_duration
 from sim.core.words import listed, truncate_names
-from sim.importers.manifests._calls.calls import parse_manifest_duration
-from sim.importers.manifests._syntax.documents import ManifestMap
+from sim.importers.manifests.calls.calls import parse_manifest_duration
+from sim.importers.manifests.syntax.documents import ManifestMap
 
 ObjectKey = tuple[str, str]
 """Namespace and name."""

@@ -9,7 +9,6 @@ from typing import Any
 import yaml
 
 from sim.core.errors import DsimError
-from sim.importers.manifests._syntax.documents import ManifestMap
 from sim.importers.manifests.kubernetes import mesh_edits, pod_edits
 from sim.importers.manifests.kubernetes.objects import ObjectIndex
 from sim.importers.manifests.kubernetes.origins import (
@@ -20,10 +19,11 @@ from sim.importers.manifests.kubernetes.origins import (
     parse_origins,
 )
 from sim.importers.manifests.kubernetes.pod_edits import EDITS, ServiceChange
+from sim.importers.manifests.syntax.documents import ManifestMap
 from sim.model import CallPolicy
-from sim.scenario._calls.calls import iter_calls_with_policies
-from sim.scenario._editing.changes import ComparedVariant, KeyChange, diff_documents
-from sim.scenario._yaml.tree import locate_mark
+from sim.scenario.calls.calls import iter_calls_with_policies
+from sim.scenario.editing.changes import ComparedVariant, KeyChange, diff_documents
+from sim.scenario.yaml.tree import locate_mark
 
 Edge = tuple[str, str, str]
 """Identifies a call: the caller's scenario section, the caller's name, and the called service."""

@@ -19,8 +19,8 @@ from sim.importers.manifests.kubernetes.origins import (
 from sim.importers.manifests.kubernetes.pods import PROBES
 from sim.model import PluginChoice
 from sim.model.machines import Stop
-from sim.scenario._sections.processors import core_limit, requested_cores
-from sim.scenario._sections.services import ServiceForm
+from sim.scenario.sections.processors import core_limit, requested_cores
+from sim.scenario.sections.services import ServiceForm
 
 HANDLERS = ("httpGet", "tcpSocket", "exec", "grpc")
 HOOK_HANDLERS = ("exec", "httpGet", "tcpSocket")

@@ -18,18 +18,13 @@ from sim.importers.command_lines import (
 )
 from sim.importers.input_limits import check_service_count
 from sim.importers.known import Basis, Fact, Role, SystemPart
-from sim.importers.manifests._builds.project_folders import ProjectFolders
-from sim.importers.manifests._calls.dependencies import (
+from sim.importers.manifests.builds.project_folders import ProjectFolders
+from sim.importers.manifests.calls.dependencies import (
     add_database_engine,
     add_driver_addresses,
     add_expected_addresses,
 )
-from sim.importers.manifests._calls.store_addresses import guess_store_product
-from sim.importers.manifests._roles.address_origins import AddressOrigin
-from sim.importers.manifests._roles.containers import Container, describe_container, is_store_image, is_tool
-from sim.importers.manifests._syntax.documents import ManifestMap
-from sim.importers.manifests.kubernetes._scaled_jobs import consuming_jobs
-from sim.importers.manifests.kubernetes._store_hints import identify_store_by_port, products_of_secrets
+from sim.importers.manifests.calls.store_addresses import guess_store_product
 from sim.importers.manifests.kubernetes.objects import (
     KubernetesObject,
     ObjectIndex,
@@ -39,6 +34,11 @@ from sim.importers.manifests.kubernetes.objects import (
     without_none,
 )
 from sim.importers.manifests.kubernetes.origins import ROUTES
+from sim.importers.manifests.kubernetes.scaled_jobs import consuming_jobs
+from sim.importers.manifests.kubernetes.store_hints import identify_store_by_port, products_of_secrets
+from sim.importers.manifests.roles.address_origins import AddressOrigin
+from sim.importers.manifests.roles.containers import Container, describe_container, is_store_image, is_tool
+from sim.importers.manifests.syntax.documents import ManifestMap
 from sim.importers.products import PRODUCTS
 from sim.systems.stores import names_of
 

@@ -10,22 +10,20 @@ from pathlib import Path
 from sim.core.errors import DsimError
 from sim.core.words import listed, truncate_names
 from sim.importers.known import Basis, Fact, QueueConsumer, ServiceLink, SystemFacts, SystemPart
-from sim.importers.manifests._builds.project_folders import ProjectFolders
-from sim.importers.manifests._calls.address_directories import doubt_shared_addresses
-from sim.importers.manifests._calls.calls import (
+from sim.importers.manifests.builds.project_folders import ProjectFolders
+from sim.importers.manifests.calls.address_directories import doubt_shared_addresses
+from sim.importers.manifests.calls.calls import (
     HostResolver,
     infer_links,
     links_to_own_stores,
     unresolved_addresses,
 )
-from sim.importers.manifests._calls.code_links import code_links, drop_unread_variables, mark_unique_variables
-from sim.importers.manifests._calls.discovery import discovery_links, registered_names
-from sim.importers.manifests._calls.registries import Program, add_service_registry
-from sim.importers.manifests._calls.store_addresses import StoreFinder, guess_store_product, store_addresses
-from sim.importers.manifests._calls.store_replicas import merge_store_servers
-from sim.importers.manifests._calls.unused_addresses import unused_address_notes
-from sim.importers.manifests._proxies.backends import backend_links
-from sim.importers.manifests._syntax.documents import ManifestMap
+from sim.importers.manifests.calls.code_links import code_links, drop_unread_variables, mark_unique_variables
+from sim.importers.manifests.calls.discovery import discovery_links, registered_names
+from sim.importers.manifests.calls.registries import Program, add_service_registry
+from sim.importers.manifests.calls.store_addresses import StoreFinder, guess_store_product, store_addresses
+from sim.importers.manifests.calls.store_replicas import merge_store_servers
+from sim.importers.manifests.calls.unused_addresses import unused_address_notes
 from sim.importers.manifests.kubernetes.mesh import mark_sidecars, note_unused_mesh_policies
 from sim.importers.manifests.kubernetes.objects import VERSIONS, ObjectIndex
 from sim.importers.manifests.kubernetes.pods import BARE, JOBS, SERVING, KubernetesWorkload, read_workloads
@@ -34,6 +32,8 @@ from sim.importers.manifests.kubernetes.scalers import add_autoscalers, add_disr
 from sim.importers.manifests.kubernetes.services import ServiceResolver
 from sim.importers.manifests.kubernetes.unread import MAX_NAMED_KEYS, describe_unread
 from sim.importers.manifests.kubernetes.zones import place_workloads
+from sim.importers.manifests.proxies.backends import backend_links
+from sim.importers.manifests.syntax.documents import ManifestMap
 from sim.importers.products import PRODUCTS
 
 MAX_WARNINGS = 8

@@ -12,9 +12,9 @@ from typing import Any, NamedTuple
 
 from sim.core.units import format_duration
 from sim.importers.known import Basis, Fact, Keys
-from sim.importers.manifests._calls.calls import parse_manifest_duration
-from sim.importers.manifests._syntax.documents import ManifestMap
+from sim.importers.manifests.calls.calls import parse_manifest_duration
 from sim.importers.manifests.kubernetes.objects import KubernetesObject, ObjectIndex, ObjectKey, without_none
+from sim.importers.manifests.syntax.documents import ManifestMap
 
 OUTCOMES = ("error", "timeout", "refused", "reset", "shed", "connect_timeout")
 _UNCONNECTED = ("refused", "connect_timeout")

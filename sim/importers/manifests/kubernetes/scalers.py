@@ -8,7 +8,6 @@ from dataclasses import replace
 from typing import Any
 
 from sim.importers.known import Basis, Fact, QueueConsumer, UncertainRange
-from sim.importers.manifests._syntax.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import (
     KubernetesObject,
     ObjectIndex,
@@ -17,6 +16,7 @@ from sim.importers.manifests.kubernetes.objects import (
     without_none,
 )
 from sim.importers.manifests.kubernetes.pods import KubernetesWorkload
+from sim.importers.manifests.syntax.documents import ManifestMap
 from sim.importers.products import PRODUCTS
 
 QUEUE_TARGETS = (

@@ -6,8 +6,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 
 from sim.importers.known import Fact, Keys, SystemFacts, SystemPart
-from sim.importers.manifests._calls.store_addresses import guess_store_product
-from sim.importers.manifests._roles.containers import describe_store
+from sim.importers.manifests.calls.store_addresses import guess_store_product
 from sim.importers.manifests.kubernetes.mesh import apply_mesh_defaults
 from sim.importers.manifests.kubernetes.objects import KubernetesObject, ObjectIndex, ObjectKey, labels_of
 from sim.importers.manifests.kubernetes.pods import KubernetesWorkload
@@ -18,6 +17,7 @@ from sim.importers.manifests.kubernetes.routes import (
     service_key,
     traffic_policy,
 )
+from sim.importers.manifests.roles.containers import describe_store
 
 Shares = dict[KubernetesWorkload, float]
 

@@ -11,9 +11,9 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from sim.importers.manifests._syntax.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import KubernetesObject, ObjectIndex
 from sim.importers.manifests.kubernetes.scalers import QUEUE_TARGETS
+from sim.importers.manifests.syntax.documents import ManifestMap
 
 Outline = Mapping[str, Any]
 """The known keys of a mapping, each with the outline of its value, or None if the whole value is known."""

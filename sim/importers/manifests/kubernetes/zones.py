@@ -9,9 +9,9 @@ import math
 from collections.abc import Sequence
 
 from sim.importers.known import Basis, Fact, SystemFacts
-from sim.importers.manifests._syntax.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import parse_quantity
 from sim.importers.manifests.kubernetes.pods import DEFAULT_NODES, KubernetesWorkload
+from sim.importers.manifests.syntax.documents import ManifestMap
 
 ZONE_KEYS = ("topology.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/zone")
 DEFAULT_ZONES = ("a", "b", "c")

@@ -1,12 +1,11 @@
 """The lint rules, one file per subject. Importing a file registers its rules."""
 
-import sim.search.linting.rules._duplicate_effects
-import sim.search.linting.rules._reconnect_storm
 import sim.search.linting.rules.blind_balancing
 import sim.search.linting.rules.blind_retries
 import sim.search.linting.rules.cache_stampede
 import sim.search.linting.rules.connections
 import sim.search.linting.rules.disruption_budget
+import sim.search.linting.rules.duplicate_effects
 import sim.search.linting.rules.hot_lock
 import sim.search.linting.rules.layered_retries
 import sim.search.linting.rules.migration_lock
@@ -16,6 +15,7 @@ import sim.search.linting.rules.overload
 import sim.search.linting.rules.pre_stop
 import sim.search.linting.rules.probes
 import sim.search.linting.rules.quorums
+import sim.search.linting.rules.reconnect_storm
 import sim.search.linting.rules.redeliveries
 import sim.search.linting.rules.retry_collapse
 import sim.search.linting.rules.short_timeout

@@ -15,10 +15,10 @@ from sim.core.names import Endpoint
 from sim.core.numbers import format_configured_duration, format_quantity
 from sim.core.units import ascii_duration
 from sim.model.forms.scalar import to_inline_yaml
-from sim.model.steps._process import declared_calls_in
 from sim.model.steps.mutex import Mutex
+from sim.model.steps.process import declared_calls_in
 from sim.model.steps.transaction import Transaction
-from sim.scenario._yaml.tree import YamlList, YamlMapping
+from sim.scenario.yaml.tree import YamlList, YamlMapping
 from sim.search.linting.figures import AVAILABILITY, P99
 from sim.search.linting.rule import LintFix, LintSuspicion, LintTrial, Urgency, rule
 from sim.search.linting.steps import StepLoad, added_step_overrides, hottest_key_share, step_loads, steps_in_file

@@ -10,7 +10,7 @@ from sim.core.names import Endpoint
 from sim.core.numbers import format_configured_duration
 from sim.core.units import ascii_duration
 from sim.model import Threads
-from sim.scenario.analysis._python_work import has_python_code
+from sim.scenario.analysis.python_work import has_python_code
 from sim.search.disturbances import Disturbance
 from sim.search.linting.rule import LintFix, LintSuspicion, Urgency, rule
 from sim.search.linting.trials import (

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from sim.accounting.mechanisms.machines import _without_cpu_limit
 from sim.core.names import Endpoint
 from sim.core.units import plain_number
-from sim.search.linting._causes import lint_fix
+from sim.search.linting.causes import lint_fix
 from sim.search.linting.figures import P99
 from sim.search.linting.rule import LintSuspicion, rule
 from sim.search.linting.trials import unmodified_scenario_trial

@@ -18,25 +18,25 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._tuning import FAILURE_THRESHOLD, INTERVAL, LEASE, PROBE_INTERVAL, PROBE_TIMEOUT
 from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, choice_setting, setting
 from sim.core.timer_names import ProductConstant
+from sim.core.tuning import FAILURE_THRESHOLD, INTERVAL, LEASE, PROBE_INTERVAL, PROBE_TIMEOUT
 from sim.core.units import format_duration
 from sim.model import Endpoint, Probe, ReplicatedLog, Service
-from sim.model._auxiliaries import AuxiliaryService
+from sim.model.auxiliaries import AuxiliaryService
 from sim.model.services import _LEADER_ROLE as LEADER_ROLE
 from sim.model.steps.replicate import Replicate
-from sim.systems._data.value_store import ValueEndpoints
 from sim.systems.base import RegistryScope
-from sim.systems.registries._consensus import ConsensusRegistry
-from sim.systems.registries.consul._dns.settings import ConsulDns
+from sim.systems.data.value_store import ValueEndpoints
+from sim.systems.registries.consensus import ConsensusRegistry
 from sim.systems.registries.consul.consistency import Consistency
+from sim.systems.registries.consul.dns.settings import ConsulDns
 from sim.systems.registries.form import MAX_SERVERS, check_outlasts_renewal
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.systems._data.direct import DirectAccess
+    from sim.systems.data.direct import DirectAccess
 MIN_SESSION_TTL_S = 10.0
 _VALUE_BYTES = 1000.0
 MIN_DEREGISTER_S = 60.0
@@ -53,7 +53,7 @@ _PROBE_KEYS = ("interval", "timeout", "success_before_passing", "failures_before
 _TTL_CHECK_KEYS = ("check_ttl", "check_heartbeat")
 _WATCH_KEYS = ("consistency", "wait")
 _HEARTBEAT_SHARE = 2.0 / 3.0
-"""The default interval of an instance's reports, relative to the TTL of its check (see `_ttl_checks`)."""
+"""The default interval of an instance's reports, relative to the TTL of its check (see `ttl_checks`)."""
 
 
 @dataclass(frozen=True)
@@ -214,12 +214,12 @@ class Consul(ConsensusRegistry):
 
     @classmethod
     def _access_class(cls) -> type[DirectAccess]:
-        from sim.systems.registries.consul._data.access import ConsulAccess
+        from sim.systems.registries.consul.data.access import ConsulAccess
 
         return ConsulAccess
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.registries.consul._caller import ConsulCaller
+        from sim.systems.registries.consul.caller import ConsulCaller
         from sim.systems.registries.consul.calls import RPC_HOLD_S
         from sim.systems.registries.consul.datacenter import Datacenter
 

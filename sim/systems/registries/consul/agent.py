@@ -3,7 +3,7 @@
 Source: Consul 1.17, `agent/agent.go` (registration; `persistService`, `purgeService`: on disk before the answer;
 reaping of critical services), `agent/checks/check.go` (HTTP and TCP checks: the first after a random part of the
 interval, the next an interval after the last ended), `agent/local/state.go` (what a synchronization sends;
-`_anti_entropy.py` says when), `agent/consul/client_serf.go` (the agent uses the servers that gossip lists as alive).
+`anti_entropy.py` says when), `agent/consul/client_serf.go` (the agent uses the servers that gossip lists as alive).
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.systems.protocols.swim.config import scaled_interval_s
 from sim.systems.protocols.swim.messages import Record
-from sim.systems.registries.consul._anti_entropy import AntiEntropy
+from sim.systems.registries.consul.anti_entropy import AntiEntropy
 from sim.systems.registries.consul.calls import RpcFailed, ServerPool
 from sim.systems.registries.consul.catalog import CatalogInstance, Deregister, Register, Status
 from sim.systems.registries.consul.server import CatalogWrite, KeyQuery, NodeEntriesRequest, RenewSession, ServiceQuery

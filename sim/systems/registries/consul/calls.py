@@ -15,8 +15,8 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, NamedTuple
 
-from sim.engine._connections.keep_alives import Ping
-from sim.engine._connections.tcp import TcpConnection
+from sim.engine.connections.keep_alives import Ping
+from sim.engine.connections.tcp import TcpConnection
 from sim.engine.daemons import Daemon, Outcome, RpcResult
 
 Then = Callable[[Any], None]

@@ -16,15 +16,15 @@ from sim.core.timer_names import timer_names
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import RpcResult
 from sim.model.checks.events import InstanceRegistered
-from sim.systems._initial_leaders import draw_leading_server
+from sim.systems.initial_leaders import draw_leading_server
 from sim.systems.protocols.swim import SERF
-from sim.systems.registries.consul._dns.lookups import DnsInterface
-from sim.systems.registries.consul._ttl_checks import TtlCheckAgent, TtlReporter
 from sim.systems.registries.consul.agent import ConsulAgent
 from sim.systems.registries.consul.calls import JITTER_FRACTION, RpcFailed, ServerPool, Then
 from sim.systems.registries.consul.catalog import Catalog, CatalogInstance, Command, Deregister, NodeHealth, Register
+from sim.systems.registries.consul.dns.lookups import DnsInterface
 from sim.systems.registries.consul.locks import ConsulLocks, _SessionClient
 from sim.systems.registries.consul.server import ConsulServer, ServiceQuery, ServiceQueryResult
+from sim.systems.registries.consul.ttl_checks import TtlCheckAgent, TtlReporter
 from sim.systems.registries.gossip_member import GossipPool
 from sim.systems.registries.locks import lock_user_instances
 from sim.systems.registries.raft_group import RaftGroup, hashicorp_timers

@@ -15,9 +15,9 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from sim.engine._control.timers import Timer
-from sim.engine._log_entries import Countdown, State
 from sim.engine.cluster import Cluster
+from sim.engine.control.log_entries import Countdown, State
+from sim.engine.control.timers import Timer
 from sim.engine.daemons import Daemon, RpcResult
 from sim.systems.protocols.swim import Record
 from sim.systems.protocols.swim.messages import UserEvent

@@ -21,11 +21,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
-from sim.core._tuning import INTERVAL
 from sim.core.errors import InputProblem
 from sim.core.parameters import choice_setting, setting, words
+from sim.core.tuning import INTERVAL
 from sim.model import HealthCheck, Probe, Service
-from sim.model._auxiliaries import AuxiliaryService
+from sim.model.auxiliaries import AuxiliaryService
 from sim.systems.base import RegistryScope
 from sim.systems.registries.dns.constants import DOTS, FOR_EVER_S, SEARCH_DOMAINS
 from sim.systems.registries.form import MAX_SERVERS, Registry
@@ -154,7 +154,7 @@ class Dns(Registry):
     def _resolve_before_connect(self, cluster: Cluster, client: str, service: str, caches: list[str]) -> None:
         """Make a client's new connections wait for a DNS lookup at the caching resolvers `caches`, or at the
         authoritative servers if there are none."""
-        from sim.engine._tables.connection_rows import add_resolver
+        from sim.engine.tables.connection_rows import add_resolver
 
         add_resolver(
             cluster.env.tables,

@@ -11,10 +11,10 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.core.timer_names import timer_names
-from sim.engine._control.regions import in_nearest_region, in_nearest_regions
 from sim.engine.cluster import Cluster
+from sim.engine.control.regions import in_nearest_region, in_nearest_regions
 from sim.engine.daemons import Daemon
-from sim.model._entries import regional_entries
+from sim.model.entries import regional_entries
 from sim.systems.registries.dns.constants import FOR_EVER_S
 from sim.systems.registries.probing import HealthProber
 

@@ -20,23 +20,23 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
-from sim.core._tuning import INTERVAL, LEASE
 from sim.core.distributions import Constant
 from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, choice_setting, setting
+from sim.core.tuning import INTERVAL, LEASE
 from sim.core.units import format_duration
 from sim.model import Endpoint, ReplicatedLog, Service
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.replicate import Replicate
-from sim.systems._data.value_store import ValueEndpoints
 from sim.systems.base import RegistryScope
-from sim.systems.registries._consensus import ConsensusRegistry
+from sim.systems.data.value_store import ValueEndpoints
+from sim.systems.registries.consensus import ConsensusRegistry
 from sim.systems.registries.etcd.state import minimum_ttl_s
 from sim.systems.registries.form import MAX_SERVERS
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.systems._data.direct import DirectAccess
+    from sim.systems.data.direct import DirectAccess
 
 LONGEST_ELECTION_S = 50.0
 ELECTION_OVER_HEARTBEAT = 5
@@ -130,12 +130,12 @@ class Etcd(ConsensusRegistry):
 
     @classmethod
     def _access_class(cls) -> type[DirectAccess]:
-        from sim.systems.registries.etcd._data.access import EtcdAccess
+        from sim.systems.registries.etcd.data.access import EtcdAccess
 
         return EtcdAccess
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.registries.etcd._caller import EtcdCaller
+        from sim.systems.registries.etcd.caller import EtcdCaller
         from sim.systems.registries.etcd.group import EtcdCluster
 
         cluster.components[self.name] = EtcdCluster(cluster, self)

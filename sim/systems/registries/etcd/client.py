@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from sim.engine._connections.tcp import Call
 from sim.engine.cluster import Cluster
+from sim.engine.connections.tcp import Call
 from sim.engine.daemons import RpcResult
 from sim.systems.registries.etcd.connections import Connection, MemberStream, _ConnectionOwner
 from sim.systems.registries.etcd.renewals import LeaseKeeper, renewal_interval_s

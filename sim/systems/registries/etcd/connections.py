@@ -13,8 +13,8 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Literal
 
-from sim.engine._connections.keep_alives import PING_BYTES, Ping, TcpKeepAlive
-from sim.engine._connections.tcp import Call, TcpConnection
+from sim.engine.connections.keep_alives import PING_BYTES, Ping, TcpKeepAlive
+from sim.engine.connections.tcp import Call, TcpConnection
 from sim.engine.daemons import Daemon, Outcome, RpcResult
 from sim.systems.registries.etcd.server import ConnectionHello
 

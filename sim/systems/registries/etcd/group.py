@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from sim.core.timer_names import timer_names
 from sim.engine.cluster import Cluster
 from sim.model.checks.events import InstanceRegistered as Known
-from sim.systems._initial_leaders import draw_leading_server
+from sim.systems.initial_leaders import draw_leading_server
 from sim.systems.registries.etcd.client import EtcdClient, Session
 from sim.systems.registries.etcd.locks import PREFIX as LOCKS
 from sim.systems.registries.etcd.locks import EtcdLocks

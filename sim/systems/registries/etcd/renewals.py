@@ -11,7 +11,7 @@ from collections.abc import Callable
 from functools import partial
 from math import ceil, floor, inf
 
-from sim.engine._control.timers import SkippablePeriodicRequest
+from sim.engine.control.timers import SkippablePeriodicRequest
 from sim.engine.daemons import MESSAGE_BYTES, RpcResult
 from sim.systems.registries.etcd.connections import Connection, MemberStream, _ConnectionOwner
 from sim.systems.registries.etcd.server import EtcdServer, LeaseKeepAlive, LeaseKeepAliveReply

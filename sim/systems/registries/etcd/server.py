@@ -17,13 +17,13 @@ from functools import cached_property, partial
 from math import floor, inf, isclose
 from typing import TYPE_CHECKING, Any, NamedTuple, get_args
 
-from sim.engine._connections.tcp import Call
-from sim.engine._control.timers import PeriodicTimer
-from sim.engine._log_entries import State, Value
 from sim.engine.cluster import Cluster
+from sim.engine.connections.tcp import Call
+from sim.engine.control.log_entries import State, Value
+from sim.engine.control.timers import PeriodicTimer
 from sim.engine.daemons import Daemon, RpcResult
-from sim.systems.registries.etcd._keep_alive_stream import KeepAliveStream
-from sim.systems.registries.etcd._peer_requests import PeerRequests
+from sim.systems.registries.etcd.keep_alive_stream import KeepAliveStream
+from sim.systems.registries.etcd.peer_requests import PeerRequests
 from sim.systems.registries.etcd.state import (
     CHECK_EVERY_S,
     Command,

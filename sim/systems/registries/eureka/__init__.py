@@ -17,9 +17,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._tuning import INTERVAL, LEASE
 from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, setting
+from sim.core.tuning import INTERVAL, LEASE
 from sim.model import Service
 from sim.systems.base import RegistryScope
 from sim.systems.registries.form import MAX_SERVERS, Registry, check_outlasts_renewal

@@ -16,9 +16,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._tuning import INTERVAL, LEASE, PROBE_INTERVAL
 from sim.core.errors import InputProblem
 from sim.core.parameters import setting
+from sim.core.tuning import INTERVAL, LEASE, PROBE_INTERVAL
 from sim.model import Service
 from sim.systems.base import RegistryScope
 from sim.systems.registries.form import Registry, check_outlasts_renewal

@@ -13,8 +13,8 @@ from math import inf
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 from sim.core.timer_names import TimerNames, timer_names
-from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
+from sim.engine.control.timers import Timer
 from sim.engine.daemons import Daemon, RpcResult
 from sim.systems.base import RegistryUser
 

@@ -27,14 +27,14 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._tuning import FAILURE_THRESHOLD, INTERVAL, LEASE, PROBE_INTERVAL, PROBE_TIMEOUT
 from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, setting
+from sim.core.tuning import FAILURE_THRESHOLD, INTERVAL, LEASE, PROBE_INTERVAL, PROBE_TIMEOUT
 from sim.model import Probe, ReplicatedLog, Service
-from sim.model._auxiliaries import AuxiliaryService
+from sim.model.auxiliaries import AuxiliaryService
 from sim.model.machines import ReadinessProbe
-from sim.systems._initial_leaders import draw_leading_server, leader_setting, with_pinned_leader
 from sim.systems.base import RegistryScope
+from sim.systems.initial_leaders import draw_leading_server, leader_setting, with_pinned_leader
 from sim.systems.registries.form import MAX_SERVERS, Registry, check_outlasts_renewal
 
 if TYPE_CHECKING:
@@ -137,8 +137,8 @@ class Kubernetes(Registry):
         return own or ReadinessProbe(self.period_s, self.timeout_s, self.failures, self.successes)
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.registries.kubernetes._evictions import LostNodes, TaintController
         from sim.systems.registries.kubernetes.api import ApiServer, ControllerManager
+        from sim.systems.registries.kubernetes.evictions import LostNodes, TaintController
         from sim.systems.registries.kubernetes.node import Kubelet, Pod
         from sim.systems.registries.kubernetes.store import KubernetesStore
         from sim.systems.registries.raft_group import RaftGroup, etcd_timers

@@ -15,8 +15,8 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.core.timer_names import timer_names
-from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
+from sim.engine.control.timers import Timer
 from sim.engine.daemons import Daemon
 from sim.systems.registries.kubernetes.store import (
     Command,
@@ -33,7 +33,7 @@ from sim.systems.registries.raft_member import RaftMember, StateMachine
 
 if TYPE_CHECKING:
     from sim.systems.registries.kubernetes import Kubernetes
-    from sim.systems.registries.kubernetes._evictions import TaintController
+    from sim.systems.registries.kubernetes.evictions import TaintController
 
 
 Reply = Callable[[Any], None]

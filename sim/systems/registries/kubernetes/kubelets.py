@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from sim.model import BalancerChoice, CallPolicy, Component, Probe, Service
-from sim.model._auxiliaries import AuxiliaryService
+from sim.model.auxiliaries import AuxiliaryService
 from sim.systems.base import RegistryScope
 from sim.systems.registries.kubernetes.names import KUBELETS
 

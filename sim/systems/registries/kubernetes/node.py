@@ -13,8 +13,8 @@ from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.core.timer_names import TimerNames, timer_names
-from sim.engine._control.timers import PeriodicTimer, Timer
 from sim.engine.cluster import Cluster
+from sim.engine.control.timers import PeriodicTimer, Timer
 from sim.engine.daemons import Daemon, RpcResult
 from sim.model.machines import UNPROBED, ReadinessProbe
 from sim.systems.registries.kubernetes.api import API, RELIST_FIRST_S, EndpointsWatch

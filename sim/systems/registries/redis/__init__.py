@@ -16,11 +16,11 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
-from sim.core._tuning import INTERVAL, LEASE
 from sim.core.errors import InputProblem
 from sim.core.parameters import choice_setting, setting
+from sim.core.tuning import INTERVAL, LEASE
 from sim.model import Service
-from sim.model._auxiliaries import AuxiliaryService
+from sim.model.auxiliaries import AuxiliaryService
 from sim.systems.base import RegistryScope
 from sim.systems.registries.form import MAX_SERVERS, Registry, check_outlasts_renewal
 

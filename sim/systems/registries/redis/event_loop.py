@@ -13,8 +13,8 @@ from collections.abc import Callable
 from math import ceil
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
+from sim.engine.control.timers import Timer
 from sim.engine.daemons import Daemon, RpcResult
 from sim.systems.registries.redis.server import CONFIG_BYTES, Info
 

@@ -1,7 +1,7 @@
 """`cassandra`: a partitioned, replicated store without a leader, whose reads and writes wait for quorums.
 
 Any server coordinates a request. It sends a write to all replicas of the key, and a read to as many as the consistency
-level needs. Replicas that missed a write get it from hints or from read repair (see `_compiled/`). The
+level needs. Replicas that missed a write get it from hints or from read repair (see `compiled/`). The
 defaults are those of Cassandra's `config/Config.java` and `schema/TableParams.java`, except for the consistency levels,
 which clients choose. Each region is a datacenter, and each zone a rack. `partition_capacity` adds DynamoDB's limits.
 
@@ -18,30 +18,30 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from sim.core._tuning import CONCURRENCY_CAP, LEASE
 from sim.core.distributions import Constant, Distribution
 from sim.core.errors import InputProblem
 from sim.core.parameters import Settings, choice_setting, setting
+from sim.core.tuning import CONCURRENCY_CAP, LEASE
 from sim.model import BalancerChoice, CallPolicy, Endpoint, Probe, Service
-from sim.model._auxiliaries import AuxiliaryService
-from sim.model.forms._initial_data import data_setting
+from sim.model.auxiliaries import AuxiliaryService
 from sim.model.forms.base import MistakesError
+from sim.model.forms.initial_data import data_setting
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
 from sim.model.steps.step import Step
-from sim.systems._data.value_store import ValueEndpoints, ValueStore
 from sim.systems.base import RegistryScope
+from sim.systems.data.value_store import ValueEndpoints, ValueStore
 from sim.systems.registries.form import MAX_SERVERS
 from sim.systems.roles import PartitionedOperation, PartitionLayout
-from sim.systems.stores._placement import PlacedStore
 from sim.systems.stores.cassandra import failures  # noqa: F401 (registers its measure)
 from sim.systems.stores.cassandra.consistency import LEVELS, Level, required_responses
 from sim.systems.stores.cassandra.keyspace import partition_of
 from sim.systems.stores.cassandra.steps import OPERATIONS, _Coordinate, _Respond
+from sim.systems.stores.placement import PlacedStore
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.systems._data.direct import DirectAccess
+    from sim.systems.data.direct import DirectAccess
 
 LEVEL: Mapping[str, Any] = {"at_least": 1, "words": LEVELS, "example": "quorum"}
 SPECULATIONS = {"none": "none", "always": "always", "all": "all"}
@@ -214,11 +214,11 @@ class Cassandra(PlacedStore, ValueStore):
 
     @classmethod
     def _access_class(cls) -> type[DirectAccess]:
-        from sim.systems.stores.cassandra._data.access import CassandraAccess
+        from sim.systems.stores.cassandra.data.access import CassandraAccess
 
         return CassandraAccess
 
     def start(self, cluster: Cluster) -> None:
-        from sim.systems.stores.cassandra._compiled.deployment import CompiledDeployment
+        from sim.systems.stores.cassandra.compiled.deployment import CompiledDeployment
 
         cluster.components[self.name] = CompiledDeployment(cluster, self)

@@ -20,7 +20,7 @@ CAUSES = {
     THROTTLED: "were throttled by their partition",
 }
 _REASONS = {UNAVAILABLE: "too_few_replicas", TIMEOUT: "replica_timeout", THROTTLED: "partition_throttled"}
-"""The reason that each cause gives the failed request (`sim.model._reasons`)."""
+"""The reason that each cause gives the failed request (`sim.model.reasons`)."""
 
 
 @register

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
-from sim.systems.registries._callers import listener_on, on_reset
+from sim.systems.registries.callers import listener_on, on_reset
 
 if TYPE_CHECKING:
     from sim.systems.stores.cassandra import Cassandra

@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from sim.core.stored_names import MODEL_FIELDS, stored_names
-from sim.model import _waits
-from sim.model._reasons import Reason, Reasons
+from sim.model.reasons import Reason, Reasons
+from sim.model.reporting import waits
 from sim.model.steps import hooked, replicate
 from sim.model.steps.program import KINDS, StepProgramBuilder
 from sim.model.steps.step import DemandCollector, LatencyModel, Step
@@ -43,8 +43,8 @@ class _Coordinate(Step):
     def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:
         program.emit(replicate.CODE, path, b=self.operation == "read")
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(_waits.COMMIT)
+    def _waits_for(self) -> waits.Wait:
+        return waits.Wait(waits.COMMIT)
 
 
 MODEL_FIELDS[_Coordinate] = stored_names("store")
@@ -55,7 +55,7 @@ class _Respond(Step):
     """The last step of a replica's `read` or `write`, which responds to the coordinator. It takes no time."""
 
     def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:
-        from sim.systems.stores.cassandra._compiled.entry import RULES, handle_cassandra_operation
+        from sim.systems.stores.cassandra.compiled.entry import RULES, handle_cassandra_operation
 
         hook = RULES.address(handle_cassandra_operation)
         program.emit(hooked.CODE, path, hook=hook)

@@ -13,21 +13,21 @@ from collections.abc import Iterator, Mapping, MutableMapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._tuning import LEASE
 from sim.core.distributions import Constant
 from sim.core.errors import InputProblem
 from sim.core.parameters import required_setting, setting
+from sim.core.tuning import LEASE
 from sim.model import Endpoint, Service
-from sim.model._auxiliaries import AuxiliaryService
+from sim.model.auxiliaries import AuxiliaryService
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.enqueue import Enqueue
-from sim.systems._initial_leaders import draw_leading_server, leader_setting, with_pinned_leader
 from sim.systems.base import RegistryScope
+from sim.systems.initial_leaders import draw_leading_server, leader_setting, with_pinned_leader
 from sim.systems.registries.form import MAX_SERVERS
 from sim.systems.roles import BrokerCounter, PartitionLayout
-from sim.systems.stores._placement import PlacedStore
 from sim.systems.stores.kafka import properties
 from sim.systems.stores.kafka.settings import ALL, DELIVERY_S, Poll, Topic
+from sim.systems.stores.placement import PlacedStore
 from sim.systems.stores.store import BrokerStore
 
 if TYPE_CHECKING:

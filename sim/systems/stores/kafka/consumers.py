@@ -19,9 +19,9 @@ from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.rows import crash_count, is_instance_up
 from sim.kernel.state.tables import STATE
-from sim.kernel.transport._parcels import has_limited_path
+from sim.kernel.transport.parcels import has_limited_path
 from sim.systems.stores.environment import NEVER, is_running, next_event_version
-from sim.systems.stores.kafka import _handlers, groups, tables
+from sim.systems.stores.kafka import groups, handlers, tables
 from sim.systems.stores.kafka.environment import is_leader_reachable, message_delay, replica_node, schedule_event
 from sim.systems.stores.kafka.records import (
     adjust_counts,
@@ -37,7 +37,7 @@ from sim.systems.stores.kafka.transfers import _send_records
 def deliver_next_record(S, K, u):
     """Start the handler for the next polled record of the consumer with index `u`."""
     member = K.member[u]
-    member.call = _handlers.new_handler_call(S, K, u, K.polled[member.slots + member.done])
+    member.call = handlers.new_handler_call(S, K, u, K.polled[member.slots + member.done])
     start_call(S, member.call)
 
 
@@ -90,7 +90,7 @@ def commit_and_rejoin(S, K, u):
         groups.replace_predecessor(S, K, u)
     if member.commit == AFTER and member.uncommitted:
         groups.commit_offsets(S, K, u)
-        blocked_s = 0.0 if _handlers.is_concurrent(K, u) else groups.coordinator_round_trip(S, K, u)
+        blocked_s = 0.0 if handlers.is_concurrent(K, u) else groups.coordinator_round_trip(S, K, u)
     elif member.commit == AUTO and member.commit_due <= S.now:
         groups.commit_offsets(S, K, u)
         member.commit_due += member.commit_interval * (1.0 + (S.now - member.commit_due) // member.commit_interval)
@@ -137,7 +137,7 @@ def _stop_polling(S, K, u):
 def _poll_once(S, K, u):
     """Poll, start on the records, and return whether the consumer can poll again at once."""
     member = K.member[u]
-    if _handlers.must_drain(K, u):
+    if handlers.must_drain(K, u):
         _stop_polling(S, K, u)
         return False
     if member.state == BUSY and member.commit_due <= S.now:
@@ -167,8 +167,8 @@ def _poll_once(S, K, u):
         schedule_event(S, K, S.now + blocked_s, tables.RESUMED, u, member.deaths)
     if member.awaited > 0:
         return False
-    if _handlers.is_concurrent(K, u):
-        return _handlers.start_polled_records(S, K, u)
+    if handlers.is_concurrent(K, u):
+        return handlers.start_polled_records(S, K, u)
     deliver_next_record(S, K, u)
     return False
 
@@ -202,9 +202,9 @@ def stop_member(S, K, u):
         S.message[K.polled[member.slots + member.done]].calls -= 1
         cancel_call(S, member.call, 0)
         adjust_counts(S, K, member.group, 0, -1)
-    _handlers.cancel_running_records(S, K, u)
+    handlers.cancel_running_records(S, K, u)
     for slot in range(member.slots + member.done, member.slots + member.count):
-        _handlers.abandon_record(S, K, u, K.polled[slot])
+        handlers.abandon_record(S, K, u, K.polled[slot])
     member.state, member.call = OFF, NONE
     member.count = member.done = member.failures = 0
 
@@ -227,9 +227,9 @@ def continue_consuming(S, K, u):
     A member that is shutting down still processes the records that it committed in advance.
     """
     member = K.member[u]
-    if _handlers.is_concurrent(K, u):
+    if handlers.is_concurrent(K, u):
         may_start = member.closing == 0 or member.commit == BEFORE
-        can_poll = may_start and _handlers.start_polled_records(S, K, u)
+        can_poll = may_start and handlers.start_polled_records(S, K, u)
         if member.running > 0 or member.awaited > 0:
             if can_poll:
                 poll(S, K, u)
@@ -277,14 +277,14 @@ def _finish_concurrent_record(S, K, u, m, outcome):
 def _end_concurrent_delivery(S, K, u, call_row, outcome):
     """Handle the end of one of a concurrent member's handlers. A failed record is retried immediately."""
     member, m, failures = K.member[u], -2 - S.call[call_row].ticket, K.handling[call_row].failures + 1
-    _handlers.remove_call(member, K.handling, call_row)
+    handlers.remove_call(member, K.handling, call_row)
     member.running -= 1
     if outcome == OK or outcome == codes.TOO_DEEP or failures >= member.tries:
         _finish_concurrent_record(S, K, u, m, OK if outcome == OK else codes.ERROR)
     elif member.closing:
-        _handlers.abandon_record(S, K, u, m)
+        handlers.abandon_record(S, K, u, m)
     else:
-        _handlers.start_record(S, K, u, m, failures)
+        handlers.start_record(S, K, u, m, failures)
         return
     if outcome == codes.TOO_DEEP:  # this call has failed as it started, and handlers do not call handlers
         member.awaited += 1
@@ -298,10 +298,10 @@ def _end_concurrent_delivery(S, K, u, call_row, outcome):
 @kernel(void, STATE, KAFKA, i8, i8)
 def end_delivery(S, K, call_row, outcome):
     """Handle the end of a record's handler. A failed record is retried immediately and blocks those behind it."""
-    m, u = -2 - S.call[call_row].ticket, _handlers.member_of_call(S, call_row)
+    m, u = -2 - S.call[call_row].ticket, handlers.member_of_call(S, call_row)
     member = K.member[u]
-    _handlers.end_handler(S, K, u, m, outcome)
-    if _handlers.is_concurrent(K, u):
+    handlers.end_handler(S, K, u, m, outcome)
+    if handlers.is_concurrent(K, u):
         _end_concurrent_delivery(S, K, u, call_row, outcome)
         return
     member.call = NONE

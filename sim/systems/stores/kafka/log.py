@@ -12,7 +12,7 @@ replicas at once; the page cache accepts bytes no faster than the disk does.
 from __future__ import annotations
 
 from sim.core.compiled.jit import b1, i8, kernel, void
-from sim.kernel.rpc._shards import queue_offset
+from sim.kernel.rpc.shards import queue_offset
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.rows import is_instance_up

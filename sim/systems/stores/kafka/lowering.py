@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from sim.core._memory import reserve_zeroed
-from sim.core.compiled._wasm import IN_BROWSER
 from sim.core.compiled.addresses import address_in_python
 from sim.core.compiled.draws import draw
+from sim.core.compiled.wasm import IN_BROWSER
 from sim.core.errors import DsimError
+from sim.core.memory import reserve_zeroed
 from sim.core.timer_names import TimerNames, timer_names
 from sim.kernel.messaging.queues import BROKERS
 from sim.kernel.state.codes import NONE
@@ -115,8 +115,8 @@ class KafkaRules(BrokerRules):
         return [(counts[n] / group_sizes[n], how.max_attempts) for n, (_, how) in enumerate(consumers)]
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> Any:
-        from sim.core.compiled._wasm_memory import zeroed_buffer
-        from sim.engine._tables.devices import store_in_arena  # reading a scenario needs no engine
+        from sim.core.compiled.wasm_memory import zeroed_buffer
+        from sim.engine.tables.devices import store_in_arena  # reading a scenario needs no engine
 
         memory = zeroed_buffer(KAFKA.itemsize) if IN_BROWSER else reserve_zeroed(KAFKA.itemsize)
         K = np.frombuffer(memory, KAFKA, 1)[0]  # pages are taken as they are touched

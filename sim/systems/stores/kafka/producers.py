@@ -16,13 +16,13 @@ from __future__ import annotations
 
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.resources.pauses import is_paused
-from sim.kernel.state import _path_codes, codes
-from sim.kernel.state._tracing import trace_if
+from sim.kernel.state import codes, path_codes
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.rows import crash_count, is_instance_up
 from sim.kernel.state.tables import STATE, annex
-from sim.kernel.transport._tracing import trace_upload
+from sim.kernel.state.tracing import trace_if
+from sim.kernel.transport.tracing import trace_upload
 from sim.systems.stores.environment import CONTROL_MESSAGE_BYTES, NEVER, are_mutually_reachable, is_running
 from sim.systems.stores.kafka import log, tables
 from sim.systems.stores.kafka.batches import (
@@ -92,7 +92,7 @@ def _has_traced_upload(S, K, b):
 def _trace_batch(S, b, kind):
     m = b
     while m != NONE:
-        trace_if(S, S.message[m].path, _path_codes.MESSAGE_SENT, m, kind)
+        trace_if(S, S.message[m].path, path_codes.MESSAGE_SENT, m, kind)
         m = S.message[m].log_next
 
 
@@ -110,7 +110,7 @@ def send_next_batch(S, K, n):
     batch, topic = K.batch[b], connection_topic(K, connection)
     batch.state, batch.sent, batch.tries = tables.FLYING, S.now, batch.tries + 1
     if batch.tries == 1:
-        _trace_batch(S, b, _path_codes.NETWORK if _has_traced_upload(S, K, b) else _path_codes.COMMIT)
+        _trace_batch(S, b, path_codes.NETWORK if _has_traced_upload(S, K, b) else path_codes.COMMIT)
     connection.unsent = batch.next
     connection.flying += 1 if topic.acks else batch.count
     if connection.served == NONE:
@@ -125,7 +125,7 @@ def send_next_batch(S, K, n):
     else:
         connection.stalled = 1
         if batch.tries == 1:
-            _trace_batch(S, b, _path_codes.COMMIT)
+            _trace_batch(S, b, path_codes.COMMIT)
     if topic.acks == 0:
         report_batch_outcome(S, K, b, OK)
 

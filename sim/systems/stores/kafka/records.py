@@ -11,8 +11,8 @@ import numpy as np
 from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, i8, kernel, u8, void
-from sim.kernel.messaging._deliveries import count_delivery, expect_delivery
 from sim.kernel.messaging.completion import free_message, release_message_from_request
+from sim.kernel.messaging.deliveries import count_delivery, expect_delivery
 from sim.kernel.messaging.queues import DUPLICATE_SEARCH_LIMIT, copy_message
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.resources.processors import update_accounting

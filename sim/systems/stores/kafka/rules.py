@@ -8,7 +8,7 @@ from sim.core.compiled.jit import CompilationUnit, i8, kernel, void
 from sim.kernel.messaging.queues import BROKERS
 from sim.kernel.resources.timeouts import stop_timer, timeout_list_for_attempt
 from sim.kernel.rpc.calls import start_call
-from sim.kernel.state import _path_codes, codes
+from sim.kernel.state import codes, path_codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import HOOK, state_at
 from sim.kernel.state.tables import STATE
@@ -42,7 +42,7 @@ def handle_producer_event(S, K, event, row, stamp):
     elif event == tables.ARRIVED:
         K.batch[row].state = tables.AT_BROKER
         if K.batch[row].tries == 1 and producers._has_traced_upload(S, K, row):
-            producers._trace_batch(S, row, _path_codes.COMMIT)
+            producers._trace_batch(S, row, path_codes.COMMIT)
         producers.serve_next_request(S, K, K.batch[row].connection)
     elif event == tables.SAVED:
         producers.process_batch(S, K, row)

@@ -11,10 +11,10 @@ from dataclasses import dataclass
 from math import inf
 from typing import Any, ClassVar, Literal
 
-from sim.core._tuning import BATCH_SIZE, CONCURRENCY_CAP, INTERVAL, LEASE, Tuning
 from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, SIZE, Settings, choice_setting, required_setting, setting, words
 from sim.core.stored_names import MODEL_FIELDS, stored_names
+from sim.core.tuning import BATCH_SIZE, CONCURRENCY_CAP, INTERVAL, LEASE, Tuning
 from sim.model.messaging import Consuming
 from sim.systems.registries.form import MAX_SERVERS, check_outlasts_renewal
 from sim.systems.stores.kafka import properties

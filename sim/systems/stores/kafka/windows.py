@@ -14,8 +14,8 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import f8, i8, kernel, void
-from sim.kernel.messaging._deliveries import count_delivery
 from sim.kernel.messaging.completion import release_message_from_request
+from sim.kernel.messaging.deliveries import count_delivery
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.lists import fifo_list

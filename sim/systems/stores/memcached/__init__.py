@@ -23,16 +23,15 @@ from sim.core.errors import InputProblem
 from sim.core.parameters import SIZE, setting
 from sim.core.units import format_size
 from sim.model import Service
-from sim.model.forms._initial_data import data_setting
-from sim.model.forms._sharding import Sharding, shards_setting
+from sim.model.forms.initial_data import data_setting
+from sim.model.forms.sharding import Sharding, shards_setting
 from sim.model.machines import Threads
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
 from sim.model.steps.step import Step
-from sim.systems._data.value_store import ValueEndpoints, ValueStore
 from sim.systems.base import RegistryScope
-from sim.systems.stores._placement import RegionalCache
-from sim.systems.stores.memcached import _entries  # noqa: F401 (registers its hook)
+from sim.systems.data.value_store import ValueEndpoints, ValueStore
+from sim.systems.stores.memcached import entries  # noqa: F401 (registers its hook)
 from sim.systems.stores.memcached.commands import MemcachedDelete, MemcachedGet, MemcachedSet
 from sim.systems.stores.memcached.slabs import (
     ITEM_BYTES,
@@ -43,9 +42,10 @@ from sim.systems.stores.memcached.slabs import (
     page_bytes,
     slab_class_of,
 )
+from sim.systems.stores.placement import RegionalCache
 
 if TYPE_CHECKING:
-    from sim.systems._data.direct import DirectAccess
+    from sim.systems.data.direct import DirectAccess
 
 
 @dataclass(frozen=True)
@@ -87,7 +87,7 @@ class Memcached(RegionalCache, ValueStore):
 
     @classmethod
     def _access_class(cls) -> type[DirectAccess]:
-        from sim.systems.stores.memcached._data.access import MemcachedAccess
+        from sim.systems.stores.memcached.data.access import MemcachedAccess
 
         return MemcachedAccess
 

@@ -18,7 +18,7 @@ from sim.core.compiled.jit import kernel
 from sim.kernel.rpc import hooked
 from sim.kernel.rpc.caches import erase_entry, find_entry, insert_entry
 from sim.kernel.state.hooks import cache_entries
-from sim.model._reasons import Reason, Reasons
+from sim.model.reasons import Reason, Reasons
 from sim.model.steps.hooked import STEPS
 from sim.systems.stores.commands import (
     Command,

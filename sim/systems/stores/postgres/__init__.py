@@ -21,35 +21,37 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, Literal, Self, get_args
 
-from sim.core._tuning import CONCURRENCY_CAP, INTERVAL, LEASE
 from sim.core.distributions import Constant, Distribution
 from sim.core.errors import InputProblem
 from sim.core.parameters import SIZE, choice_setting, setting
 from sim.core.stored_names import MODEL_FIELDS, stored_names
 from sim.core.timer_names import ProductConstant
+from sim.core.tuning import CONCURRENCY_CAP, INTERVAL, LEASE
 from sim.core.units import format_duration
-from sim.model import Endpoint, Log, Service, _waits
-from sim.model._auxiliaries import AuxiliaryService
-from sim.model.clients import MAX_COUNT, ServerConnectionLimits
-from sim.model.forms._initial_data import data_setting
-from sim.model.forms._sharding import Sharding, shards_setting
+from sim.model import Endpoint, Log, Service
+from sim.model.auxiliaries import AuxiliaryService
+from sim.model.forms.initial_data import data_setting
+from sim.model.forms.sharding import Sharding, shards_setting
 from sim.model.machines import Threads
+from sim.model.policies.clients import MAX_COUNT, ServerConnectionLimits
+from sim.model.reporting import waits
 from sim.model.services import _NEAREST_ROLE
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
 from sim.model.steps.replicate import Replicate
-from sim.systems._data.value_store import ValueEndpoints, ValueStore
 from sim.systems.base import RegistryScope
+from sim.systems.data.value_store import ValueEndpoints, ValueStore
 from sim.systems.registries.form import MAX_SERVERS
-from sim.systems.stores._placement import PlacedStore, ServerRegion
-from sim.systems.stores.postgres import _replicas, row_versions, wal
-from sim.systems.stores.postgres._tables import Table
+from sim.systems.stores.placement import PlacedStore, ServerRegion
+from sim.systems.stores.postgres import replicas as replicas_module
+from sim.systems.stores.postgres import row_versions, wal
 from sim.systems.stores.postgres.pgbouncer import PgBouncer
 from sim.systems.stores.postgres.roles import REPLICA
+from sim.systems.stores.postgres.tables import Table
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.systems._data.direct import DirectAccess
+    from sim.systems.data.direct import DirectAccess
 _PATRONI = "Patroni 3.2.2, Dynamic Configuration Settings"
 REPLAY_S = 20e-6
 """Seconds that a replica's startup process takes to replay one write."""
@@ -115,7 +117,7 @@ class Postgres(PlacedStore, ValueStore):
 
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that its servers run on", None)
     replicas: int = setting(
-        _replicas.KIND,
+        replicas_module.KIND,
         "servers that follow the primary: a number, or the region of each: `[eu, eu]`",
         1,
         at_least=0,
@@ -309,7 +311,7 @@ class Postgres(PlacedStore, ValueStore):
         """Add the wait of a commit for a lagging replica, and the steps that find stale reads if there can be any."""
         read, write, *others = (one for one in servers.endpoints if one.name != "read_nearest" or one.name in called)
         if self.lag is not None and self.synchronous == "remote_apply":
-            write = replace(write, steps=(*write.steps, Io(self.lag, activity=_waits.COMMIT)))
+            write = replace(write, steps=(*write.steps, Io(self.lag, activity=waits.COMMIT)))
         servers = replace(servers, endpoints=(read, write, *others))
         return self._with_version_steps(servers) if self._has_replica_reads(called) else servers
 
@@ -334,7 +336,7 @@ class Postgres(PlacedStore, ValueStore):
 
     @classmethod
     def _access_class(cls) -> type[DirectAccess]:
-        from sim.systems.stores.postgres._data.access import PostgresAccess
+        from sim.systems.stores.postgres.data.access import PostgresAccess
 
         return PostgresAccess
 

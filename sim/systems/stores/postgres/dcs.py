@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 from math import inf
 from typing import Any, NamedTuple
 
-from sim.engine._log_entries import Countdown, State
 from sim.engine.cluster import Cluster
+from sim.engine.control.log_entries import Countdown, State
 from sim.engine.daemons import Daemon, RpcResult
 
 NAME = "dcs"

@@ -17,9 +17,9 @@ from math import inf
 from typing import TYPE_CHECKING, Any
 
 from sim.core.timer_names import timer_names
-from sim.engine._control.regions import in_nearest_region
-from sim.engine._control.timers import SkippablePeriodicRequest
 from sim.engine.cluster import Cluster
+from sim.engine.control.regions import in_nearest_region
+from sim.engine.control.timers import SkippablePeriodicRequest
 from sim.engine.daemons import Daemon, RpcResult
 from sim.model.services import _NEAREST_ROLE
 from sim.systems.registries.probing import HealthState

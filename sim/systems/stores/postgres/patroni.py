@@ -12,8 +12,8 @@ from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.core.timer_names import timer_names
-from sim.engine._control.timers import Timer
 from sim.engine.cluster import Cluster
+from sim.engine.control.timers import Timer
 from sim.engine.daemons import Daemon, RpcResult
 from sim.model.services import _NEAREST_ROLE
 from sim.systems.stores.postgres import dcs

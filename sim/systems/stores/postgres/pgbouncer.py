@@ -15,11 +15,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from sim.core._tuning import CONCURRENCY_CAP
 from sim.core.errors import InputProblem
 from sim.core.parameters import Settings, choice_setting, setting
-from sim.model.clients import MAX_COUNT, ServerConnectionLimits
+from sim.core.tuning import CONCURRENCY_CAP
 from sim.model.machines import Threads
+from sim.model.policies.clients import MAX_COUNT, ServerConnectionLimits
 
 
 @dataclass(frozen=True)

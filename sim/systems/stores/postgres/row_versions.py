@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Constant, Distribution
 from sim.core.stored_names import MODEL_KINDS
-from sim.engine._recording.stale_reads import StaleReadLog
+from sim.engine.recording.stale_reads import StaleReadLog
 from sim.engine.sampling.eligibility import is_sampled
-from sim.kernel.metrics._flows import count_read
+from sim.kernel.metrics.flows import count_read
 from sim.kernel.replication.epochs import contains_entry
 from sim.kernel.replication.replicas import replica_row_for_task
 from sim.kernel.rpc import versions
@@ -22,7 +22,7 @@ from sim.kernel.rpc.hooked import Hook, compiled_hook_addresses, register_hook_p
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import annex
 from sim.kernel.state.version_tables import MISSED_OWN_WRITE, READS, STALE
-from sim.model import _waits
+from sim.model.reporting import waits
 from sim.model.steps import hooked
 from sim.model.steps.draws import sample_step_distribution
 from sim.model.steps.program import END_CODE, JUMP_CODE, KINDS, StepProgramBuilder
@@ -98,8 +98,8 @@ class TrackVersion(Step):
         lag, hook = program.names.distribution(self.lag or Constant(0.0)), compiled_hook_addresses(VersionHook)["enter"]
         program.emit(hooked.CODE, path, b=self.action, distribution=lag, hook=hook)
 
-    def _waits_for(self) -> _waits.Wait:
-        return _waits.Wait(_waits.COMMIT)
+    def _waits_for(self) -> waits.Wait:
+        return waits.Wait(waits.COMMIT)
 
 
 @dataclass(frozen=True, slots=True)

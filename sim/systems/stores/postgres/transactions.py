@@ -19,15 +19,15 @@ from typing import Any, NamedTuple, NoReturn
 
 import simpy
 
-from sim.engine._locks.lock_table import LockName, LockOwner, LockRequest, LockTable
-from sim.engine._locks.lock_usage import LockUsage
-from sim.engine._locks.tokens import LockTokens
-from sim.engine._paths.named_waits import Task
 from sim.engine.behaviours import Request
 from sim.engine.cluster import Cluster
+from sim.engine.locks.lock_table import LockName, LockOwner, LockRequest, LockTable
+from sim.engine.locks.lock_usage import LockUsage
+from sim.engine.locks.tokens import LockTokens
+from sim.engine.paths.named_waits import Task
 from sim.kernel.state.codes import NONE
-from sim.model._reasons import Reason
-from sim.model._waits import LOCK, Wait
+from sim.model.reasons import Reason
+from sim.model.reporting.waits import LOCK, Wait
 from sim.model.steps.lock import _row_of
 from sim.model.steps.transaction import Transaction
 

@@ -27,10 +27,10 @@ from sim.core.compiled.jit import CompilationUnit, i8, kernel, void
 from sim.kernel.replication import messages, proposals, replicas
 from sim.kernel.replication.epochs import contains_entry, copy_position, find_common_prefix, is_same_position
 from sim.kernel.state import codes
-from sim.kernel.state._observations import LOG_DELIVERED, observe
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import HOOK, state_at
+from sim.kernel.state.observations import LOG_DELIVERED, observe
 from sim.kernel.state.rows import is_instance_up
 from sim.kernel.state.tables import STATE
 from sim.systems.stores.postgres.wal_commits import (

@@ -22,15 +22,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, ClassVar
 
-from sim.core._tuning import INTERVAL, LEASE
 from sim.core.distributions import Constant
 from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, SIZE, required_setting, setting
+from sim.core.tuning import INTERVAL, LEASE
 from sim.model import Endpoint, Service
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.enqueue import Enqueue
 from sim.systems.base import RegistryScope
-from sim.systems.stores._placement import PlacedStore
+from sim.systems.stores.placement import PlacedStore
 from sim.systems.stores.rabbitmq.rules import _MAX_MESSAGE_BYTES, MessageQueue, QuorumQueues
 from sim.systems.stores.store import BrokerStore
 

@@ -15,9 +15,9 @@ import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
-from sim.kernel.messaging._deliveries import KILLED_AFTER_ACK, flow_of, has_retries_left
-from sim.kernel.messaging._stopping import is_stopping
+from sim.kernel.messaging.deliveries import KILLED_AFTER_ACK, flow_of, has_retries_left
 from sim.kernel.messaging.queues import count_handled_message
+from sim.kernel.messaging.stopping import is_stopping
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.rpc.call_completion import cancel_call
 from sim.kernel.rpc.latency import instance_latency

@@ -6,10 +6,10 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import b1, i8, kernel, void
-from sim.kernel.messaging import _repeats
-from sim.kernel.messaging._deliveries import is_redelivery, new_delivery
+from sim.kernel.messaging import repeats
+from sim.kernel.messaging.deliveries import is_redelivery, new_delivery
 from sim.kernel.messaging.queues import schedule_broker_timer
-from sim.kernel.metrics import _meters
+from sim.kernel.metrics import meters
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.resources.processors import update_accounting
 from sim.kernel.rpc.calls import start_call
@@ -34,7 +34,7 @@ append_delivered, remove_delivered = doubly_linked_list("first", "last", "after"
 def integrate_oldest_age(S, q):
     """Integrate the age of a queue's oldest waiting message over the time since the last update."""
     queue = S.queue[q]
-    since = _repeats.oldest_repeat_s(S, q)
+    since = repeats.oldest_repeat_s(S, q)
     if queue.ready_head != NONE:
         since = min(since, S.message[queue.ready_head].since)
     if since < S.now:
@@ -62,7 +62,7 @@ def _count_delayed(S, q, by):
     update_accounting(S, place)
     S.instance[place].held_back += by
     S.instance[place].in_system += by
-    _meters.change_level(S, S.queue[q].meter, _meters.WAITING, by)
+    meters.change_level(S, S.queue[q].meter, meters.WAITING, by)
 
 
 @kernel(i8, STATE, i8)
@@ -72,7 +72,7 @@ def take_next_message(S, q):
     count_waiting(S, q, -1)
     S.instance[queue.place].in_system += 1
     m = take_returned(queue, S.message) if queue.returned_head != NONE else take_ready(queue, S.message)
-    _repeats.remove_repeat(S, m)
+    repeats.remove_repeat(S, m)
     return m
 
 

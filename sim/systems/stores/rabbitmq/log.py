@@ -9,9 +9,9 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import i8, kernel, void
-from sim.kernel.messaging import _repeats
-from sim.kernel.messaging._deliveries import begin_retry, count_dead_letter, count_delivery, expect_delivery
+from sim.kernel.messaging import repeats
 from sim.kernel.messaging.completion import release_message_from_request
+from sim.kernel.messaging.deliveries import begin_retry, count_dead_letter, count_delivery, expect_delivery
 from sim.kernel.messaging.queues import schedule_broker_timer
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.resources.io_jobs import disk_time, start_io_job
@@ -106,7 +106,7 @@ def requeue(S, m):
         dead_letter(S, m)
     else:
         count_waiting(S, message.queue, 1)
-        _repeats.add_repeat(S, m)
+        repeats.add_repeat(S, m)
         append_returned(queue, S.message, m)
 
 
@@ -144,7 +144,7 @@ def apply_command(S, m):
         dead_letter(S, m)
     elif command == _RETRY_LATER and c != NONE:
         _count_delayed(S, q, 1)
-        _repeats.add_repeat(S, m)
+        repeats.add_repeat(S, m)
         schedule_broker_timer(S, S.now + begin_retry(S, m, c), S.queue[q].broker, m, _RETRY_DUE)
     else:
         requeue(S, m)

@@ -21,7 +21,7 @@ import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit
 from sim.core.parameters import NEVER, Settings, setting
-from sim.kernel.messaging._deliveries import JOB_BEGINS
+from sim.kernel.messaging.deliveries import JOB_BEGINS
 from sim.kernel.messaging.queues import BROKERS
 from sim.kernel.rpc.calls import start_call
 from sim.kernel.state import codes
@@ -101,7 +101,7 @@ class QuorumQueues(BrokerRules):
         return [(count / instances, how._most_runs(most)) for count, how in consumers]
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> None:
-        from sim.engine._tables.devices import store_in_arena  # reading a scenario needs no engine
+        from sim.engine.tables.devices import store_in_arena  # reading a scenario needs no engine
 
         node = np.zeros(1, NODE)
         node["instance"], node["up"], node["key"] = S.broker[row].instance, 1, key

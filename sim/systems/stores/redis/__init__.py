@@ -17,23 +17,23 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._tuning import LEASE
 from sim.core.distributions import Constant
 from sim.core.errors import InputProblem
 from sim.core.parameters import SIZE, Settings, choice_setting, setting
+from sim.core.tuning import LEASE
 from sim.core.units import format_size
 from sim.model import Service
-from sim.model._auxiliaries import AuxiliaryService
-from sim.model.forms._initial_data import data_setting
+from sim.model.auxiliaries import AuxiliaryService
+from sim.model.forms.initial_data import data_setting
 from sim.model.machines import EventLoop, Threads
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
 from sim.model.steps.step import Step
-from sim.systems._data.value_store import ValueEndpoints, ValueStore
 from sim.systems.base import RegistryScope
+from sim.systems.data.value_store import ValueEndpoints, ValueStore
 from sim.systems.registries.form import MAX_SERVERS
-from sim.systems.stores._placement import RegionalCache
-from sim.systems.stores.redis import _entries  # noqa: F401 (registers its hook)
+from sim.systems.stores.placement import RegionalCache
+from sim.systems.stores.redis import entries  # noqa: F401 (registers its hook)
 from sim.systems.stores.redis.commands import (
     LFU,
     LRU,
@@ -49,9 +49,9 @@ from sim.systems.stores.redis.commands import (
 if TYPE_CHECKING:
     import asyncio
 
-    from sim.engine._processes.host import Life
     from sim.engine.cluster import Cluster
-    from sim.systems._data.direct import DirectAccess
+    from sim.engine.processes.host import Life
+    from sim.systems.data.direct import DirectAccess
 
 MIN_FREE_BYTES = 10_000.0
 """Minimum number of bytes by which a Redis server's memory limit must exceed the memory of an empty server."""
@@ -230,12 +230,12 @@ class RedisCache(RegionalCache, ValueStore):
 
     @classmethod
     def _access_class(cls) -> type[DirectAccess]:
-        from sim.systems.stores.redis._data.access import RedisAccess
+        from sim.systems.stores.redis.data.access import RedisAccess
 
         return RedisAccess
 
     async def _accept_connection(self, life: Life, protocol: asyncio.Protocol) -> asyncio.Transport:
-        from sim.systems.stores.redis._data.transport import connect
+        from sim.systems.stores.redis.data.transport import connect
 
         return await connect(life, self.name, protocol)
 

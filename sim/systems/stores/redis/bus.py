@@ -17,7 +17,7 @@ from sim.systems.registries.redis.server import NAME
 from sim.systems.stores.redis.server import RedisStoreServer
 
 if TYPE_CHECKING:
-    from sim.engine._control.timers import PeriodicTimer
+    from sim.engine.control.timers import PeriodicTimer
     from sim.systems.stores.redis.deployment import RedisStoreDeployment
 
 CRON_S = 0.1

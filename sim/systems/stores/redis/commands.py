@@ -18,12 +18,12 @@ from sim.core.compiled.jit import f8, kernel
 from sim.core.compiled.row_types import row as row_type
 from sim.kernel.rpc import hooked
 from sim.kernel.rpc.caches import drop_entry, find_entry, store_entry
-from sim.kernel.state._payloads import request_bytes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import cache_buckets, cache_entries
+from sim.kernel.state.payloads import request_bytes
 from sim.kernel.state.tables import annex
-from sim.kernel.transport._parcels import append_to_stream
-from sim.model._reasons import Reason, Reasons
+from sim.kernel.transport.parcels import append_to_stream
+from sim.model.reasons import Reason, Reasons
 from sim.model.steps.hooked import STEPS
 from sim.systems.stores.commands import (
     Command,
@@ -65,7 +65,7 @@ ROLE = row_type(
     ("log", "i8"),  # the address of its ring of writes; 0: it has no replicas
     ("logged", "i8"),  # rows that were ever written to that ring
     ("streams", "i8"),  # replicas whose streams share a bandwidth with other traffic; 0 if nothing has one
-    ("stream_words", "i8"),  # arena offset of a word for each (`sim.kernel.transport._parcels.append_to_stream`)
+    ("stream_words", "i8"),  # arena offset of a word for each (`sim.kernel.transport.parcels.append_to_stream`)
     ("replica", "i8", (_MAX_REPLICAS,)),  # their instances
     ("round_trip_s", "f8", (_MAX_REPLICAS,)),  # to them, on an idle network
     ("confirmation_s", "f8", (_MAX_REPLICAS,)),  # of the latest write, in ascending order
@@ -81,7 +81,7 @@ _WRITE = row_type(
     ("key", "u8"),  # of the entry that a step has stored, or 0
     ("offset", "i8"),  # the primary's offset before it
 )
-"""A write on its way to the replicas (`sim.systems.stores.redis._replication`)."""
+"""A write on its way to the replicas (`sim.systems.stores.redis.replication`)."""
 _write_at = make_record_accessor(_WRITE)
 _LOGGED_WRITES, _WRITE_ROW_BYTES = 1 << 16, _WRITE.itemsize
 

@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from sim.core.compiled.draws import uniform
-from sim.engine._inspection.shard_keys import SEARCHED_KEYS, hashed_keys_state, key_count
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon, RpcResult
+from sim.engine.inspection.shard_keys import SEARCHED_KEYS, hashed_keys_state, key_count
 from sim.model.balancing.hash_slots import SLOTS
 from sim.systems.registries.locks import lock_user_instances
 from sim.systems.registries.redis import Redis
@@ -24,7 +24,7 @@ from sim.systems.stores.redis.locks import KeyLocks
 from sim.systems.stores.redis.server import RedisStoreServer
 
 if TYPE_CHECKING:
-    from sim.engine._inspection.writer import EventWriter
+    from sim.engine.inspection.writer import EventWriter
     from sim.systems.stores.redis import RedisCache
 
 ASK_AGAIN_S, ASK_TIMEOUT_S = 0.2, 0.5

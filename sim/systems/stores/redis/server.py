@@ -1,7 +1,7 @@
 """A Redis server process: its role, its replication links, and the writes lost when roles change.
 
 Follows `replication.c` of Redis 7.4. A primary acknowledges a write before its replicas have it. So a failover loses
-the writes that were still on their way (`_replication`), and all that a partitioned primary acknowledges meanwhile.
+the writes that were still on their way (`replication`), and all that a partitioned primary acknowledges meanwhile.
 Nothing is persisted: a restarted server is empty, and so are the replicas that then follow it.
 
 Departures from Redis: a full resynchronization takes no time; packet loss does not lengthen the setting `wait`.
@@ -17,14 +17,14 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from sim.core.timer_names import timer_names
-from sim.engine._log_entries import Countdown, State
-from sim.engine._tables.devices import store_in_arena
+from sim.engine.control.log_entries import Countdown, State
 from sim.engine.daemons import Daemon, RpcResult
 from sim.engine.measures.lost_writes import EVENT as LOST_WRITES
+from sim.engine.tables.devices import store_in_arena
 from sim.systems.registries.redis.server import NAME, REPLICATION_CRON_S, REPLICATION_TIMEOUT_S, Info, SlaveOf
-from sim.systems.stores import _refills
-from sim.systems.stores.redis._replication import ReplicationLink
-from sim.systems.stores.redis.data import Dataset, DatasetSnapshot
+from sim.systems.stores import refills
+from sim.systems.stores.redis.dataset import Dataset, DatasetSnapshot
+from sim.systems.stores.redis.replication import ReplicationLink
 
 if TYPE_CHECKING:
     from sim.systems.stores.redis.deployment import RedisStoreDeployment
@@ -227,7 +227,7 @@ class RedisStoreServer(Daemon):
             self.record(LOST_WRITES, str(len(self.copy.entries)))
             old.confirmed = 0
         self.copy, self.history, self.is_linked = None, new, True
-        if contents := self.cluster.components.get(_refills.NAME):
+        if contents := self.cluster.components.get(refills.NAME):
             contents.copy(self.primary.host, self.host)
         self.running.reconcile()
 

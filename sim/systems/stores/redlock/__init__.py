@@ -13,13 +13,13 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.core._tuning import INTERVAL
 from sim.core.errors import InputProblem
 from sim.core.parameters import setting
+from sim.core.tuning import INTERVAL
 from sim.model import Service
 from sim.systems.base import RegistryScope
 from sim.systems.registries.form import MAX_SERVERS
-from sim.systems.stores._placement import PlacedStore
+from sim.systems.stores.placement import PlacedStore
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

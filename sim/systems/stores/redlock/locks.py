@@ -8,8 +8,8 @@ from itertools import count
 from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from sim.engine._log_entries import State
 from sim.engine.cluster import Cluster
+from sim.engine.control.log_entries import State
 from sim.engine.daemons import Daemon, RpcResult
 from sim.systems.registries.locks import HeldLock, Locks, Steps, lease_timers, lock_user_instances
 

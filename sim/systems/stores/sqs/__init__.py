@@ -23,7 +23,7 @@ from sim.model import Endpoint, Service
 from sim.model.steps.enqueue import Enqueue
 from sim.systems.base import RegistryScope
 from sim.systems.roles import BrokerCounter
-from sim.systems.stores._placement import PlacedStore
+from sim.systems.stores.placement import PlacedStore
 from sim.systems.stores.sqs.rules import SqsRules
 from sim.systems.stores.sqs.settings import SqsConsumer, SqsQueue
 from sim.systems.stores.store import BrokerStore

@@ -7,9 +7,9 @@ open while it has a free worker. A message's timeout runs while the message wait
 from __future__ import annotations
 
 from sim.core.compiled.jit import b1, i8, kernel, void
-from sim.kernel.messaging._deliveries import flow_of, has_retries_left, new_delivery
-from sim.kernel.messaging._stopping import REQUEUE_AT_EXIT, is_stopping
 from sim.kernel.messaging.completion import free_message
+from sim.kernel.messaging.deliveries import flow_of, has_retries_left, new_delivery
+from sim.kernel.messaging.stopping import REQUEUE_AT_EXIT, is_stopping
 from sim.kernel.rpc.call_completion import cancel_call
 from sim.kernel.rpc.calls import start_call
 from sim.kernel.state import codes

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from sim.core.compiled.jit import i8, kernel, void
-from sim.kernel.messaging import _repeats
-from sim.kernel.messaging._deliveries import (
+from sim.kernel.messaging import repeats
+from sim.kernel.messaging.completion import free_message, release_message_from_request
+from sim.kernel.messaging.deliveries import (
     begin_retry,
     count_dead_letter,
     count_delivery,
@@ -12,8 +13,7 @@ from sim.kernel.messaging._deliveries import (
     flow_of,
     is_redelivery,
 )
-from sim.kernel.messaging.completion import free_message, release_message_from_request
-from sim.kernel.metrics import _meters
+from sim.kernel.metrics import meters
 from sim.kernel.metrics.measure import count_offered_request, count_outcome
 from sim.kernel.resources.processors import update_accounting
 from sim.kernel.state.codes import ERROR, NONE, OK
@@ -47,7 +47,7 @@ def update_queue_gauges(S, own, q):
     The hidden messages are not those that consumers hold: a failed message stays hidden until its timeout, and a slow
     handler keeps its message after the timeout.
     """
-    queue, extra, since_s = S.queue[q], queue_state(S, own, q), _repeats.oldest_repeat_s(S, q)
+    queue, extra, since_s = S.queue[q], queue_state(S, own, q), repeats.oldest_repeat_s(S, q)
     queue.held_excess_area += (extra.held - extra.hidden + extra.idle) * (S.now - queue.aged)
     if queue.ready_head != NONE:
         since_s = min(since_s, S.message[queue.ready_head].since)
@@ -64,8 +64,8 @@ def _set_levels(S, own, q):
     queue, extra = S.queue[q], queue_state(S, own, q)
     gauge, in_progress = S.instance[queue.place], extra.hidden - extra.idle
     gauge.queue_length = gauge.in_system - in_progress
-    _meters.set_level(S, queue.meter, _meters.WAITING, extra.idle)
-    _meters.set_level(S, queue.meter, _meters.HELD, extra.held - in_progress)
+    meters.set_level(S, queue.meter, meters.WAITING, extra.idle)
+    meters.set_level(S, queue.meter, meters.HELD, extra.held - in_progress)
 
 
 @kernel(void, STATE, SQS, i8)
@@ -75,7 +75,7 @@ def _count_if_idle(S, own, m):
     if message.command == tables.HIDDEN and message.calls == 0:
         update_queue_gauges(S, own, message.queue)
         queue_state(S, own, message.queue).idle += 1
-        _repeats.add_repeat(S, m)
+        repeats.add_repeat(S, m)
         _set_levels(S, own, message.queue)
 
 
@@ -92,7 +92,7 @@ def set_message_state(S, own, m, state):
     elif before == tables.HIDDEN:
         remove_hidden(extra, S.message, m)
         extra.hidden -= 1
-        extra.idle -= _repeats.waits_for_repeat(S, m)
+        extra.idle -= repeats.waits_for_repeat(S, m)
     elif before == tables._DELAYED:
         extra.hidden -= 1
         extra.idle -= 1
@@ -111,9 +111,9 @@ def set_message_state(S, own, m, state):
     elif state == tables._ACKNOWLEDGED:
         extra.hidden += 1
     if state in (tables.EXPIRED, tables._DELAYED):
-        _repeats.add_repeat(S, m)
+        repeats.add_repeat(S, m)
     else:
-        _repeats.remove_repeat(S, m)
+        repeats.remove_repeat(S, m)
     message.command, message.present = state, int(state != tables.GONE)
     S.instance[queue.place].in_system += message.present - int(before != tables.GONE)
     _set_levels(S, own, message.queue)

@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, void
-from sim.kernel.messaging._deliveries import JOB_BEGINS
+from sim.kernel.messaging.deliveries import JOB_BEGINS
 from sim.kernel.messaging.queues import BROKERS
 from sim.kernel.rpc.calls import start_call
 from sim.kernel.state import codes
@@ -57,7 +57,7 @@ class SqsRules(BrokerRules):
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> tuple[int, np.ndarray]:
         """Fill the store's tables, and return the kernel row of its first queue with its own queue records."""
-        from sim.engine._tables.devices import (  # reading a scenario needs no engine
+        from sim.engine.tables.devices import (  # reading a scenario needs no engine
             check_table_capacity,
             store_in_arena,
         )

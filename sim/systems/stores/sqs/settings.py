@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import ClassVar, Literal
 
-from sim.core._tuning import CONCURRENCY_CAP, LEASE
 from sim.core.parameters import NEVER, Settings, choice_setting, setting
 from sim.core.stored_names import MODEL_FIELDS, stored_names
-from sim.model._jobs import JobRetry, retry_setting
+from sim.core.tuning import CONCURRENCY_CAP, LEASE
+from sim.model.jobs import JobRetry, retry_setting
 from sim.model.messaging import MOST_PREFETCH, _failed_setting, _Prefetching
 
 

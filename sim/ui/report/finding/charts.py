@@ -14,10 +14,10 @@ from sim.core.numbers import Kind, format_configured_duration, format_number, fo
 from sim.engine.measures.latency import NO_REPLY
 from sim.experiment import Results
 from sim.ui.report import style
+from sim.ui.report.charts.latency import draw_ccdf_panel, pooled_latency_ccdf
+from sim.ui.report.drawing.groups import PlotGroup
 from sim.ui.report.finding.indicators import Indicator
-from sim.ui.report.groups import PlotGroup
-from sim.ui.report.latency import draw_ccdf_panel, pooled_latency_ccdf
-from sim.ui.report.latency_by_load import draw_load_curve, round_load
+from sim.ui.report.tables.latency_by_load import draw_load_curve, round_load
 
 Point = tuple[float, float]
 Box = tuple[float, float, float, float]

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Literal
 
-from sim.answer.releases import release_events, summarize_releases
+from sim.answer.findings.releases import release_events, summarize_releases
 from sim.core.names import CallName, _FlowName
 from sim.core.numbers import LEAST_SHARE, Kind, format_estimate, format_number, format_quantity, format_share_estimate
 from sim.core.statistics import Estimate, mean_estimate
@@ -19,12 +19,12 @@ from sim.engine.measures.instance_hours import mean_instances
 from sim.engine.measures.measure import MARGIN
 from sim.engine.measures.wording import subject
 from sim.experiment import Results
-from sim.experiment._metrics.estimates import Estimates
-from sim.experiment._metrics.groups import RequestGroup, endpoint_groups
-from sim.experiment._metrics.registry import discovery_metrics, has_control_plane_events, has_discovery
-from sim.experiment._verdicts.comparison import Comparison
-from sim.experiment._verdicts.scorecard.cells import Cell
-from sim.experiment._verdicts.scorecard.readings import read_variant
+from sim.experiment.metrics.estimates import Estimates
+from sim.experiment.metrics.groups import RequestGroup, endpoint_groups
+from sim.experiment.metrics.registry import discovery_metrics, has_control_plane_events, has_discovery
+from sim.experiment.verdicts.comparison import Comparison
+from sim.experiment.verdicts.scorecard.cells import Cell
+from sim.experiment.verdicts.scorecard.readings import read_variant
 
 Direction = Literal["better", "worse"]
 Estimator = Callable[[Results, str], Estimate]

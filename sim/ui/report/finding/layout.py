@@ -13,9 +13,9 @@ from matplotlib.figure import SubFigure
 from sim.answer import runs_sentence
 from sim.core.words import capitalized
 from sim.experiment import Results
-from sim.model.billing import cost_caveats
+from sim.model.reporting.billing import cost_caveats
 from sim.ui.report import style
-from sim.ui.report._time_panels import SPIKE
+from sim.ui.report.charts.time_panels import SPIKE
 from sim.ui.report.finding import charts
 from sim.ui.report.finding.bars import draw_bars
 from sim.ui.report.finding.selection import PicturePlan

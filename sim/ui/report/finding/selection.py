@@ -12,9 +12,10 @@ from typing import Literal
 from sim.core.names import _FlowName
 from sim.engine.measures import CLAIMED, MEASURES
 from sim.experiment import Results
-from sim.experiment._metrics.groups import RequestGroup, endpoint_groups
-from sim.experiment._verdicts.comparison import Comparison
-from sim.experiment._verdicts.scorecard.cells import Cell
+from sim.experiment.metrics.groups import RequestGroup, endpoint_groups
+from sim.experiment.verdicts.comparison import Comparison
+from sim.experiment.verdicts.scorecard.cells import Cell
+from sim.ui.report.drawing.groups import PlotGroup, plot_groups
 from sim.ui.report.finding.indicators import (
     Indicator,
     _cell_indicator,
@@ -23,8 +24,7 @@ from sim.ui.report.finding.indicators import (
     measure_indicator,
 )
 from sim.ui.report.finding.timelines import Timeline, choose_timeline
-from sim.ui.report.groups import PlotGroup, plot_groups
-from sim.ui.report.latency_by_load import MIN_POINTS, differ_only_in_load
+from sim.ui.report.tables.latency_by_load import MIN_POINTS, differ_only_in_load
 
 Chart = Literal["trade-off", "distribution", "load", ""]
 MOST_INDICATORS = 3

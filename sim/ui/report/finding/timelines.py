@@ -17,15 +17,15 @@ from sim.engine.observed.backlog_growth import backlog_by_window
 from sim.engine.observed.control_plane import merge_spans
 from sim.engine.observed.run import Run
 from sim.experiment import Results
-from sim.experiment._selection.curves import class_curves
-from sim.experiment._selection.window_curves import average_windows, open_requests, step_edges_s
+from sim.experiment.selection.curves import class_curves
+from sim.experiment.selection.window_curves import average_windows, open_requests, step_edges_s
 from sim.ui.report import style
-from sim.ui.report._time_panels import MOST_FAULT_LABELS, SPIKE
-from sim.ui.report.faults import episodes, has_random_faults
+from sim.ui.report.charts.lag import queues_in
+from sim.ui.report.charts.time_panels import MOST_FAULT_LABELS, SPIKE
+from sim.ui.report.charts.time_series import label_faults
+from sim.ui.report.drawing.groups import PlotGroup
 from sim.ui.report.finding.indicators import Indicator
-from sim.ui.report.groups import PlotGroup
-from sim.ui.report.lag import queues_in
-from sim.ui.report.time_series import label_faults
+from sim.ui.report.terminal.faults import episodes, has_random_faults
 
 FLOOR, HEIGHT = 0.4, 0.72
 """A row's zero line lies `FLOOR` rows below its centre, and its full scale is `HEIGHT` rows high."""

@@ -4,7 +4,7 @@ from contextlib import contextmanager
 from unittest.mock import patch
 
 import sim
-from sim.engine._tables.lowered import KernelTables
+from sim.engine.tables.lowered import KernelTables
 
 
 @contextmanager

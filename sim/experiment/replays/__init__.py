@@ -1,0 +1,1 @@
+"""Simulate a finished run again, for its event log."""

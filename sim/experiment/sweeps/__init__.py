@@ -1,0 +1,1 @@
+"""Parameter sweeps: their plan, their runs and their folders."""

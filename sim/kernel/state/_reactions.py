@@ -1,4 +1,0 @@
-"""The kernel's codes for what a server does when a caller has left (`sim.model._departures`)."""
-
-UNDECLARED, CONTINUE, SKIP_QUEUED, STOP = range(4)
-CODES = {None: UNDECLARED, "continue": CONTINUE, "skip_queued": SKIP_QUEUED, "stop": STOP}

@@ -1,0 +1,1 @@
+"""Turn the runs of a state into the JSON that the page draws."""

@@ -1,0 +1,1 @@
+"""The page's sliders, menus and injected faults, and their labels."""

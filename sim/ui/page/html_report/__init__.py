@@ -1,0 +1,1 @@
+"""The page as one HTML file that works without a server."""

@@ -1,0 +1,1 @@
+"""The worker processes that simulate for the page."""

@@ -1,0 +1,1 @@
+"""Answer the page's requests, over HTTP or as numbered messages."""

@@ -1,0 +1,1 @@
+"""Plots of measurements, one kind per file."""

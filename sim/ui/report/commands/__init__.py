@@ -1,0 +1,1 @@
+"""The output of each command: its text, its JSON and its own plots."""

@@ -1,0 +1,1 @@
+"""Diagrams of an architecture: its services, calls and machines."""

@@ -1,0 +1,1 @@
+"""What several plots are drawn with: a sheet in inches, lanes, layers and groups of runs."""

@@ -1,0 +1,1 @@
+"""Diagrams of messages and events, and the choice of those that explain a violation."""

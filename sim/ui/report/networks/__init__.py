@@ -1,0 +1,1 @@
+"""Plots of a network, and of the load on its links."""

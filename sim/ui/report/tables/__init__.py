@@ -1,0 +1,1 @@
+"""The tables of results, for a terminal and for notebooks."""

@@ -1,0 +1,1 @@
+"""Lay out paragraphs, columns and tables for a terminal."""
