@@ -13,7 +13,7 @@ from textwrap import wrap
 
 import numpy as np
 
-from sim.core.names import _ShardName
+from sim.core.names import ShardName
 from sim.core.statistics import Estimate, mean_estimate
 from sim.engine.measures import MEASURES
 from sim.engine.measures.names import column_name, subtracted_from
@@ -81,7 +81,7 @@ def answer_picture(results: Results, content: PictureContent, answer: str) -> st
     bars = [] if content.chart == "load" else indicators
     plan = PicturePlan(indicators, source, rows, content.chart, [replace(indicators[0], source=source)], timeline, bars)
     has_one_measure = len({one.metric for one in bars}) == 1
-    figure = draw_picture(results, replace(plan, _shares_scale=has_one_measure), "")
+    figure = draw_picture(results, replace(plan, shares_scale=has_one_measure), "")
     rewrite_footnote(figure, results, plan, len(all_variants))
     add_heading(figure, results.origin.texts["question"], answer)
     return figure
@@ -145,7 +145,7 @@ def highest_utilization(group: str, results: Results, variant: str) -> Estimate:
     names = [
         instance
         for service in results.models[variant].services
-        if service.name == group or ((shard := _ShardName.parse(service.name)) and shard.group == group)
+        if service.name == group or ((shard := ShardName.parse(service.name)) and shard.group == group)
         for instance in service.all_instances
     ]
     by_run = [max(run.gauge_of["instance", name].utilization for name in names) for run in results.of(variant)]

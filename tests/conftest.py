@@ -91,13 +91,13 @@ def _restore_registrations() -> Iterator[None]:
         user_code.definitions,
     )
     known = [(registry, dict(registry)) for registry in (*hooked, STEPS, STEP_FORMS, FAULT_FORMS, REGISTRIES, STORES)]
-    loaded, modules_before, passed = dict(plugins._loaded), sys.modules.copy(), set(user_code._passed)
+    loaded, modules_before, passed = dict(plugins._loaded), sys.modules.copy(), set(user_code.passed)
     yield
     added = [module.__name__ for path, module in plugins._loaded.items() if path not in loaded]
     for name in added:
         if name not in modules_before:
             sys.modules.pop(name, None)
-    user_code._passed.intersection_update(passed)
+    user_code.passed.intersection_update(passed)
     plugins._loaded.clear()
     plugins._loaded.update(loaded)
     PROJECT.folders = [str(path.parent) for path in loaded]

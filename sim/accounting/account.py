@@ -310,7 +310,7 @@ class Account:
     @property
     def _patience_s(self) -> float:
         """The strictest latency objective or timeout of the traffic; 4 s for a class with neither."""
-        return min(source.slo_latency_s or source.policy._attempt_limit_s or 4.0 for source in self.model.sources)
+        return min(source.slo_latency_s or source.policy.attempt_limit_s or 4.0 for source in self.model.sources)
 
     def rate_per_s(self, source: str) -> float:
         """Return the mean request rate of a traffic class."""

@@ -43,7 +43,7 @@ def declared_time_s(steps: Sequence[Step], kinds: tuple[type, ...] = (Cpu, Io)) 
     return total
 
 
-def _slots_of(account: Account, name: str) -> Holdings:
+def slots_of(account: Account, name: str) -> Holdings:
     """Return the use of a service's workers during the harm, or of its instances if it has no pool of workers."""
     return account.holdings(worker_family(account.outline.service(name)))
 
@@ -58,11 +58,11 @@ def _is_shared(use: Holdings) -> bool:
 def main_holder(account: Account, name: str) -> tuple[str, str]:
     """Return the endpoint that occupies most of a service's workers during the harm, and the service that it mostly
     waits for. Each is "" if there is no majority; the first also if only one endpoint is in use."""
-    use = _slots_of(account, name)
+    use = slots_of(account, name)
     return (use.holder.endpoint if _is_shared(use) else "", use.holder.awaited) if use.holder else ("", "")
 
 
-def _holding(account: Account, use: Holdings | None, unit: str, slots: str = "they") -> tuple[str, str]:
+def holding(account: Account, use: Holdings | None, unit: str, slots: str = "they") -> tuple[str, str]:
     """Return the value of `Resource.holder` for a resource, and a clause such as `; health checks of api hold 19 of
     20 connections, while they wait for broker`. If only one endpoint uses it, its holder is the awaited service."""
     if use is None or (holder := use.holder) is None:
@@ -103,7 +103,7 @@ def dependency_text(account: Account, name: str, callee: str, callers: Sequence[
         return f"{callee}, largely in retry backoff"
     if inside_s < DOMINANT * call_s and not account.has_harmful_fault:
         return f"{callee}, whose calls spend {duration(call_s - inside_s)} in the network or waiting for a connection"
-    holder = None if callee in callers else _slots_of(account, callee).holder
+    holder = None if callee in callers else slots_of(account, callee).holder
     if holder and holder.awaited not in ("", callee) and holder.endpoint in {str(edge.to) for edge in edges}:
         return f"{callee}, which waits for {dependency_text(account, callee, holder.awaited, (*callers, name))}"
     return callee

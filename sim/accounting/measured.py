@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from sim.accounting.account import Account
-from sim.accounting.holders import _holding, _slots_of
+from sim.accounting.holders import holding, slots_of
 from sim.accounting.resource import Resource
 from sim.experiment.selection.holders import Holdings
 
@@ -28,11 +28,11 @@ def holding_of(account: Account, kind: str, owner: str, unit: str) -> tuple[str,
 
 def workers_holding(account: Account, service: str, unit: str = "workers") -> tuple[str, str]:
     """Return the values of `holder` and `text` for the workers of a service."""
-    return _holder_and_text(account, _slots_of(account, service), service, unit)
+    return _holder_and_text(account, slots_of(account, service), service, unit)
 
 
 def _holder_and_text(account: Account, use: Holdings | None, place: str, unit: str) -> tuple[str, str]:
-    holder, clause = _holding(account, use, unit, f"the holders of the {unit}")
+    holder, clause = holding(account, use, unit, f"the holders of the {unit}")
     return holder, f"at {place}, {clause.removeprefix('; ')}" if clause else ""
 
 

@@ -26,7 +26,7 @@ class Mechanism(NamedTuple):
     stations: Sequence[str] = ()
 
     @property
-    def _is_built_in(self) -> bool:
+    def is_built_in(self) -> bool:
         return self.report.__module__.startswith("sim.")
 
 

@@ -55,7 +55,7 @@ def harmed_path(results: Results, variant: str) -> tuple[str, ...]:
     return symptom.chain if symptom else ()
 
 
-def _ranked(account: Account) -> list[Candidate]:
+def ranked(account: Account) -> list[Candidate]:
     return merge_shards(account, rank_candidates(account)) if account.runs and account.runs[0].measured_s > 0.0 else []
 
 
@@ -67,7 +67,7 @@ def _harmed_time(harm: Harm, run: Run, outline: Outline) -> np.ndarray:
     return harm.by_window(run, outline)
 
 
-def _account_of(results: Results, scenario: Scenario, variant: str, harm: Harm) -> Account:
+def account_of(results: Results, scenario: Scenario, variant: str, harm: Harm) -> Account:
     outline, runs = results.models[variant], [run for run in results.of(variant) if len(run.windows)]
     traced = [one for run in runs for one in harm.traced(run, outline)]
     by_window = [harm.by_window(run, outline) for run in runs]
@@ -116,27 +116,27 @@ class Diagnosis:
 
     @cached_property
     def _account(self) -> Account | None:
-        return _account_of(self.results, self.scenario, self.variant, self.harm or Harm()) if self.scenario else None
+        return account_of(self.results, self.scenario, self.variant, self.harm or Harm()) if self.scenario else None
 
     @cached_property
     def candidates(self) -> list[Candidate]:
-        return _ranked(self._account) if self._account else []
+        return ranked(self._account) if self._account else []
 
     @cached_property
     def _on_chain(self) -> list[Candidate]:
         return on_chain(self._account, self.candidates) if self._account else []
 
     @cached_property
-    def _typical(self) -> Run:
+    def typical(self) -> Run:
         """The first run with about the mean harm, or more. Chains have its times, and reruns repeat it first."""
         outline, runs = self.results.models[self.variant], self.results.of(self.variant)
         amounts = [(self.harm or Harm()).amount(run, outline) for run in runs]
         return next((run for run, amount in zip(runs, amounts, strict=True) if amount >= 0.8 * fmean(amounts)), runs[0])
 
     @cached_property
-    def _chains(self) -> Chains:
+    def chains(self) -> Chains:
         assert self._account and self.harm and self.symptom
-        return Chains(self._account, self.harm, self.symptom.sentence, self._on_chain, self._typical)
+        return Chains(self._account, self.harm, self.symptom.sentence, self._on_chain, self.typical)
 
     @property
     def has_excessive_delay(self) -> bool:
@@ -182,11 +182,11 @@ class Diagnosis:
             return symptom
         if not (self._account and self._account.traced):
             return replace(symptom, sentence=f"{symptom.sentence}. {NOT_CONFIRMED}")
-        observations = self._chains.tell([])
+        observations = self.chains.tell([])
         return replace(
             symptom,
             sentence=". ".join([*(one.text for one in observations), NOT_CONFIRMED]),
             evidence=NOT_CONFIRMED,
             observations=observations,
-            replication=self._typical.replication,
+            replication=self.typical.replication,
         )

@@ -47,7 +47,7 @@ def verified_content(data: bytes) -> bytes | None:
     return data[32:] if hashlib.sha256(data[32:]).digest() == data[:32] else None
 
 
-def _with_checksum(data: bytes) -> bytes:
+def with_checksum(data: bytes) -> bytes:
     return hashlib.sha256(data).digest() + data
 
 
@@ -57,13 +57,13 @@ def write_cached(path: Path, data: bytes) -> None:
         path.parent.mkdir(parents=True, exist_ok=True)
         partial = path.with_suffix(f".{os.getpid()}")
         try:
-            partial.write_bytes(_with_checksum(data))
+            partial.write_bytes(with_checksum(data))
             os.replace(partial, path)
         finally:
             partial.unlink(missing_ok=True)
 
 
-def _evict_files(folder: Path, kept_bytes: int) -> None:
+def evict_files(folder: Path, kept_bytes: int) -> None:
     """Delete the least recently used files of a folder, until the others take at most `kept_bytes`."""
     with suppress(OSError):  # another process may be evicting too
         files = sorted(((path.stat(), path) for path in folder.iterdir()), key=lambda file: -file[0].st_mtime_ns)

@@ -51,5 +51,5 @@ class ScenarioErrors(DsimError):
 class PluginError(DsimError):
     """A plugin that cannot be loaded or that failed while it ran."""
 
-    _time_s: float | None = None
+    time_s: float | None = None
     """The simulated time of the failure, if it is known."""

@@ -97,7 +97,7 @@ class CallName(NamedTuple):
         return CallName(caller, Endpoint.parse(found["to"]), about, int(found["twin"] or 1))
 
 
-class _FlowName(NamedTuple):
+class FlowName(NamedTuple):
     """Name of a flow: `users → web.search`, `celery.slow → worker.thumbnail` or `api.jobs → api.scorers`."""
 
     origin: str
@@ -109,9 +109,9 @@ class _FlowName(NamedTuple):
         return f"{self.origin} → {', '.join(map(str, self.handlers))}"
 
     @staticmethod
-    def parse(text: str) -> _FlowName:
+    def parse(text: str) -> FlowName:
         origin, _, handlers = text.partition(" → ")
-        return _FlowName(origin, tuple(map(Endpoint.parse, handlers.split(", "))))
+        return FlowName(origin, tuple(map(Endpoint.parse, handlers.split(", "))))
 
     @staticmethod
     def origin_of(text: str) -> str:
@@ -137,7 +137,7 @@ class _FlowName(NamedTuple):
         return origin == self.origin and any(handler in (str(one), one.name) for one in self.handlers)
 
 
-class _RegionalUsers(NamedTuple):
+class RegionalUsers(NamedTuple):
     """The users of a traffic class in one region, as a claim names them: `feed.eu`."""
 
     source: str
@@ -147,10 +147,10 @@ class _RegionalUsers(NamedTuple):
         return f"{self.source}.{self.region}"
 
     @staticmethod
-    def parse(text: str) -> _RegionalUsers:
+    def parse(text: str) -> RegionalUsers:
         """Split a subject. The name of a whole traffic class has an empty region."""
         source, _, region = text.partition(".")
-        return _RegionalUsers(source, region)
+        return RegionalUsers(source, region)
 
 
 class _LinkName(NamedTuple):
@@ -181,7 +181,7 @@ class NumberedName(NamedTuple):
         return NumberedName(group, int(last) if last.isdecimal() else None)
 
 
-class _ShardName(NamedTuple):
+class ShardName(NamedTuple):
     """Name of a shard, such as `db-s3`, split into its service or store and its number."""
 
     group: str
@@ -191,9 +191,9 @@ class _ShardName(NamedTuple):
         return f"{self.group}-s{self.number}"
 
     @staticmethod
-    def parse(text: str) -> _ShardName | None:
+    def parse(text: str) -> ShardName | None:
         group, _, last = text.rpartition("-s")
-        return _ShardName(group, int(last)) if group and last.isdecimal() else None
+        return ShardName(group, int(last)) if group and last.isdecimal() else None
 
 
 class EarlyStop(NamedTuple):
@@ -233,6 +233,6 @@ def unique_name(name: str, taken: Container[str]) -> str:
     return next(found for n in range(1, 1 << 30) if (found := name if n == 1 else f"{name}_{n}") not in taken)
 
 
-def _version_roles(number: int) -> tuple[str, str]:
+def version_roles(number: int) -> tuple[str, str]:
     """Return the words in the names of the canaries and the other instances of a service's n-th new version."""
     return ("canary", "new") if number == 1 else (f"canary{number}", f"new{number}")

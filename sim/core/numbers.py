@@ -236,7 +236,7 @@ def _format_lower_bound(low: float) -> str:
     return text.rstrip("0").rstrip(".") if decimals else text
 
 
-def _format_utilization(utilization: float) -> str:
+def format_utilization(utilization: float) -> str:
     """Format a utilization. Unlike for an availability, its distance from 100 % is not worth more digits."""
     return format_quantity(round(utilization, 2) if utilization > 0.99 else utilization, "share", 2)
 

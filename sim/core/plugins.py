@@ -162,7 +162,7 @@ def _reload_changed_imports(plugin: Path, imports: dict[str, SourceFile], reads:
             reads.include(_reads[other])
 
 
-def _forget_plugins(other_modules: Iterable[str]) -> None:
+def forget_plugins(other_modules: Iterable[str]) -> None:
     """Unload all plugins and their modules, and some others, so that a worker can serve another project."""
     names = {*other_modules, *loaded_project_modules(), *(path.stem for path in _loaded)}
     for name in names:
@@ -173,12 +173,12 @@ def _forget_plugins(other_modules: Iterable[str]) -> None:
     PROJECT.folders = []
 
 
-def _plugin_inputs() -> object:
+def plugin_inputs() -> object:
     """Return a value that changes when a plugin is loaded again with other modules or data files."""
     return [(_imports[path], _reads[path]) for path in _loaded]
 
 
-def _reload_changed_plugins() -> None:
+def reload_changed_plugins() -> None:
     for path in list(_loaded):
         load_plugin(path)
 

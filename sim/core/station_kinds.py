@@ -40,7 +40,7 @@ STATION_KINDS: dict[str, ResourceKind] = {
     "ports": ResourceKind("local port range", "new connections a second", is_rate=True),
     "batch": ResourceKind("batch processing", "batches at once"),
 }
-_PROCESS_RESOURCE = "resource"
+PROCESS_RESOURCE = "resource"
 """The kind of a resource that a process has named. Only a run shows it, so `dsim explain` has no such stations."""
 INSTANCE_CAPACITIES: dict[str, Callable[[Any], float | None]] = {}
 """The further kinds that `@mechanism(capacity=…)` registers, each with its function of a `sim.model.Service`."""
@@ -50,10 +50,10 @@ def resource_kind(kind: str) -> ResourceKind:
     """Return the labels and properties of a kind. One that a plugin did not register is labelled with its name."""
     if kind in INSTANCE_CAPACITIES:
         return ResourceKind(kind, f"requests a second ({kind})", is_rate=True)
-    return STATION_KINDS.get(kind, ResourceKind(kind, kind, is_held=kind == _PROCESS_RESOURCE))
+    return STATION_KINDS.get(kind, ResourceKind(kind, kind, is_held=kind == PROCESS_RESOURCE))
 
 
-def _lock_label(key: str, owner: str, *, is_row: bool = False) -> str:
+def lock_label(key: str, owner: str, *, is_row: bool = False) -> str:
     """Return the name of a lock in the static analysis."""
     return f"the hottest row of {key} at {owner}" if is_row else f"{key} at {owner}"
 

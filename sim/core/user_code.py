@@ -17,7 +17,7 @@ from typing import Any, ClassVar
 
 definitions: dict[str, Any] = {}
 """Each function, class or object, by its name in scenarios."""
-_passed: set[str] = set()
+passed: set[str] = set()
 """The names of the definitions that were passed to a scenario as objects."""
 is_restoring = ContextVar("is_restoring", default=False)
 """Whether classes are being unpickled. Those get their names from the sender."""
@@ -47,7 +47,7 @@ class Extension:
         """Make this class, or an object of it, available to scenarios."""
 
     def _scenario_value(self) -> Any:
-        return _name_of(self)
+        return name_of(self)
 
 
 def is_user_code(value: object) -> bool:
@@ -62,7 +62,7 @@ def scenario_value(value: Any) -> Any:
         return value._scenario_value()
     if isinstance(value, type) and hasattr(value, "hooks"):
         return value.name  # type: ignore[attr-defined]
-    return _name_of(value)
+    return name_of(value)
 
 
 def install(name: str, definition: Any) -> None:
@@ -84,14 +84,14 @@ def latest(name: str) -> Any:
 
 def release_names(module: str) -> None:
     """Let the next definitions of a module, which is about to run again, replace its present ones."""
-    _passed.difference_update(name for name, known in definitions.items() if known.__module__ == module)
+    passed.difference_update(name for name, known in definitions.items() if known.__module__ == module)
 
 
-def _name_of(definition: Any) -> str:
+def name_of(definition: Any) -> str:
     if isinstance(definition, type) and "_builtin_name" in vars(definition):
         return str(vars(definition)["_builtin_name"])
     name = next((name for name, known in definitions.items() if known is definition), None) or _define(definition)
-    _passed.add(name)
+    passed.add(name)
     return name
 
 
@@ -101,7 +101,7 @@ def _define(definition: Any) -> str:
         name = base if number == 1 else f"{base}_{number}"
         if name not in definitions or _redefines(definition, definitions[name]):
             break
-        if name not in _passed and not isinstance(definition, Extension):
+        if name not in passed and not isinstance(definition, Extension):
             break
     install(name, definition)
     return name

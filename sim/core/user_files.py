@@ -35,7 +35,7 @@ def user_error(subject: str, error: BaseException, time_s: float | None = None) 
     when = "" if time_s is None else f" at {time_s:.6g} s of simulated time"
     reason = f": {error}" if isinstance(error, DsimError) else f" failed{when}: {type(error).__name__}: {error}"
     reported = PluginError(subject + reason + "".join(line.removesuffix(": ") for line in lines))
-    reported.__cause__, reported._time_s = error, time_s
+    reported.__cause__, reported.time_s = error, time_s
     return reported
 
 

@@ -41,7 +41,7 @@ _ONE_WITH_PLURAL = re.compile(
 _SINGULAR_VERBS = {" are": " is", " were": " was", " have": " has", " leave": " leaves", " violate": " violates"}
 
 
-def _agree_with_one(clause: str) -> str:
+def agree_with_one(clause: str) -> str:
     """Put a clause that was written for any count into the singular if the count is 1: `1 message is dropped`."""
     text, count = _ONE_WITH_PLURAL.subn(lambda match: match[1] + match[2] + _SINGULAR_VERBS.get(match[3], ""), clause)
     return text.replace("their effects", "its effects").replace(" 1 time ", " once ") if count else text

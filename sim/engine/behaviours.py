@@ -42,7 +42,7 @@ from sim.engine.locks.tokens import LockTokens
 from sim.engine.lowering.brokers import record_broker_event
 from sim.engine.processes.messages import CallError
 from sim.kernel.state import codes
-from sim.kernel.state.requests import _task_has_shared_key, priority_of_task
+from sim.kernel.state.requests import priority_of_task, task_has_shared_key
 from sim.model.policies.calls import FAILURES
 from sim.model.reasons import Reason
 from sim.model.regional_copies import in_region
@@ -59,7 +59,7 @@ VISITS = 1 << 20
 OPERATIONS = 64
 """Size of the range of operation numbers reserved for each execution of a user-written handler step. An operation's
 number selects its random draws."""
-_LOG_SIGNALS = frozenset((*range(codes.SIGNAL_COMMAND, codes.SIGNAL_CAUGHT_UP + 1), codes._SIGNAL_OVERDUE))
+_LOG_SIGNALS = frozenset((*range(codes.SIGNAL_COMMAND, codes.SIGNAL_CAUGHT_UP + 1), codes.SIGNAL_OVERDUE))
 _GONE = object()
 """The cause of the interrupt that ends the handler of a cancelled or killed request."""
 _NO_GENERATOR = "must be a generator: a function that yields what the request does, e.g. yield request.cpu(0.001)"
@@ -92,7 +92,7 @@ class Request:
     @property
     def process(self) -> Any:
         """The instance's operations of `sim.Process`, such as `send` and `disk`. Yield what a process would await."""
-        life, activity = self._owner._runtime_on_demand().enter(self._task, self._generation)
+        life, activity = self._owner.runtime_on_demand().enter(self._task, self._generation)
         self._entered = self._entered or (life, activity)
         return life.process
 
@@ -222,7 +222,7 @@ class Request:
     @property
     def has_key(self) -> bool:
         """Whether other requests can have the same key."""
-        return bool(KERNEL.callable(_task_has_shared_key)(self._owner.env.tables.entry, self._task))
+        return bool(KERNEL.callable(task_has_shared_key)(self._owner.env.tables.entry, self._task))
 
     @property
     def task_row(self) -> int:
@@ -275,11 +275,11 @@ class Request:
     def _start_kernel_operation(self, act: int, pc: int, amount: float) -> simpy.Event:
         env, self._operations = self._owner.env, self._operations + 1
         event = self._waiting[self._operations] = simpy.Event(env)
-        if env._deferred:
-            env._apply_deferred()
-        env._deferred = act, self._task, self._generation, pc, self._operations, amount
+        if env.deferred:
+            env.apply_deferred()
+        env.deferred = act, self._task, self._generation, pc, self._operations, amount
         if not self._may_defer:
-            env._apply_deferred()
+            env.apply_deferred()
         return event
 
 
@@ -293,12 +293,12 @@ class _HandlerProcess(simpy.Process):
         self._handler, self._subject, calls = owner.handlers[number := columns.step_a[columns.task_pc[task]]]
         self.env, self.callbacks = owner.env, []
         self.request = Request(owner, task, generation, calls)
-        self.request._may_defer = owner._is_users[number]
+        self.request._may_defer = owner.is_users[number]
 
     def _event_for(self, yielded: Any) -> simpy.Event:
         if not isawaitable(yielded):
             raise DsimError(f"yielded {yielded!r}; must be an event, e.g. yield request.timeout(0.01)")
-        request, runtime = self.request, self.request._owner._runtime_on_demand()
+        request, runtime = self.request, self.request._owner.runtime_on_demand()
         request._entered = request._entered or runtime.enter(request._task, request._generation)
         return runtime.event_for(yielded, *request._entered)
 
@@ -348,11 +348,11 @@ class _HandlerProcess(simpy.Process):
         if self.callbacks:
             env.schedule(self)
         if request._owner.processes.pop((request._task, request._generation), None):
-            if env._deferred:
-                env._apply_deferred()
-            env._deferred = loop.FINISH, request._task, request._generation, succeeded, 0, 0.0
+            if env.deferred:
+                env.apply_deferred()
+            env.deferred = loop.FINISH, request._task, request._generation, succeeded, 0, 0.0
             if not request._may_defer:
-                env._apply_deferred()
+                env.apply_deferred()
 
 
 class CustomHandlerRunner:
@@ -363,7 +363,7 @@ class CustomHandlerRunner:
         self.cluster = cluster
         self.processes: dict[tuple[int, int], _HandlerProcess] = {}
         self._columns, self._streams = env.tables._columns, dict[int, Random]()
-        self._is_users = [isinstance(handler, str) for handler, _ in env.tables.behaviours]
+        self.is_users = [isinstance(handler, str) for handler, _ in env.tables.behaviours]
         self.states: dict[tuple[int, int, int], dict[Any, Any]] = {}
         """The handlers' persistent state, by instance and number of crashes."""
         self.holdings = LockTokens(env.tables)
@@ -372,11 +372,11 @@ class CustomHandlerRunner:
         env.on_signals, env._take_signal = self.read_signals, self._take_signal
         self._runtime: ProcessRuntime | None = None
         self._contexts: ExitStack | None = None
-        has_workload = any(source._has_workload for source in env.tables.model.sources)
+        has_workload = any(source.has_workload for source in env.tables.model.sources)
         if has_workload or any(isinstance(handler, RunProcess) for handler, _ in env.tables.behaviours):
-            self._runtime_on_demand()
+            self.runtime_on_demand()
 
-    def _runtime_on_demand(self) -> ProcessRuntime:
+    def runtime_on_demand(self) -> ProcessRuntime:
         from sim.engine.processes.runtime import ProcessRuntime  # asyncio takes long to import
 
         if self._runtime is None:
@@ -386,7 +386,7 @@ class CustomHandlerRunner:
         return self._runtime
 
     @contextmanager
-    def _advancing(self) -> Iterator[None]:
+    def advancing(self) -> Iterator[None]:
         """Isolate processes while the simulation runs, including those that a handler creates meanwhile."""
         with ExitStack() as self._contexts:
             self._contexts.callback(setattr, self, "_contexts", None)
@@ -395,10 +395,10 @@ class CustomHandlerRunner:
             yield
 
     @property
-    def _runs_user_code(self) -> bool:
-        return self._runtime is not None or any(self._is_users)
+    def runs_user_code(self) -> bool:
+        return self._runtime is not None or any(self.is_users)
 
-    def _close_handlers(self) -> None:
+    def close_handlers(self) -> None:
         """Close the handlers that a finished run has left. If the garbage collector did that, their clean-up would
         keep the whole run alive until the next full collection."""
         for process in self.processes.values():
@@ -444,7 +444,7 @@ class CustomHandlerRunner:
                 self.cluster.groups.handle_signal(kind, task, generation, operation, outcome)
             elif kind == codes.SIGNAL_START:
                 started = self.processes[task, generation] = _HandlerProcess(self, task, generation)
-                self.env._urgent_event(self.env.now).callbacks.append(started._start)
+                self.env.urgent_event(self.env.now).callbacks.append(started._start)
             elif kind == codes.SIGNAL_DONE:
                 process = self.processes.get((task, generation))
                 if process and (event := process.request._waiting.pop(operation, None)):
@@ -470,10 +470,10 @@ class CustomHandlerRunner:
         """Resume a handler at once, if the kernel has stopped for that alone. No other event is due then."""
         columns = self._columns
         kind = columns.outbox_kind[0]
-        if codes.SIGNAL_DONE < kind < codes._SIGNAL_MESSAGE or columns.outbox_length[0] != 1:
+        if codes.SIGNAL_DONE < kind < codes.SIGNAL_MESSAGE or columns.outbox_length[0] != 1:
             return False
         columns.outbox_length[0] = 0
-        self.env._here = self.env._now, -1
+        self.env.here = self.env._now, -1
         key = task, generation = columns.outbox_task[0], columns.outbox_generation[0]
         runtime = self._runtime
         if runtime and runtime.take(kind, task, generation, columns.outbox_operation[0], columns.outbox_outcome[0]):

@@ -63,10 +63,10 @@ class Environment(simpy.Environment):
         self._begun_count = 0
         self._agenda: list[tuple[float, int, int, int, Callable[..., object], tuple[Any, ...]]] = []
         """The control plane's events, a heap: (time in s, rank, number, count, function, arguments)."""
-        self._here: tuple[Any, ...] = (0.0, -1)
+        self.here: tuple[Any, ...] = (0.0, -1)
         """The sort key of the control-plane event that is running, or of the point where the kernel last stopped.
         Events that sort before it have already happened."""
-        self._called_off: set[int] = set()
+        self.called_off: set[int] = set()
         """Ids of cancelled control-plane events that are still in the event heap."""
         self.is_in_past = False
         """True while the most recent of the skipped periodic messages (heartbeats, lease renewals) are replayed with
@@ -80,22 +80,22 @@ class Environment(simpy.Environment):
         """The scenario's time that was not simulated because steady periods are sampled (`sim.engine.sampling`)."""
         self.timetable: Callable[[float], simpy.Event] | None = None
         """In a sampled run, the function that returns an event for a time of the scenario."""
-        self._on_episode_edge: Callable[[], None] = lambda: None
+        self.on_episode_edge: Callable[[], None] = lambda: None
         """Called when an episode of a fault or of a rollout starts or ends, so that periods can end there too."""
-        self._drive: Callable[[Callable[[], Any]], Any] | None = None
+        self.drive: Callable[[Callable[[], Any]], Any] | None = None
         """The function through which a caller's `run` and `step` advance the simulation that owns this clock."""
         self._end: tuple[int | None] | None = None
         """The argument of `_stop`, once the run has ended."""
-        self._deferred: tuple[int, int, int, int, int, float] | None = None
+        self.deferred: tuple[int, int, int, int, int, float] | None = None
         """The arguments of a handler's last `apply_control_action`, which is applied before anything else happens."""
         self._mailbox = np.zeros(10, np.int64).data
         self._mailbox_address = address_in_python(self._mailbox.obj)
-        self._act_and_advance, self._columns = KERNEL.callable(loop._act_and_advance), tables._columns
+        self._act_and_advance, self._columns = KERNEL.callable(loop.act_and_advance), tables._columns
         self._take_signal: Callable[[], bool] = lambda: False
         """Handles the kernel's signal without SimPy's queue of events if it can, and returns whether it has."""
         self._callbacks: list[Any] = []
         """The C functions of Python hooks, which must stay alive."""
-        self._hook_error: BaseException | None = None
+        self.hook_error: BaseException | None = None
         """The exception of a Python hook, until the kernel has returned."""
 
     @property
@@ -137,7 +137,7 @@ class Environment(simpy.Environment):
 
     def cancel_call(self, event: int) -> None:
         """Cancel a scheduled call that would have no effect, so that the kernel need not stop for it."""
-        self._called_off.add(event)
+        self.called_off.add(event)
 
     def call_later(self, delay_s: float, function: Callable[..., object], *arguments: Any) -> None:
         self.call_at(self._now + delay_s, 0, function, *arguments)
@@ -145,14 +145,14 @@ class Environment(simpy.Environment):
     def has_passed(self, time_s: float, rank: int, number: int) -> bool:
         """Return whether a control-plane event at `time_s`, with the tie-breakers `rank` and `number`, would have run
         by now."""
-        return (time_s, rank, number) < self._here
+        return (time_s, rank, number) < self.here
 
     def replay_past(self, schedulers: Iterable[Callable[[], object]]) -> None:
         """Call each function to schedule skipped events with past timestamps, and then run those events.
 
         The current event may have scheduled others for its own time at hosts of a lower rank. Those stay pending.
         """
-        agenda, now_s, here = self._agenda, self._now, self._here
+        agenda, now_s, here = self._agenda, self._now, self.here
         pending = []
         while agenda and agenda[0] < here:
             pending.append(heappop(agenda))
@@ -161,27 +161,27 @@ class Environment(simpy.Environment):
         self.is_in_past = True
         while agenda and agenda[0] < here:
             self._run_next_call()
-        self._now, self._here, self.is_in_past = now_s, here, False
+        self._now, self.here, self.is_in_past = now_s, here, False
         for event in pending:
             heappush(agenda, event)
 
     def _run_next_call(self) -> None:
-        event = self._here = heappop(self._agenda)
+        event = self.here = heappop(self._agenda)
         self._now = event[0]
         event[4](*event[5])
 
     def run(self, until: float | simpy.Event | None = None) -> Any:
         """Simulate until a time or an event, as in SimPy, but at most until the run is over."""
-        if self._drive is None:
+        if self.drive is None:
             return super().run(until)
         if until is None or isinstance(until, simpy.Event):
-            return self._drive(lambda: self.run(until))
+            return self.drive(lambda: self.run(until))
         if not until > self._now:
             raise DsimError(f"until: got {until}; must be later than the simulated time, {self._now:g} s")
         time_s = float(until)
-        return self._drive(lambda: self.run(self._urgent_event(time_s)))
+        return self.drive(lambda: self.run(self.urgent_event(time_s)))
 
-    def _urgent_event(self, time_s: float) -> simpy.Event:
+    def urgent_event(self, time_s: float) -> simpy.Event:
         """Return an event at exactly this time, before the ordinary ones. SimPy's own delays would round it."""
         event = simpy.Event(self)
         event._ok, event._value = True, None
@@ -189,10 +189,10 @@ class Environment(simpy.Environment):
         return event
 
     def step(self) -> None:
-        if self._drive is not None:
-            self._drive(self.step)
+        if self.drive is not None:
+            self.drive(self.step)
             return
-        agenda, queue, called_off = self._agenda, self._queue, self._called_off
+        agenda, queue, called_off = self._agenda, self._queue, self.called_off
         if len(called_off) > _MIN_PURGED_CALLS and 2 * len(called_off) > len(agenda):
             self._purge_cancelled_calls()
         while True:
@@ -205,15 +205,15 @@ class Environment(simpy.Environment):
             if due_s > self._now:
                 if self.run_kernel(due_s):
                     break
-            elif self._deferred:
-                self._apply_deferred()
+            elif self.deferred:
+                self.apply_deferred()
             else:
                 break
         if is_simpy:
-            self._here = (due_s, -1)
+            self.here = (due_s, -1)
             super().step()
         else:  # `_run_next_call`, without the cost of calling it
-            event = self._here = heappop(agenda)
+            event = self.here = heappop(agenda)
             self._now = due_s
             event[4](*event[5])
         if time.perf_counter() > self._next_look_s:
@@ -222,9 +222,9 @@ class Environment(simpy.Environment):
 
     def _purge_cancelled_calls(self) -> None:
         """Free the cancelled calls. Most are the timeouts of answered requests, which would stay until they are due."""
-        self._agenda[:] = [event for event in self._agenda if event[3] not in self._called_off]
+        self._agenda[:] = [event for event in self._agenda if event[3] not in self.called_off]
         heapify(self._agenda)
-        self._called_off.clear()
+        self.called_off.clear()
 
     @contextmanager
     def periodic_interrupts(self) -> Iterator[None]:
@@ -254,9 +254,9 @@ class Environment(simpy.Environment):
         events."""
         if self._restore_fault_handler is not None:
             self._restore_fault_handler()
-        if self._deferred:
-            act, row, generation, pc, operation, amount = self._deferred
-            self._deferred, entry, budget = None, self.tables.entry, self.slice_events
+        if self.deferred:
+            act, row, generation, pc, operation, amount = self.deferred
+            self.deferred, entry, budget = None, self.tables.entry, self.slice_events
             _fill_mailbox(
                 self._mailbox, 0, entry, act, row, generation, pc, operation, amount, self._now, horizon, budget
             )
@@ -264,14 +264,14 @@ class Environment(simpy.Environment):
                 raise DsimError(_TOO_MANY_OPERATIONS)
         else:
             status = self._advance(self.tables.entry, horizon, self.slice_events)
-        if raised or self._hook_error:
+        if raised or self.hook_error:
             self._raise_hook_error()
         if status == DUE:
             if horizon == Infinity:
                 raise EmptySchedule
             return True
         self._now = self._columns.now[0]
-        self._here = (self._now, Infinity)
+        self.here = (self._now, Infinity)
         if status == OUTBOX:
             if not self._take_signal():
                 self.on_signals()
@@ -288,8 +288,8 @@ class Environment(simpy.Environment):
         return False
 
     def _raise_hook_error(self) -> None:
-        if self._hook_error:
-            raise self._hook_error
+        if self.hook_error:
+            raise self.hook_error
         errors = "; ".join(dict.fromkeys(raised))
         raised.clear()
         raise PluginError(f"a balancing policy failed at {self._now:.6g} s: {errors}; fix the hook that raised it")
@@ -319,11 +319,11 @@ class Environment(simpy.Environment):
         assert not self.is_in_past, (
             "a message exchange that is replayed for a past time must not change the kernel's state"
         )
-        if self._deferred:
-            self._apply_deferred()
+        if self.deferred:
+            self.apply_deferred()
         self._columns.now[0] = self._now
         done = self._control(self.tables.entry, act, int(row), int(generation), int(pc), int(operation), amount)
-        if raised or self._hook_error:
+        if raised or self.hook_error:
             self._raise_hook_error()
         if loop.CRASH_INSTANCE <= act <= loop.RESUME_NODE:
             self.on_life(act, row)
@@ -333,8 +333,8 @@ class Environment(simpy.Environment):
             raise DsimError(_TOO_MANY_OPERATIONS)
         return bool(done)
 
-    def _apply_deferred(self) -> None:
-        action, self._deferred = self._deferred, None
+    def apply_deferred(self) -> None:
+        action, self.deferred = self.deferred, None
         if action:
             self.apply_control_action(*action)
 

@@ -24,7 +24,7 @@ from sim.engine.control.topology_hints import TopologyHints
 from sim.engine.control.views import ClientViews, service_of_view
 from sim.engine.daemons import Daemon, operation_key
 from sim.engine.kernel_loop import loop
-from sim.engine.lifecycle.fault_injection import FaultInjector, _require_known
+from sim.engine.lifecycle.fault_injection import FaultInjector, require_known
 from sim.engine.lifecycle.pods import PodScheduler
 from sim.engine.lifecycle.spares import SpareInstances
 from sim.engine.lifecycle.stops import PodTerminator
@@ -166,10 +166,10 @@ class Cluster(FaultInjector):
 
     def component(self, name: str) -> Any:
         """Return the running object of a component."""
-        return self.components[_require_known(self.components, name, "component")]
+        return self.components[require_known(self.components, name, "component")]
 
     def daemon(self, address: str) -> Daemon:
-        return self.daemons[_require_known(self.daemons, address, "daemon")]
+        return self.daemons[require_known(self.daemons, address, "daemon")]
 
     def record(
         self,
@@ -381,7 +381,7 @@ class Cluster(FaultInjector):
             caller = tables.model.services[int(state["instance"][row]["service"])].name
         if (edge := tables.probe_row.get(to)) is None:
             calls = tables.call_edges_of_client(caller)
-            edge = calls[_require_known(calls, to, f"call of {caller} to")]
+            edge = calls[require_known(calls, to, f"call of {caller} to")]
         first = int(state["service"][int(state["edge"][edge]["service"])]["first_instance"])
         ordinal = NONE if instance is None else self._instance_row(instance) - first
         key = stream_key(tables.model.run.seed, tables.replication, f"probe/{client}/{to}/{instance}")

@@ -288,7 +288,7 @@ class Daemon:
         elif self._at.up:
             row = env.tables.instance_row[self.host]
             env.begin_kernel_operation(
-                loop._COMPUTE, row, 0, lambda _: self._at.call_when_running(then, incarnation), amount=work_s
+                loop.COMPUTE, row, 0, lambda _: self._at.call_when_running(then, incarnation), amount=work_s
             )
 
     def issue(self, to: str, then: Callable[[str, float], None], instance: str | None = None) -> None:

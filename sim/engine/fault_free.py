@@ -57,7 +57,7 @@ class FaultFreeRun:
         return self._run.windows if _IS_ALLOWED.get() else Series(np.empty(0), [])
 
     @property
-    def _known_run(self) -> Run | None:
+    def known_run(self) -> Run | None:
         """The whole run, if a figure has needed it already. A test of a cause then need not repeat it."""
         return self._run if "_run" in vars(self) else None
 

@@ -144,7 +144,7 @@ class Simulation:
         self._may_be_inspected = True
         """Whether a caller may read the simulated system after `run`."""
         bind_python_hooks(self.env)
-        self.env._drive = self._step
+        self.env.drive = self._step
         self.env.on_spool = self._flush_record_buffers
         if progress:
             self.env.on_look = lambda: progress(self.env.scenario_time_s, int(self.tables.state["events"]))
@@ -155,7 +155,7 @@ class Simulation:
         plan, state, env = self.model.run, self.tables.state, self.env
         self._start(may_sample=True, is_brief=is_brief)
         status = self._advance(self._run_to_end)
-        env._drive, started = None, time.perf_counter() - self._wall_s
+        env.drive, started = None, time.perf_counter() - self._wall_s
         observer, sampler = self.observer, self._sampler
         assert observer is not None
         self._log_final_state()
@@ -164,7 +164,7 @@ class Simulation:
         if self.behaviours._runtime:
             self.behaviours._runtime.close()
         if not (self._may_be_inspected or self.cluster.checks):  # summarizing would otherwise raise the peak memory
-            self.tables._release_working_memory()
+            self.tables.release_working_memory()
         if self._periods:
             self._periods.count_open_work(self.cluster.effects.waiting_rows if self.cluster.effects else ())
         if sampler:
@@ -245,7 +245,7 @@ class Simulation:
             measure_at(plan.warmup_s, observer.end_warmup)
             if self._periods:
                 self._periods.start(measure_at)
-                env._on_episode_edge = self._split_period
+                env.on_episode_edge = self._split_period
             if self.tables.state["answer_counters"]:
                 AnswerRecorder(self.cluster, measure_at)
             if not self._sampler:
@@ -255,7 +255,7 @@ class Simulation:
             for source in range(len(self.model.sources)):
                 env.apply_control_action(loop.START, source)
         if not self._sampler:
-            end = env._urgent_event(min(float(np.nextafter(plan.duration_s, np.inf)), self._last_s))
+            end = env.urgent_event(min(float(np.nextafter(plan.duration_s, np.inf)), self._last_s))
             end.callbacks.append(lambda _: self._begin_drain())
         self._wall_s += time.perf_counter() - started
 
@@ -279,7 +279,7 @@ class Simulation:
         if self._drain_end_s <= env.now:
             env._stop(None)
         self.tables.state["draining"] = 1
-        env._urgent_event(env.now + (self._drain_end_s - env.now)).callbacks.append(lambda _: env._stop(None))
+        env.urgent_event(env.now + (self._drain_end_s - env.now)).callbacks.append(lambda _: env._stop(None))
 
     def _run_to_end(self) -> int | None:
         env = self.env
@@ -321,8 +321,8 @@ class Simulation:
         """Call a function that simulates. An exception may leave an event half done, so nothing can follow it."""
         if self._aborted_by:
             raise DsimError(f"the run was aborted by {self._aborted_by}, and cannot go on; start another")
-        self.env._drive, started = None, time.perf_counter()
-        processes = self.behaviours._advancing()
+        self.env.drive, started = None, time.perf_counter()
+        processes = self.behaviours.advancing()
         try:
             with np.errstate(over="ignore"), self.env.periodic_interrupts(), processes, suppress(StopSimulation):
                 return action()
@@ -330,7 +330,7 @@ class Simulation:
             self._aborted_by = type(error).__name__
             raise
         finally:
-            self.env._drive = self._step
+            self.env.drive = self._step
             self._wall_s += time.perf_counter() - started
 
     def _log_final_state(self) -> None:
@@ -376,15 +376,15 @@ class Simulation:
                 continue
             undo = fault.start(self.cluster)
             self.fault_episodes.append((fault.name, self.env.now, end_s - self.env.skipped_s))
-            self.env._on_episode_edge()
+            self.env.on_episode_edge()
             if end_s < float("inf"):
                 yield self.env.at(end_s)
                 undo()
-                self.env._on_episode_edge()
+                self.env.on_episode_edge()
 
     def _split_period(self) -> None:
         assert self._periods is not None
-        with self._sampler._weighted_counters() if self._sampler else nullcontext():
+        with self._sampler.weighted_counters() if self._sampler else nullcontext():
             self._periods.split()
 
     def _stop_reason(self, status: int | None) -> str | None:
@@ -459,7 +459,7 @@ def simulate(
         if len(simulation.tables.endpoint_rows) >= LARGE:  # an earlier run's results may have left tens of megabytes
             trim_heap()
         memory = watch_memory(simulation.tables.state)
-        runs_user_code = simulation.behaviours._runs_user_code
+        runs_user_code = simulation.behaviours.runs_user_code
         if runs_user_code:  # its runtime decides by itself when to collect garbage
             collector_settings.close()
         try:
@@ -469,7 +469,7 @@ def simulate(
         first_messages = simulation.behaviours._runtime and simulation.behaviours._runtime.network.first_messages
         has_much_garbage = not runs_user_code and simulation.env.next_sequence_number() > _MANY_CONTROL_EVENTS
         if has_much_garbage:
-            simulation.behaviours._close_handlers()
+            simulation.behaviours.close_handlers()
         del simulation
         if has_much_garbage:
             collect_after_run(blocks_before)  # the control plane consists of reference cycles
@@ -482,11 +482,11 @@ def simulate(
 def _check_repeats(model: Model, expected: list[tuple[float, str]]) -> None:
     """Simulate the first messages of processes again. Raises: PluginError if they differ."""
     again = Simulation(replace(model, run=replace(model.run, record="none")))
-    runtime = again.behaviours._runtime_on_demand()
+    runtime = again.behaviours.runtime_on_demand()
     with redirect_stdout(None) if current_thread() is main_thread() else nullcontext():
         again.env.run(until=float(np.nextafter(expected[-1][0], np.inf)))
         with runtime.advancing():
-            runtime._kill()
+            runtime.kill()
     again.tables.release_memory()
     for (time_s, first), second in zip(expected, [*runtime.network.first_messages, None], strict=False):
         if (time_s, first) != second:

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 
 import networkx as nx
 
-from sim.engine.observed.flows import KINDS, _process_names
+from sim.engine.observed.flows import KINDS, process_names
 from sim.engine.observed.run import Run, Scope
 from sim.engine.observed.subjects import Call, Component, Service
 from sim.experiment.metrics.replications import Replications
@@ -40,7 +40,7 @@ def measured_graph(results: Replications, variant: str) -> nx.DiGraph:
 
 def _calls_by_edge(runs: Sequence[Run]) -> dict[tuple[str, str], list[Call]]:
     """Return the calls between services. A process may call any service, so only the calls that it made count."""
-    found, processes = defaultdict[tuple[str, str], dict[Call, None]](dict), _process_names(runs[0])
+    found, processes = defaultdict[tuple[str, str], dict[Call, None]](dict), process_names(runs[0])
     for scope in (scope for run in runs for scope in run.scopes if scope.kind in KINDS and scope.kind != "request"):
         caller = scope.call.caller
         if not caller.probe and (scope.total.offered or caller.client not in processes):

@@ -27,7 +27,7 @@ from sim.experiment.metrics.replications import Replications, SelectedValue
 from sim.experiment.replays.replay import confirm_saved_run, replay_model
 from sim.experiment.running.execution import (
     Experiment,
-    _check_number,
+    check_number,
     check_plan,
     resolve_variant_models,
     run_experiments,
@@ -124,9 +124,9 @@ class Results(Replications, NotebookDisplay, HidesInternals):
 
         Raises: DsimError if the folder has files in it, or cannot be written.
         """
-        from sim.experiment.store import _save_copy
+        from sim.experiment.store import save_copy
 
-        _save_copy(self, Path(folder))
+        save_copy(self, Path(folder))
 
     def events(
         self,
@@ -367,7 +367,7 @@ def add_replications(results: Results, replications: int) -> Results:
         raise DsimError(
             f"more: got results {what}; run the scenario again, and set `replications` to as many as you need"
         )
-    _check_number("replications", replications, 1)
+    check_number("replications", replications, 1)
     check_plan(before + replications, None)
     start = time.perf_counter()
     plans = {v: replace(results.models[v].run, replications=before + replications) for v in results.variants}

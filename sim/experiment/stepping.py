@@ -10,20 +10,20 @@ from typing import TYPE_CHECKING, Any, Self
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.parameters import Parameter
-from sim.core.plugins import _reload_changed_plugins
+from sim.core.plugins import reload_changed_plugins
 from sim.core.user_code import scenario_value
 from sim.engine import Simulation
 from sim.engine.fault_free import FaultFreeRun
 from sim.engine.observed.blame import default_tracing
 from sim.engine.recording.meters import Window, WindowMeter
-from sim.engine.sampling.load_curve import _replace_arrivals
+from sim.engine.sampling.load_curve import replace_arrivals
 from sim.experiment.long_run.estimates import LongRuns
 from sim.experiment.results import Results, build_results
 from sim.experiment.running.execution import (
     Experiment,
-    _check_number,
-    _find_warmups,
+    check_number,
     check_plan,
+    find_warmups,
     resolve_variant_models,
     without_recording,
 )
@@ -63,13 +63,13 @@ def start(
     Raises: DsimError if the scenario or an argument is invalid.
     """
     _, seed = check_plan(None, seed)
-    _check_number("replication", replication, 0)
-    _reload_changed_plugins()
+    check_number("replication", replication, 0)
+    reload_changed_plugins()
     scenario = scenario_of(scenario)
     variant = variant or scenario.baseline
     counts = {service.name: len(service.instances) for service in scenario.resolve(variant).services}
     for name, most in (max_instances or {}).items():
-        _check_number(f"max_instances of {name}", most, counts[_known("service", name, counts)])
+        check_number(f"max_instances of {name}", most, counts[_known("service", name, counts)])
         scenario = replace(scenario.changed({f"services.{name}.spare": most - counts[name]}), notes=scenario.notes)
     if stated := stated_rescheduling(scenario.forms[variant]):  # any node may be lost by `inject`
         scenario = replace(scenario.changed(stated), notes=scenario.notes)
@@ -82,7 +82,7 @@ class LiveRun:
     def __init__(self, scenario: Scenario, variant: str, replication: int, seed: int | None) -> None:
         [model] = resolve_variant_models(scenario, [variant], None, seed)
         everything = [resolve_variant_models(scenario, None, None, seed)] if model.run.warmup_auto else []
-        self._warmup = _find_warmups(everything, None, lambda *_: None)[0].get(0)
+        self._warmup = find_warmups(everything, None, lambda *_: None)[0].get(0)
         self._model = replace(model, run=final_plan(model.run, self._warmup)) if self._warmup else model
         self._simulation = Simulation(self._model, replication, tracing=default_tracing(self._model))
         self._simulation._start()
@@ -139,7 +139,7 @@ class LiveRun:
             self.now + _read("advance", duration, Parameter("duration", above=0)),
             self._model.run.duration_s,
         )
-        if self._simulation.env._drive is None:
+        if self._simulation.env.drive is None:
             raise DsimError("advance: called from inside the run; in a SimPy process, yield env.timeout(…) instead")
         if self._is_over:
             return None
@@ -164,7 +164,7 @@ class LiveRun:
         if instances > most:
             advice = f"write sim.start(…, max_instances={{{name!r}: {instances}}})"
             raise DsimError(f"scale: got {instances} instances, but {name} has room for {most}; {advice}")
-        self.cluster.spares._make_elastic(name)
+        self.cluster.spares.make_elastic(name)
         self.cluster.pods.resize(name, int(instances))
 
     def set_load(self, load: float | str, traffic: Any = None) -> None:
@@ -176,7 +176,7 @@ class LiveRun:
         factor = _read("set_load", load, Parameter("percentage", at_least=0, at_most=1000))
         rows = {source.name: row for row, source in enumerate(self._model.sources)}
         chosen = list(rows.values()) if traffic is None else [rows[_known("traffic", traffic, rows)]]
-        _replace_arrivals(self.cluster.env, chosen, factor)
+        replace_arrivals(self.cluster.env, chosen, factor)
 
     def inject(self, fault: Fault | None = None, /, *, for_: Duration | None = None, **keys: Any) -> None:
         """Start a fault now, with the keys of an entry of `failures`: `inject(crash="db-1", for_="10s")`.
@@ -211,7 +211,7 @@ class LiveRun:
             run = self._simulation.run()
             run.traced = None
             self._simulation.tables.release_memory()
-            self._simulation.env._drive = self._simulation._step
+            self._simulation.env.drive = self._simulation._step
             if run.faults and not self._may_differ:
                 run.fault_free = FaultFreeRun(self._model, run.replication)
             model = replace(self._model, run=replace(self._model.run, replications=1))

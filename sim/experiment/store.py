@@ -64,7 +64,7 @@ def save_results(results: Results, folder: Path) -> None:
     from sim.experiment.storage.arrow import series_table, write_table
     from sim.experiment.storage.recipe import write_inputs
 
-    for name, table in tidy._arrow_tables(results.runs).items():
+    for name, table in tidy.arrow_tables(results.runs).items():
         write_table(table, folder / f"{name}.parquet")
     judges_recovery = any(measure.name == "recovery_s" for measure in results.extra_measures())
     wanted = (
@@ -88,7 +88,7 @@ def _recipe_and_inputs(results: Results) -> tuple[Recipe | None, Inputs]:
     return (saved.recipe, stored_inputs(saved.folder)) if saved else (None, {})
 
 
-def _save_copy(results: Results, target: Path) -> None:
+def save_copy(results: Results, target: Path) -> None:
     """Implement `Results.save`. The folder appears only when it is complete."""
     try:
         with atomic_output_folder(target) as folder:
@@ -103,7 +103,7 @@ def _save_copy(results: Results, target: Path) -> None:
 def write_manifest(results: Results, folder: Path) -> None:
     """Write the manifest of a results folder, or replace it atomically."""
     facts = build_manifest(results) | {"table_digests": table_digests(folder)}
-    text = json.dumps(_with_finite_numbers(facts), indent=2, ensure_ascii=False, allow_nan=False)
+    text = json.dumps(with_finite_numbers(facts), indent=2, ensure_ascii=False, allow_nan=False)
     partial = folder / f"{MANIFEST}.partial"
     try:
         partial.write_text(text + "\n", encoding="utf-8")
@@ -112,17 +112,17 @@ def write_manifest(results: Results, folder: Path) -> None:
         partial.unlink(missing_ok=True)
 
 
-def _with_finite_numbers(value: object) -> object:
+def with_finite_numbers(value: object) -> object:
     """Return plain data in which each infinity or NaN, which JSON lacks, is a mapping such as `{"$float": "inf"}`."""
     if isinstance(value, Mapping):
-        return {key: _with_finite_numbers(item) for key, item in value.items()}
+        return {key: with_finite_numbers(item) for key, item in value.items()}
     if isinstance(value, list | tuple):
-        return [_with_finite_numbers(item) for item in value]
+        return [with_finite_numbers(item) for item in value]
     return {_NON_FINITE: str(value)} if isinstance(value, float) and not math.isfinite(value) else value
 
 
 def _restore_number(mapping: dict[str, Any]) -> object:
-    """Undo `_with_finite_numbers` for one mapping."""
+    """Undo `with_finite_numbers` for one mapping."""
     return float(mapping[_NON_FINITE]) if mapping.keys() == {_NON_FINITE} else mapping
 
 
@@ -169,7 +169,7 @@ def load_results(
 
     folder = Path(directory)
     facts = _read_manifest(folder)
-    _load_plugins(plugins)
+    load_plugins(plugins)
     original = None if scenario is None else scenario_of(scenario)
     tables = {name: read_table(folder / f"{name}.parquet", columns) for name, columns in TABLES.items()}
     try:
@@ -214,7 +214,7 @@ def load_results(
         raise DsimError(f"{folder}: its manifest and its tables do not fit together ({error!r}); {REPAIR}") from error
 
 
-def _load_plugins(plugins: Iterable[str | Path]) -> None:
+def load_plugins(plugins: Iterable[str | Path]) -> None:
     for plugin in [plugins] if isinstance(plugins, str | Path) else plugins:
         load_plugin(plugin)
 
@@ -254,10 +254,10 @@ def _requests_path(folder: Path, name: str) -> Path:
 
 def _read_manifest(folder: Path) -> dict[str, Any]:
     _check_folder(folder)
-    return _read_versioned(folder / MANIFEST)
+    return read_versioned(folder / MANIFEST)
 
 
-def _read_versioned(path: Path) -> dict[str, Any]:
+def read_versioned(path: Path) -> dict[str, Any]:
     """Read the manifest of results or of a sweep. Raises: DsimError unless this version reads its format."""
     folder = path.parent
     try:

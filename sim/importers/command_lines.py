@@ -108,7 +108,7 @@ def short_image_name(image: str) -> str:
     return re.sub(r":[^/]*$", "", image.partition("@")[0]).removesuffix("/server").rpartition("/")[2].lower()
 
 
-def _join_arguments(words: Iterable[str]) -> str:
+def join_arguments(words: Iterable[str]) -> str:
     """Join a list of arguments. The value of a long option is quoted if a shell would split the command at it."""
     return " ".join(
         shlex.quote(word)
@@ -167,7 +167,7 @@ def infer_server(line: CommandLine) -> ServerRuntime:
     elif _runs_puma(line) and (processes or language == "ruby"):
         processes = processes or (
             None
-            if "puma.rb" in line.command or _has_puma_worker_per_cpu(line)
+            if "puma.rb" in line.command or has_puma_worker_per_cpu(line)
             else Fact(1, f"{line.where} Puma has one process by default", Basis.GUESSED)
         )
         default = 5 if language == "ruby" else 16
@@ -261,7 +261,7 @@ def _puma_setting(line: CommandLine, name: str) -> Fact | None:
     return line.integer_variable(*re.findall(r"[\"']([A-Z_]+)[\"']", value)[-1:]) or default
 
 
-def _has_puma_worker_per_cpu(line: CommandLine) -> bool:
+def has_puma_worker_per_cpu(line: CommandLine) -> bool:
     """Return whether Puma's file counts the CPUs for its workers. Development skips a production block."""
     text = re.sub("#.*", "", line.settings_files.get("puma.rb", ("", ""))[0])
     is_skipped = "production" in text and line.variables.get("RAILS_ENV", Variable("", "")).value == "development"

@@ -76,7 +76,7 @@ class QueueConsumer:
 
 
 @dataclass(frozen=True)
-class _Messaging:
+class Messaging:
     """What a service's settings say about its messages. Topic names are only compared, and never written."""
 
     consumer_evidence: str = ""
@@ -298,7 +298,7 @@ class SystemPart:
     """Requests per second in the scenario, or NaN if no rate is known."""
     max_connections: Fact | None = field(default=None, kw_only=True)
     """The configured connection limit of a database."""
-    messaging: _Messaging = field(default=_Messaging(), kw_only=True)
+    messaging: Messaging = field(default=Messaging(), kw_only=True)
     is_gateway: bool = field(default=False, kw_only=True)
     """Whether it is an application whose name or configuration says that it routes requests to other services."""
     has_outside_jobs: bool = field(default=False, kw_only=True)

@@ -9,7 +9,7 @@ from sim.model.system import Model
 
 def calls_from_the_edge(model: Model) -> list[tuple[Service, str]]:
     """Return each service that runs next to the users, with each service that it calls."""
-    at_edge = {node.name for node in model.nodes if node._is_edge}
+    at_edge = {node.name for node in model.nodes if node.is_edge}
     callers = (one for one in model.services if one.instances and one.instances[0].node in at_edge)
     return [(one, callee) for one in callers for callee in dict.fromkeys(call.service for call in calls_in(one.steps))]
 

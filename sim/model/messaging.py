@@ -35,7 +35,7 @@ class Consuming(Settings):
     )
 
     @property
-    def _batch_size(self) -> int:
+    def batch_size(self) -> int:
         return self.batch.size if self.batch else 1
 
     @property
@@ -44,7 +44,7 @@ class Consuming(Settings):
         return None
 
     @property
-    def _lanes(self) -> int:
+    def lanes(self) -> int:
         """The number of independent consumers in an instance. Each collects its own batches."""
         return 1
 
@@ -54,11 +54,11 @@ class Consuming(Settings):
         return 1
 
     @property
-    def _most_batches(self) -> int:
+    def most_batches(self) -> int:
         """The number of batches that a consumer runs at once; 0 if only its workers and its prefetch limit that."""
         return 0
 
-    def _most_runs(self, broker_limit: int) -> int:
+    def most_runs(self, broker_limit: int) -> int:
         """Return how often the handler runs for a message that always fails."""
         if self._retry:
             return self._retry.attempts
@@ -79,14 +79,14 @@ class Consuming(Settings):
         return ""
 
 
-def _failed_setting() -> Any:
+def failed_setting() -> Any:
     """Declare the key `failed` of a consumer that prefetches."""
     meaning = "what happens to a message whose handler fails; `acknowledge` drops it without a dead letter"
     return choice_setting(meaning, "requeue", "discard", "acknowledge")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Prefetching(Consuming):
+class Prefetching(Consuming):
     """The settings of a consumer that takes single messages from its broker, and acknowledges each one."""
 
     if TYPE_CHECKING:  # the subclasses declare these keys, each in its own order
@@ -133,8 +133,8 @@ class _Prefetching(Consuming):
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         from sim.core.errors import InputProblem
 
-        if self._batch_size > self.at_once:
-            text = f"got {self._batch_size}, but an instance holds at most {self.at_once} messages (prefetch)"
+        if self.batch_size > self.at_once:
+            text = f"got {self.batch_size}, but an instance holds at most {self.at_once} messages (prefetch)"
             yield InputProblem(("batch", "size"), f"{text}; must be at most {self.at_once}")
         if self.retry and self.failed == "discard":
             yield InputProblem(("failed",), "got discard, but `retry` repeats a failed message; remove one of them")
@@ -157,13 +157,13 @@ class _Prefetching(Consuming):
         return self.retry is not None or (self.failed == "requeue" and self.ack == "after")
 
     @property
-    def _acknowledges_failures(self) -> bool:
+    def acknowledges_failures(self) -> bool:
         """Whether a message that the consumer gives up is dropped, even if its queue has a dead-letter queue."""
         return self.failed == "acknowledge" or (self.ack == "before" and self.retry is None)
 
 
 @dataclass(frozen=True, slots=True)
-class Consume(_Prefetching):
+class Consume(Prefetching):
     """Consumer settings: each instance holds up to `prefetch` unacknowledged messages.
 
     If a handler fails, its message is put back into the queue (`requeue`), rejected (`discard`) or acknowledged.
@@ -178,7 +178,7 @@ class Consume(_Prefetching):
         example="20",
         tuning=CONCURRENCY_CAP,
     )
-    failed: Literal["requeue", "discard", "acknowledge"] = _failed_setting()
+    failed: Literal["requeue", "discard", "acknowledge"] = failed_setting()
     retry: JobRetry | None = retry_setting()  # noqa: RUF009
     queue_order: Literal["independent", "strict"] = choice_setting(
         "`strict`: the queues with this value share one `prefetch`, and the first that is listed is emptied first",
@@ -195,18 +195,18 @@ class Consumption:
     queue: str
     endpoint: str
     how: Consuming
-    _shard_of: str = ""
+    shard_of: str = ""
     """The sharded service, if the consumer is a shard. It then has its own backlog, with the messages of its keys."""
     _share: float = 1.0
     """That shard's share of the keys."""
-    _jobs: tuple[tuple[str, str], ...] = ()
+    jobs: tuple[tuple[str, str], ...] = ()
     """The kinds of job that publishers name for this queue, in alphabetical order, each with its endpoint here."""
     _region: str = ""
     """The region of the broker, if it is a copy that only the service's instances in that region consume."""
     _instances: tuple[str, ...] = ()
     """These instances, including spares."""
 
-    def _consumers_among(self, instances: Sequence[Instance]) -> list[Instance]:
+    def consumers_among(self, instances: Sequence[Instance]) -> list[Instance]:
         """Return those of a service's instances that consume the queue."""
         names = set(self._instances)
         return [instance for instance in instances if not self._region or instance.name in names]
@@ -214,11 +214,11 @@ class Consumption:
     @property
     def _endpoints(self) -> tuple[str, ...]:
         """The endpoint for each kind of job, by its ordinal. The first handles the messages that name none."""
-        return self.endpoint, *(endpoint for _, endpoint in self._jobs)
+        return self.endpoint, *(endpoint for _, endpoint in self.jobs)
 
     def backlog(self, service: str) -> str:
         """Return the name of the backlog of messages that wait for `service`."""
-        group = self.how.group_of(service) or (service if self._shard_of else "")
+        group = self.how.group_of(service) or (service if self.shard_of else "")
         return str(BacklogName(Endpoint(self.broker, self.queue), group))
 
 
@@ -237,22 +237,22 @@ class BrokerRules(ABC):
     """Whether the broker model includes the client library, and so carries messages all the way from publisher to
     consumer (`sim.kernel.messaging.queues`)."""
 
-    _delivers_in_process: ClassVar[bool] = False
+    delivers_in_process: ClassVar[bool] = False
     """Whether the broker's rules carry messages to consumers, and so see the end of every handler."""
-    _spreads_keyless_messages: ClassVar[bool] = False
+    spreads_keyless_messages: ClassVar[bool] = False
     """Whether a value that a process sends without a key goes to any partition, whatever the key of its request."""
-    _assigns_ids: ClassVar[bool] = False
+    assigns_ids: ClassVar[bool] = False
     """Whether each accepted copy of a message gets its own id."""
 
-    def _message_problem(self, queue: str, value: object, value_bytes: int, key_bytes: int) -> str | None:
+    def message_problem(self, queue: str, value: object, value_bytes: int, key_bytes: int) -> str | None:
         """Return why the broker or its client library refuses the message of a process, or None."""
         return None
 
-    def _in_zones(self, zones: tuple[str, ...]) -> BrokerRules:
+    def in_zones(self, zones: tuple[str, ...]) -> BrokerRules:
         """Return these rules for brokers in the given zones, one for each instance."""
         return self
 
-    def _split_queue(self, queue: str, shards: Sequence[str]) -> BrokerRules:
+    def split_queue(self, queue: str, shards: Sequence[str]) -> BrokerRules:
         """Return these rules with a queue for each shard of a consumer, for a broker without consumer groups."""
         parts, queues = [f"{queue}/{shard}" for shard in shards], dict[str, Any]()
         for name, settings in self.queues.items():
@@ -314,6 +314,6 @@ class BrokerRules(ABC):
         log. `instances` holds all instance names by index."""
         raise NotImplementedError
 
-    def _timers_of(self, broker: str, event: str, detail: str, *, has_silent_broker: bool) -> TimerNames:
+    def timers_of(self, broker: str, event: str, detail: str, *, has_silent_broker: bool) -> TimerNames:
         """Return the timers that made an event of `news` happen."""
         return ()

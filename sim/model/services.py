@@ -30,7 +30,7 @@ from sim.model.policies.departures import CallerReaction
 
 _LEADER_ROLE = "leader"
 """The `role` of an endpoint that only the leader of a Raft group serves."""
-_NEAREST_ROLE = "nearest"
+NEAREST_ROLE = "nearest"
 """The `role` of an endpoint that the healthy servers in the caller's nearest region serve, whether or not they lead."""
 
 
@@ -67,7 +67,7 @@ class Log(ABC):
     others."""
 
     @property
-    def _waits_for_replay(self) -> bool:
+    def waits_for_replay(self) -> bool:
         """Whether a commit waits until replicas have applied it."""
         return False
 
@@ -97,7 +97,7 @@ class ReplicatedLog(Log):
     asks_again: bool = True
     message_cpu_s: float = 0.0
     """CPU time for sending or receiving a heartbeat or a read index message."""
-    _has_given_costs: bool = False
+    has_given_costs: bool = False
     """Whether the scenario gives CPU times, so that the control plane uses CPU even without requests."""
 
     def commit_s(self, flushes_s: Sequence[float], round_trips_s: Sequence[float]) -> float:
@@ -190,13 +190,13 @@ class Service:
     """False if a worker is held while the request is uploaded and the response is downloaded."""
     when_caller_leaves: CallerReaction | None = None
     """What it does with a request whose caller has left; None: it stops only if it gets a cancel message."""
-    _counts_by_region: dict[str, int] = field(default_factory=dict)
+    counts_by_region: dict[str, int] = field(default_factory=dict)
     """The initial number of instances in each region, if it is placed by region. Moving pods keep the proportion."""
     _is_per_region: bool = False
     """Whether each instance is an independent copy, which only the callers that are nearest to it use."""
-    _scaled_regions: tuple[str, ...] = field(default=(), kw_only=True)
+    scaled_regions: tuple[str, ...] = field(default=(), kw_only=True)
     """The regions that each have their own autoscaler."""
-    _is_stateful: bool = False
+    is_stateful: bool = False
     """Whether it is a StatefulSet, whose pods keep their places."""
     max_request_bytes: float | None = field(default=None, kw_only=True)
     """The size of the largest request that it accepts."""
@@ -204,7 +204,7 @@ class Service:
     """The instances to which the scenario pins its elected leader at time 0; empty if any may lead."""
 
     @property
-    def _initial_leaders(self) -> tuple[str, ...]:
+    def initial_leaders(self) -> tuple[str, ...]:
         """The instances among which each replication draws the leader at time 0, if they elect one."""
         return self._leader_candidates or tuple(instance.name for instance in self.instances)
 
@@ -213,14 +213,14 @@ class Service:
         """Maximum number of instances that may run at once, excluding those of a new version."""
         return len(self.all_instances) - len(self.new_instances) - (self.standby or 0)
 
-    def _autoscaler_bound(self, total: int) -> int:
+    def autoscaler_bound(self, total: int) -> int:
         """Return the `min` or `max` of its autoscaler that stands for `total` instances in all regions together."""
-        return -(-total // (len(self._scaled_regions) or 1))
+        return -(-total // (len(self.scaled_regions) or 1))
 
     @property
     def steps(self) -> tuple[Any, ...]:
         """The top-level steps of all endpoints, in all versions, and of all workers."""
-        endpoints = [step for version in self._versions for endpoint in version.endpoints for step in endpoint.steps]
+        endpoints = [step for version in self.versions for endpoint in version.endpoints for step in endpoint.steps]
         return (*endpoints, *(step for workers in self.workers for step in workers.steps))
 
     @property
@@ -241,27 +241,27 @@ class Service:
         return self.instances + self.spare
 
     @property
-    def _versions(self) -> tuple[Service, ...]:
+    def versions(self) -> tuple[Service, ...]:
         """This version and all later ones, in the order of their rollouts."""
-        return (self,) if self.version is None else (self, *self.version._versions)
+        return (self,) if self.version is None else (self, *self.version.versions)
 
     @property
-    def _own_spare(self) -> tuple[Instance, ...]:
+    def own_spare(self) -> tuple[Instance, ...]:
         """The spare instances, without those of later versions."""
         return self.spare[: len(self.spare) - len(self.new_instances)]
 
     @property
     def standby_instances(self) -> tuple[Instance, ...]:
         """The slots of all versions that exist only so that the scheduler has a choice of nodes."""
-        found = self._own_spare[self.most - len(self.instances) :]
-        for before, version in pairwise(self._versions):
-            canaries, others = version._own_spare[: before.canaries], version._own_spare[before.canaries :]
+        found = self.own_spare[self.most - len(self.instances) :]
+        for before, version in pairwise(self.versions):
+            canaries, others = version.own_spare[: before.canaries], version.own_spare[before.canaries :]
             found += canaries[len(self.instances) :] + others[self.most :]
         return found
 
     @property
-    def _has_canaries(self) -> bool:
-        return any(version.canaries for version in self._versions)
+    def has_canaries(self) -> bool:
+        return any(version.canaries for version in self.versions)
 
     @property
     def new_instances(self) -> tuple[Instance, ...]:
@@ -271,7 +271,7 @@ class Service:
     @property
     def versioned_instances(self) -> list[tuple[Service, Instance]]:
         """All instances, each paired with the version of the service that it runs."""
-        spare = [(version, instance) for version in self._versions for instance in version._own_spare]
+        spare = [(version, instance) for version in self.versions for instance in version.own_spare]
         return [(self, instance) for instance in self.instances] + spare
 
     @property
@@ -287,7 +287,7 @@ def total_prefetch_by_backlog(services: Sequence[Service], with_spare: bool = Fa
     for service in services:
         for one in (one for one in service.consumes if one.broker in brokers):  # else nobody publishes there
             name = one.backlog(service.name)
-            count = len(one._consumers_among(service.all_instances if with_spare else service.instances))
+            count = len(one.consumers_among(service.all_instances if with_spare else service.instances))
             found[name] = int(min(found[name] + one.how.at_once * count, brokers[one.broker].most_at_once(one.queue)))
             slots[name] = max(slots.get(name, 1), one.how._slots)
     return Counter({name: count * slots[name] for name, count in found.items()})

@@ -20,7 +20,7 @@ class Target:
     service: str
     endpoint: str
     weight: float
-    _shard_of: str = ""
+    shard_of: str = ""
     """The sharded service, if the request's key selects among its shards. Their weights may be 0."""
     _region: str = ""
     """The region whose clients call it, if it is one copy of a store. Its weight includes their share."""
@@ -54,7 +54,7 @@ class ClientGroup:
     """Region of the clients; empty if the source is in a single zone."""
     share: float = 1.0
     """Share of the source's requests that this group sends."""
-    _from_site: str = ""
+    from_site: str = ""
     """The zone or vertex in which it counts, if `site` is its own because of its `latency`."""
 
 
@@ -87,18 +87,18 @@ class Source:
     """The source whose long-lived connections carry these requests."""
     _named_keys: tuple[tuple[str, Keys], ...] = ()
     """The further keys of each request, which steps select with `by`."""
-    _main_key: str = ""
+    main_key: str = ""
     """The named key that `keys` repeats, if any."""
-    _has_workload: bool = False
-    _is_keyed_by_connection: bool = False
+    has_workload: bool = False
+    is_keyed_by_connection: bool = False
     """Whether a request's key is the number of the client, among those of `over`, whose connection carries it."""
     _fields: tuple[tuple[str, DrawnField], ...] = ()
     """The drawn fields of each request. A trace may bring others."""
-    _names_backend: bool = False
+    names_backend: bool = False
     """Whether the scenario says where its long-lived connections end."""
     _site_suffix: str = ""
     """If the clients have a `latency` of their own: what follows their zone or region in the names of their sites."""
-    _from_site: str = ""
+    from_site: str = ""
     """The zone or vertex that such clients are near to, if any. `zone` is then their own site."""
     slo_period_s: float | None = None
     """The period over which `slo_availability` is judged; None for the measured time."""
@@ -106,26 +106,26 @@ class Source:
     """The number of client groups in each of `regions`."""
 
     @property
-    def _regions_by_site(self) -> dict[str, str]:
+    def regions_by_site(self) -> dict[str, str]:
         return {clients_site(region) + self._site_suffix: region for region, _ in self.regions}
 
     @property
-    def _has_keys(self) -> bool:
+    def has_keys(self) -> bool:
         """Whether several requests can have the same key."""
         is_recorded = isinstance(self.arrivals, Trace) and self.arrivals.keys is not None
-        return self.keys is not None or is_recorded or self._has_workload
+        return self.keys is not None or is_recorded or self.has_workload
 
     @property
-    def _is_scheduled(self) -> bool:
+    def is_scheduled(self) -> bool:
         """Whether each request is a job that starts alone, `once` or by `cron`, and is judged by its duration."""
         return isinstance(self.arrivals, OneJob) or (isinstance(self.arrivals, Cron) and self.arrivals.requests == 1)
 
     @property
-    def _regions_by_copy(self) -> dict[str, str]:
+    def regions_by_copy(self) -> dict[str, str]:
         """The targets that only the clients of one region call, each with that region."""
         return {target.service: target._region for target in self.targets if target._region}
 
-    def _target_weights(self, region: str) -> list[float]:
+    def target_weights(self, region: str) -> list[float]:
         """Return the weight of each target for the clients of one region."""
         shares = dict(self.regions)
         return [
@@ -136,7 +136,7 @@ class Source:
     @property
     def client_groups(self) -> tuple[ClientGroup, ...]:
         if not self.regions:
-            return (ClientGroup(client_group_names(self.name)[0], self.zone, _from_site=self._from_site),)
+            return (ClientGroup(client_group_names(self.name)[0], self.zone, from_site=self.from_site),)
         return tuple(
             ClientGroup(name, clients_site(region) + self._site_suffix, region, share / self._groups_per_region)
             for region, share in self.regions

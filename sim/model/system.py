@@ -6,7 +6,7 @@ from abc import ABC, abstractmethod
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from sim.core.names import _RegionalUsers
+from sim.core.names import RegionalUsers
 from sim.core.stored_names import StoredRecord, stored_names
 from sim.model.auxiliaries import AuxiliaryService
 from sim.model.effect_rules import EffectRules
@@ -149,33 +149,33 @@ class Model:
     effects: EffectRules | None = None
     _regional_copies: RegionalCopies = field(default_factory=dict, kw_only=True)
     """The copies that have replaced the stores with `per: region`."""
-    _public_entries: tuple[str, ...] = field(default=(), kw_only=True)
+    public_entries: tuple[str, ...] = field(default=(), kw_only=True)
     """The services that callers in no region find as regional users do: through DNS and a load balancer."""
     long_run: Literal["auto", "always", "none"] = field(default="auto", kw_only=True)
     """Whether availability is estimated over months of faults; with `auto`, only if the runs see too few of them."""
-    _preferred_leaders: tuple[str, ...] = field(default=(), kw_only=True)
+    preferred_leaders: tuple[str, ...] = field(default=(), kw_only=True)
     """Instances in the order in which they win the elections at time 0. If it is empty, the winners are drawn."""
     _claims: tuple[Claim, ...] = field(default=(), kw_only=True, compare=False, metadata={"is_exported": False})
     """The claims that the long run must answer. They do not affect any run."""
 
     @property
-    def _consumers(self) -> list[str]:
+    def consumers(self) -> list[str]:
         """The names of the services that consume a queue."""
         return [service.name for service in self.services if service.consumes]
 
-    def _instance_regions(self, service: str) -> dict[str, str]:
+    def instance_regions(self, service: str) -> dict[str, str]:
         """Return the region of each instance of a service, including its spares; empty for one outside all regions."""
         regions = {node.name: node.region or "" for node in self.nodes}
         instances = next(one for one in self.services if one.name == service).all_instances
         return {instance.name: regions[instance.node] for instance in instances}
 
     @property
-    def _regional_users(self) -> list[_RegionalUsers]:
+    def regional_users(self) -> list[RegionalUsers]:
         """The users of each traffic class in each of its regions, as claims name them: `feed.eu`."""
-        return [_RegionalUsers(source.name, region) for source in self.sources for region, _ in source.regions]
+        return [RegionalUsers(source.name, region) for source in self.sources for region, _ in source.regions]
 
     @property
-    def _auxiliaries(self) -> dict[str, AuxiliaryService]:
+    def auxiliaries(self) -> dict[str, AuxiliaryService]:
         """The auxiliary services of all stores, registries and other components, by name."""
         owners = *(one.settings for one in self.directories if one.settings), *self.components
         found = {service.name: service for owner in owners for service in owner._auxiliary_services()}
@@ -190,7 +190,7 @@ class Model:
         return found
 
     @property
-    def _listed_across_regions(self) -> set[str]:
+    def listed_across_regions(self) -> set[str]:
         """The services of a registry that, unlike DNS, gives its clients the instances of all regions."""
         registries = (part for part in self.components if getattr(part, "kind", "") != "dns")
         return {service for registry in registries for service in getattr(registry, "registered", ())}

@@ -127,7 +127,7 @@ def changed_facts(before: ScenarioForm, after: ScenarioForm, model: Model) -> li
     was, now = (Counter((_work_key(at), str(side[at])) for at in changed if at in side) for side in (old, new))
     altered_work = {key for key, value in (was - now) + (now - was) if value != "0s"}
     rules = [
-        (_without_variant(parse_allowed_change(text)), key)
+        (without_variant(parse_allowed_change(text)), key)
         for key in ("facts", "choices", "only")
         for text in getattr(before.design, key)
     ]
@@ -152,7 +152,7 @@ def _covers(rule: AllowedChange, path: KeyPath) -> bool:
     return len(rule.pattern) <= len(path) and (rule.matches_start_of(path) or is_scaled)
 
 
-def _without_variant(rule: AllowedChange) -> AllowedChange:
+def without_variant(rule: AllowedChange) -> AllowedChange:
     return replace(rule, pattern=rule.pattern[2:]) if rule.pattern[0] == "variants" else rule
 
 

@@ -20,7 +20,7 @@ from sim.scenario import Scenario
 from sim.scenario.calls.calls import iter_calls_with_policies
 from sim.scenario.calls.retry_servers import retries_without_a_server
 from sim.scenario.infrastructure.matrix_notes import matrix_notes
-from sim.scenario.notes import Caveat, Note, _Clarification
+from sim.scenario.notes import Caveat, Clarification, Note
 from sim.scenario.profiles.refusals import refused_values
 from sim.scenario.resolution.billing import only_waits
 from sim.scenario.resolution.estimates import ADVICE, estimate_caveats
@@ -50,10 +50,10 @@ def scenario_notes(scenario: Scenario, variants: Sequence[str] = ()) -> tuple[No
     policies = [
         Note(text, "", variants=() if len(names) == everywhere else (*names,)) for text, names in having.items()
     ]
-    return (*_file_caveats(scenario, chosen), *_collect_caveats(scenario, chosen), *lines, *policies)
+    return (*file_caveats(scenario, chosen), *_collect_caveats(scenario, chosen), *lines, *policies)
 
 
-def _file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Caveat]:
+def file_caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Caveat]:
     """Yield the warnings about traces, rate tables, outages, latency matrices and the link within a zone."""
     affected: dict[Caveat, list[str]] = {}
     for variant in (variant for variant in variants if variant in scenario.forms):
@@ -79,12 +79,12 @@ def _shared_zone_link_notes(network: NetworkForm, model: Model) -> Iterator[Cave
     if network.same_zone and network.same_zone.bandwidth_bps and not any(node.bandwidth_bps for node in model.nodes):
         text = "network.same_zone.bandwidth is one link that all nodes of a zone share, so more nodes add no bandwidth"
         example = f"bandwidth: {format_bit_rate(network.same_zone.bandwidth_bps)}"
-        yield _Clarification(text, "", f"To give each node its own, write {example} in its entry of nodes instead")
+        yield Clarification(text, "", f"To give each node its own, write {example} in its entry of nodes instead")
 
 
 def _calls_to_all_regions(form: ScenarioForm, model: Model) -> Iterator[Caveat]:
     """Yield a note on each caller that ignores the regions of a service whose instances are counted by region."""
-    spread = {name for name, service in form.services.items() if service._spans_regions}
+    spread = {name for name, service in form.services.items() if service.spans_regions}
     spread -= regional_entries(model) if spread else set()
     for caller in (service for service in model.services if spread and service.name in form.services):
         steps = list(walk_steps(caller.steps))
@@ -92,7 +92,7 @@ def _calls_to_all_regions(form: ScenarioForm, model: Model) -> Iterator[Caveat]:
         for call in (step for step in steps if isinstance(step, Call) and step not in to_all):
             if call.service in spread and "locality" not in call.policy.filters:
                 text = f"{caller.name} balances its calls to {call.service} over all regions"
-                yield _Clarification(text, "", "To prefer its own region, write locality: region in these calls")
+                yield Clarification(text, "", "To prefer its own region, write locality: region in these calls")
 
 
 def _ineffective_sampling(model: Model) -> Iterator[str]:
@@ -173,7 +173,7 @@ def _warm_ups_without_traffic(model: Model) -> Iterator[str]:
     if not (model.faults or any(service.spare or service.probes or service.memory for service in model.services)):
         return
     for service in model.services:
-        for version in service._versions:
+        for version in service.versions:
             start = version.start
             if start is None or start.warm_up is None or start.warm_up.for_s is None or start.warm_up.requests:
                 continue
@@ -208,6 +208,6 @@ def _has_protective_policies(model: Model) -> bool:
     skipped."""
     policies: list[CallPolicy] = [source.policy for source in model.sources]
     policies += [call.policy for service in model.services for call in calls_in(service.steps)]
-    return any(policy.filters or policy.deadline_s or len(policy._time_limits) > 1 for policy in policies) or any(
+    return any(policy.filters or policy.deadline_s or len(policy.time_limits) > 1 for policy in policies) or any(
         service.limits for service in model.services
     )

@@ -83,14 +83,14 @@ class Findings:
         else:
             self._idle.setdefault(mark, text)
 
-    def _record_visible_effect(self, form: Form, location: Location, useful: bool, text: str) -> None:
+    def record_visible_effect(self, form: Form, location: Location, useful: bool, text: str) -> None:
         """Like `record_setting_effect`, for a setting that users' code can also bring into effect."""
         assert isinstance(form.given, YamlMapping), f"{type(form).__name__} was not read from a file"
         self._open_to_code.add(locate_mark(form.given, location))
         self.record_setting_effect(form, location, useful, text)
 
-    def _allow_for_custom_code(self) -> None:
-        """Withdraw the notes of `_record_visible_effect`."""
+    def allow_for_custom_code(self) -> None:
+        """Withdraw the notes of `record_visible_effect`."""
         self._useful |= self._open_to_code
 
     @property

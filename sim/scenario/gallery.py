@@ -49,7 +49,7 @@ def locate_scenario_file(given: str | Path) -> Path:
     raise ScenarioErrors([f"{given}: there is no such file{nor}; {advice} choose one that dsim list shows"])
 
 
-def _bundled_or_given(path: Path) -> Path:
+def bundled_or_given(path: Path) -> Path:
     """Return the installed copy of a missing path below `scenarios/`, so that documented examples run anywhere."""
     if path.parts[:1] != ("scenarios",) or not path.parts[1:] or ".." in path.parts or path.exists() or is_confined():
         return path
@@ -65,7 +65,7 @@ def plugins_of(file: Path) -> list[Path]:
     return [plugin] if file.resolve() in gallery_scenarios().values() and plugin.exists() else []
 
 
-def _applications_of(file: Path) -> list[Path]:
+def applications_of(file: Path) -> list[Path]:
     """Return the web application that the plugin of a gallery scenario hosts, if there is one."""
     applications = (plugin.with_stem(f"{plugin.stem}_app") for plugin in plugins_of(file))
     return [application for application in applications if application.exists()]

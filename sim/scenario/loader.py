@@ -78,7 +78,7 @@ class ScenarioSource:
     """Whether the text comes from an untrusted source, so that neither it nor an override may name a file."""
     _describe: Callable[[SourceMark, str], str] | None = None
     """Words an error, if the text was generated from Python values."""
-    _readable: frozenset[str] = frozenset()
+    readable: frozenset[str] = frozenset()
     """The files that an untrusted text may name nevertheless: the copies in its results folder."""
 
     def _message(self, finding: Finding) -> str:
@@ -194,8 +194,8 @@ class Scenario(HidesInternals):
         """Return the scenario with further overrides, optionally limited to some variants. Raises: ScenarioErrors."""
         assert self.file is not None
         read = {} if self.named_files or is_recording_spellings() else self.forms  # a file may have changed since
-        with restrict_files(self.file._readable) if self.file.is_foreign else nullcontext():
-            changed = _build_scenario(self.file, (*self.overrides, *override_texts(overrides)), variants, read=read)
+        with restrict_files(self.file.readable) if self.file.is_foreign else nullcontext():
+            changed = build_scenario(self.file, (*self.overrides, *override_texts(overrides)), variants, read=read)
         if variants is None:
             return changed
         # Some variants alone have no `expect`, since it may name others. Their long runs still answer their claims.
@@ -280,7 +280,7 @@ class Scenario(HidesInternals):
 
     def _validate_tree(self, tree: YamlMapping, values: Assignment, variant: str) -> ValidationResult:
         assert self.file is not None
-        with restrict_files(self.file._readable) if self.file.is_foreign else nullcontext():
+        with restrict_files(self.file.readable) if self.file.is_foreign else nullcontext():
             return resolve_with_unknown_values(tree, values, variant, self.file.folder, self.forms[variant])
 
 
@@ -306,7 +306,7 @@ def load(path: ScenarioLike, overrides: Overrides = (), *, plugins: Iterable[str
         for plugin in plugins:
             load_plugin(plugin)
         if isinstance(path, Mapping):
-            return _load_document(path, overrides=overrides)
+            return load_document(path, overrides=overrides)
         return scenario_of(path).changed(overrides) if overrides else scenario_of(path)
     file = locate_scenario_file(path)
     for plugin in (*plugins_of(file), *plugins):
@@ -335,7 +335,7 @@ def scenario_of(given: ScenarioLike) -> Scenario:
 
 
 @paused_garbage_collection()
-def _load_document(
+def load_document(
     document: Mapping[str, Any],
     folder: Path | None = None,
     describe: Callable[[SourceMark, str], str] = dict_message,
@@ -345,7 +345,7 @@ def _load_document(
     name = f"{as_identifier(str(document.get('scenario', ''))) or 'scenario'}.yaml"
     text = document_text({"scenario": "scenario"} | plain_value(document))
     file = ScenarioSource(read_document(text, name, folder), name, folder, _describe=describe)
-    return _build_scenario(file, override_texts(overrides))
+    return build_scenario(file, override_texts(overrides))
 
 
 def load_text(
@@ -356,18 +356,18 @@ def load_text(
     With `tries_play`, the ends of the ranges in `play` are validated too; each takes as long as a variant.
     """
     file = ScenarioSource(read_document(text, name, folder), name, folder)
-    return _build_scenario(file, override_texts(overrides), tries_play=tries_play)
+    return build_scenario(file, override_texts(overrides), tries_play=tries_play)
 
 
 def load_untrusted_text(text: str, name: str, overrides: Overrides = ()) -> Scenario:
     """Load a scenario from untrusted text, which may not refer to any local file. Raises: ScenarioErrors."""
     file = ScenarioSource(read_document(text, name, None, is_foreign=True), name, None, is_foreign=True)
     with restrict_files(frozenset()):
-        return _build_scenario(file, override_texts(overrides))
+        return build_scenario(file, override_texts(overrides))
 
 
 @paused_garbage_collection()
-def _build_scenario(
+def build_scenario(
     file: ScenarioSource,
     given: tuple[str, ...],
     only: Collection[str] | None = None,
@@ -382,7 +382,7 @@ def _build_scenario(
     def as_messages(findings: Iterable[Finding]) -> list[str]:
         return [file._message(finding) for finding in findings]
 
-    evidence, changes, wrong_evidence = _apply_evidence_overrides(document.tree, read_overrides(given))
+    evidence, changes, wrong_evidence = apply_evidence_overrides(document.tree, read_overrides(given))
     patches, problems = read_variants(document.tree)
     all_patches = list(patches.values())
     are_all = only is None or set(patches) <= set(only)
@@ -412,7 +412,7 @@ def _build_scenario(
         model, like = judgement.model, like or judgement.form
         known[variant] = ClaimContext(
             section_entry_names(tree, "traffic"),
-            *((model.run, model._consumers, flows_in(model), model._regional_users) if model else (None, None, None)),
+            *((model.run, model.consumers, flows_in(model), model.regional_users) if model else (None, None, None)),
         )
     claims = document.tree if only is None else without_keys(document.tree, "expect")  # they may name other variants
     expectations, wrong_claims = read_expectations(claims, name, known, explored=bool(changes))
@@ -470,7 +470,7 @@ def _build_scenario(
 Change = tuple[str, Any, SourceMark]
 
 
-def _apply_evidence_overrides(
+def apply_evidence_overrides(
     tree: YamlMapping, changes: Iterable[Change]
 ) -> tuple[YamlMapping, list[Change], list[Problem]]:
     """Apply the overrides that target the sections `unknowns` and `origins`. Return those sections, the remaining

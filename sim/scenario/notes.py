@@ -69,7 +69,7 @@ class Caveat(Note):
 
 
 @dataclass(frozen=True, slots=True)
-class _Clarification(Caveat):
+class Clarification(Caveat):
     """A note on what a setting means, where that is easily misread."""
 
     def __str__(self) -> str:

@@ -14,7 +14,7 @@ from pydantic_core.core_schema import WithDefaultSchema
 from sim.model.forms import Form
 from sim.model.forms.base import FORMS, fields_by_key
 from sim.model.forms.fields import LEFT_OUT
-from sim.model.forms.schemas import _DEFAULTS, ALSO, ONLY_PATCHES, PARTS, any_of
+from sim.model.forms.schemas import ALSO, DEFAULTS, ONLY_PATCHES, PARTS, any_of
 from sim.scenario.defaults import field_default, schema_defaults
 from sim.scenario.sections.document import ScenarioForm
 from sim.scenario.variants.renames import RENAMES
@@ -84,7 +84,7 @@ def _form_schemas(roots: list[type[Form]]) -> dict[str, Any]:
         parts[name].pop("description", None)
         for key, info in fields_by_key(form).items():
             if key in parts[name]["properties"] and info.json_schema_extra:
-                parts[name]["properties"][key][_DEFAULTS] = {"": field_default(info).replace("`", "")}
+                parts[name]["properties"][key][DEFAULTS] = {"": field_default(info).replace("`", "")}
         if rules := [rule for rule in form.rules if ONLY_PATCHES not in rule]:
             parts[name]["allOf"] = rules
         if form.shorthand is not None:
@@ -114,10 +114,10 @@ def _clean_schema(part: Any) -> Any:
     if not isinstance(part, dict):
         return part
     result = {key: _clean_schema(value) for key, value in part.items() if key not in (*_NOISE, "properties")}
-    if callable(result.get(_DEFAULTS)):
-        result[_DEFAULTS] = schema_defaults(result[_DEFAULTS]())
-    if result.get(_DEFAULTS) == {"": "none"}:
-        del result[_DEFAULTS]
+    if callable(result.get(DEFAULTS)):
+        result[DEFAULTS] = schema_defaults(result[DEFAULTS]())
+    if result.get(DEFAULTS) == {"": "none"}:
+        del result[DEFAULTS]
     if "properties" in part:
         result["properties"] = {name: _clean_schema(value) for name, value in part["properties"].items()}
     if "patternProperties" in result:

@@ -64,7 +64,7 @@ class RunBudget:
     _ends_s: float = math.inf
     _simulating_s: float = 0.0
     is_interrupted: bool = False
-    _report_answer: Callable[[], None] = lambda: None
+    report_answer: Callable[[], None] = lambda: None
     """Reports the search's interim answer. It is called before each batch, and when a model's runs have been taken."""
     _long_runs: list[tuple[Model, LongRun]] = field(default_factory=list)
 
@@ -203,9 +203,9 @@ class RunBudget:
 
         def take(index: int, ended: Experiment) -> None:
             finish(index, ended)
-            self._report_answer()
+            self.report_answer()
 
-        self._report_answer()
+        self.report_answer()
         started_s = time.perf_counter()
         run_experiments([[model] for model in models], take, self.workers, watch, first=first)
         self._simulating_s += time.perf_counter() - started_s

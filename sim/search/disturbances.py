@@ -117,7 +117,7 @@ def _first_instances(system: LintedSystem, service: str, count: float) -> list[s
 def _targets_leader(system: LintedSystem, service: str, count: float) -> bool:
     """Return whether a fault on `count` instances names the leader, because a Raft group has no fixed first member."""
     members = system.services[service]
-    return count == 1 and isinstance(members.log, ReplicatedLog) and len(members._initial_leaders) > 1
+    return count == 1 and isinstance(members.log, ReplicatedLog) and len(members.initial_leaders) > 1
 
 
 def _some_instances(system: LintedSystem, service: str, count: float) -> str:

@@ -7,7 +7,7 @@ import operator
 from collections.abc import Sequence
 
 from sim.core.errors import DsimError
-from sim.core.names import _FlowName
+from sim.core.names import FlowName
 from sim.engine.measures import CLAIMED, Measure, MeasureInput
 from sim.engine.measures.names import claim_name, is_claim_name
 from sim.engine.measures.selected import SelectedMeasure
@@ -33,7 +33,7 @@ def read_upper_bounds(text: str, model: Model) -> Sequence[Claim]:
     claims, sources = parse_single_variant_claims(text), [source.name for source in model.sources]
     for claim in claims:
         if error := subject_error(
-            claim.metric, claim.source, sources, model._consumers, flows_in(model), model._regional_users
+            claim.metric, claim.source, sources, model.consumers, flows_in(model), model.regional_users
         ):
             raise DsimError(f"claim: {error}")
         check_searchable(claim.metric)
@@ -54,7 +54,7 @@ def check_searchable(metric: str) -> None:
 
 def read_metric(metric_key: str, sources: Sequence[str], consumers: Sequence[str] = ()) -> tuple[Measure, str | None]:
     """Parse `[source.]metric` into its measure and its traffic class, if it names one. Raises: DsimError."""
-    source, name = _FlowName.split_measure(metric_key.strip())
+    source, name = FlowName.split_measure(metric_key.strip())
     if not is_claim_name(name := claim_name(name)):
         raise DsimError(f"metric: {unknown('metric', name, CLAIMED)}")
     check_searchable(name)

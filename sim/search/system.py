@@ -58,7 +58,7 @@ class LintedCall:
     @property
     def attempts(self) -> int:
         """The most attempts that the model can make for one call."""
-        return self.policy._most_attempts
+        return self.policy.most_attempts
 
 
 class LintedSystem:
@@ -95,15 +95,15 @@ class LintedSystem:
         inbound = [] if call.is_source else self.calls_to[call.caller]
         limits_s = [self._work_limit_s(outer) for outer in inbound if call.handler == outer.to.name]
         if not limits_s or None in limits_s:
-            return call.policy._most_timeouts
-        limit_s = min(max(filter(None, limits_s)), call.policy._call_limit_s or math.inf)
-        return replace(call.policy, deadline_s=limit_s)._most_timeouts
+            return call.policy.most_timeouts
+        limit_s = min(max(filter(None, limits_s)), call.policy.call_limit_s or math.inf)
+        return replace(call.policy, deadline_s=limit_s).most_timeouts
 
     def _work_limit_s(self, call: LintedCall) -> float | None:
         """Return the time after which the callee stops working on an attempt, or None if it never does."""
         policy = call.policy
-        notices = self.services[call.callee].when_caller_leaves == "stop" and not policy._leaves_silently
-        return policy._shortest_limit_s if policy.recalls or notices else policy.deadline_s
+        notices = self.services[call.callee].when_caller_leaves == "stop" and not policy.leaves_silently
+        return policy.shortest_limit_s if policy.recalls or notices else policy.deadline_s
 
     def endpoints_behind(self, *endpoints: Endpoint) -> list[Endpoint]:
         """Return these endpoints, and all that requests to them can reach."""
@@ -222,7 +222,7 @@ class LintedSystem:
             return value_at_dotted_key(entries[name], rest)
         return value_at_dotted_key(self.yaml_tree, key)
 
-    def _without_faults(self, *, keep_rollouts: bool = False) -> dict[str, str]:
+    def without_faults(self, *, keep_rollouts: bool = False) -> dict[str, str]:
         """Return the overrides that remove the file's own faults and rollouts, so that a trial can inject others."""
         sections = ("failures", "chaos") if keep_rollouts else ("failures", "chaos", "rollouts")
         return {key: "null" for key in sections if getattr(self.form, key)}

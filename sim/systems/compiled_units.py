@@ -27,8 +27,8 @@ from sim.core.compiled import prebuilt
 from sim.core.compiled.jit import PACKAGE, CompilationUnit
 from sim.core.compiled.unit_hash import UnitHasher
 from sim.core.compiled.user_hooks import is_users
-from sim.kernel.rpc.hooked import HookPlugin, _defined_hooks, _hook_unit
-from sim.model.balancing.policy import _SPECIALIZED, POLICIES
+from sim.kernel.rpc.hooked import HookPlugin, defined_hooks, hook_unit
+from sim.model.balancing.policy import POLICIES, SPECIALIZED
 from sim.model.filters import FILTERS
 from sim.model.filters.eviction import EVICTIONS
 from sim.model.limits import LIMITS
@@ -47,7 +47,7 @@ def built_in_units() -> dict[str, CompilationUnit]:
     """Return dsim's own units by name, sorted. Raises: ValueError if two of them share a name."""
     values = [value for module in _modules() for value in vars(module).values()]
     found = {value for value in values if isinstance(value, CompilationUnit)}
-    found |= {_hook_unit(kind)[0] for kind in _hook_classes()}
+    found |= {hook_unit(kind)[0] for kind in _hook_classes()}
     units: dict[str, CompilationUnit] = {}
     for unit in sorted(found, key=lambda unit: unit.name):
         if units.setdefault(unit.name, unit) is not unit:
@@ -63,7 +63,7 @@ def unit_hashes(units: Mapping[str, CompilationUnit]) -> dict[str, str]:
 
 def stale_units(hashes: Mapping[str, str], files: Mapping[str, bytes]) -> list[str]:
     """Return the units whose prebuilt file is missing, damaged or stale, given the files' contents by file name."""
-    return [name for name, expected in hashes.items() if not prebuilt._unpack(files.get(f"{name}.o", b""), expected)]
+    return [name for name, expected in hashes.items() if not prebuilt.unpack(files.get(f"{name}.o", b""), expected)]
 
 
 def plan_renewal(hashes: Mapping[str, str], files: Mapping[str, bytes]) -> tuple[list[str], Grouping]:
@@ -87,9 +87,9 @@ def _modules() -> Iterator[ModuleType]:
 
 
 def _hook_classes() -> set[type[HookPlugin]]:
-    registries: list[Mapping[str, type[HookPlugin]]] = [POLICIES, _SPECIALIZED, EVICTIONS, LIMITS, STEPS]
+    registries: list[Mapping[str, type[HookPlugin]]] = [POLICIES, SPECIALIZED, EVICTIONS, LIMITS, STEPS]
     kinds = {kind for registry in (*registries, *FILTERS.values()) for kind in registry.values()}
-    return {kind for kind in kinds if not is_users(kind) and _defined_hooks(kind)}
+    return {kind for kind in kinds if not is_users(kind) and defined_hooks(kind)}
 
 
 def _write_units(folder: Path, names: list[str]) -> None:
@@ -97,12 +97,12 @@ def _write_units(folder: Path, names: list[str]) -> None:
     units = built_in_units()
     for name in names:
         hasher = UnitHasher()
-        unit_hash, code = units[name]._hash(hasher), units[name]._compile(hasher)
+        unit_hash, code = units[name]._hash(hasher), units[name].compile(hasher)
         if not isinstance(code, bytes):
             sys.exit("this version of Numba makes no object files; see sim/core/compiled/internals.py")
         if not hasher.is_complete:
             sys.exit(f"{name} reads a value that cannot be hashed; see sim/core/compiled/unit_hash.py")
-        (folder / f"{name}.o").write_bytes(prebuilt._pack(unit_hash, code))
+        (folder / f"{name}.o").write_bytes(prebuilt.pack(unit_hash, code))
     gc.freeze()  # Python's collection at exit would take many seconds
 
 

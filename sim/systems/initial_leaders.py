@@ -39,7 +39,7 @@ def with_pinned_leader(servers: Service, pinned: str | None, key: str = "leader"
     """
     if pinned is None:
         return servers
-    allowed = [one for one in servers.instances if one.name in servers._initial_leaders]
+    allowed = [one for one in servers.instances if one.name in servers.initial_leaders]
     if not (named := tuple(one.name for one in allowed if pinned in (one.name, one.node))):
         with inside(key):
             if any(pinned in (one.name, one.node) for one in servers.instances):
@@ -52,7 +52,7 @@ def draw_leader(cluster: Cluster, election: str, candidates: Sequence[str]) -> s
     """Return the candidate that wins an election at time 0. It is one that is up, if there is any."""
     tables = cluster.env.tables
     running = [name for name in candidates if cluster.is_up(name)] or candidates
-    if preferred := [name for name in tables.model._preferred_leaders if name in running]:
+    if preferred := [name for name in tables.model.preferred_leaders if name in running]:
         return preferred[0]
     stream = stream_key(tables.model.run.seed, tables.replication, f"leader:{election}")
     draws = {name: draw(stream, position) for position, name in enumerate(candidates)}
@@ -69,4 +69,4 @@ def draw_leading_server(cluster: Cluster, system: System, role: str = "", servic
     registry = next((one.name for one in model.components if getattr(one, "registered", ())), None)
     election = "registry" if system.name == registry else system.name
     servers = next(one for one in model.services if one.name == (service or system.name))
-    return draw_leader(cluster, f"{election}/{role}", servers._initial_leaders)
+    return draw_leader(cluster, f"{election}/{role}", servers.initial_leaders)

@@ -27,10 +27,10 @@ from sim.scenario.editing.changes import ComparedVariant, KeyChange, diff_docume
 from sim.scenario.editing.editing import with_overrides
 from sim.scenario.links import MARK
 from sim.scenario.loader import ScenarioLike
-from sim.ui.cli.list import KINDS, _folder_to_list, _gallery_folder, _gallery_scenarios, _scenarios_in_folder
-from sim.ui.cli.new import _create_scenario, _scenario_name
-from sim.ui.cli.play import HOST, _access_token, _open_in_browser, _open_scenario_source, listen_on_loopback
-from sim.ui.cli.upgrade import _apply_rewrite, _with_current_names, _with_standard_spellings
+from sim.ui.cli.list import KINDS, _gallery_scenarios, folder_to_list, gallery_folder, scenarios_in_folder
+from sim.ui.cli.new import create_scenario, scenario_name
+from sim.ui.cli.play import HOST, access_token, listen_on_loopback, open_in_browser, open_scenario_source
+from sim.ui.cli.upgrade import apply_rewrite, with_current_names, with_standard_spellings
 
 
 def check(
@@ -79,12 +79,12 @@ def diff(before: ScenarioLike, now: ScenarioLike | None = None, variant: str | N
 
 def format_files(*files: str | Path, check: bool = False) -> dict[Path, list[str]]:
     """Rewrite scenario files with standard spellings, and return each file's changes. `check` writes nothing."""
-    return _apply_rewrite(map(Path, files), _with_standard_spellings, check)
+    return apply_rewrite(map(Path, files), with_standard_spellings, check)
 
 
 def upgrade(*files: str | Path, check: bool = False) -> dict[Path, list[str]]:
     """Replace outdated names in scenario files, and return each file's changes. `check` writes nothing."""
-    return _apply_rewrite(map(Path, files), _with_current_names, check)
+    return apply_rewrite(map(Path, files), with_current_names, check)
 
 
 def list_entries(subject: str | Path | None = None) -> list[dict[str, Any]]:
@@ -92,8 +92,8 @@ def list_entries(subject: str | Path | None = None) -> list[dict[str, Any]]:
     if isinstance(subject, str) and subject in KINDS:
         return [asdict(entry) for entry in KINDS[subject]()]
     gallery = [] if subject and Path(subject).exists() else _gallery_scenarios()
-    found = [entry for entry in gallery if subject in (None, _gallery_folder(entry))]
-    return [asdict(entry) for entry in found or _scenarios_in_folder(_folder_to_list(str(subject)))]
+    found = [entry for entry in gallery if subject in (None, gallery_folder(entry))]
+    return [asdict(entry) for entry in found or scenarios_in_folder(folder_to_list(str(subject)))]
 
 
 def new(name: str | Path, source: ScenarioLike = "minimal") -> Path:
@@ -106,7 +106,7 @@ def new(name: str | Path, source: ScenarioLike = "minimal") -> Path:
         if path.exists():
             raise DsimError(f"{path}: already exists; nothing is overwritten, choose another name")
         system = System.load(source)
-        system.set({"scenario": _scenario_name(path)})
+        system.set({"scenario": scenario_name(path)})
         system.to_yaml(path)
         return path
 
@@ -118,7 +118,7 @@ def new(name: str | Path, source: ScenarioLike = "minimal") -> Path:
             raise DsimError(f"{taken[0]}: already exists; nothing is overwritten, choose another name")
         fitted.save(file)
 
-    return _create_scenario(str(name), str(source), write_fitted)[-1]
+    return create_scenario(str(name), str(source), write_fitted)[-1]
 
 
 def play(file: ScenarioLike, *, port: int | None = None, browser: bool = True) -> Any:
@@ -142,15 +142,15 @@ def play(file: ScenarioLike, *, port: int | None = None, browser: bool = True) -
         return _serve_file(file, port, browser)
     from sim.ui.page.serving.background import BackgroundPage
 
-    scenario, token, listener = scenario_of(file), _access_token(port), listen_on_loopback(port)
+    scenario, token, listener = scenario_of(file), access_token(port), listen_on_loopback(port)
     address = f"http://{HOST}:{listener.getsockname()[1]}/{token}/"
     page = BackgroundPage(scenario, listener, token)
-    print(f"{scenario.name} is {'open' if browser and _open_in_browser(address) else 'ready'} at {address}")
+    print(f"{scenario.name} is {'open' if browser and open_in_browser(address) else 'ready'} at {address}")
     return page
 
 
 def _serve_file(file: str | Path, port: int | None, browser: bool) -> subprocess.Popen[str]:
-    _open_scenario_source(Path(file), (), ())
+    open_scenario_source(Path(file), (), ())
     listen_on_loopback(port).close()
     options = [*(["--port", str(port)] if port else []), *([] if browser else ["--no-browser"])]
     start = f"import sys; sys.path[:] = {sys.path!r}; from sim.ui.cli import main; main()"

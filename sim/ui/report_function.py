@@ -14,7 +14,7 @@ from sim.scenario import scenario_of
 from sim.scenario.loader import ScenarioLike
 from sim.scenario.variants.ranges import read_ranges
 from sim.ui.cli.options import RunOptions
-from sim.ui.cli.report import _write_report
+from sim.ui.cli.report import write_report
 from sim.ui.report import comparison_document, comparison_html, document, print_comparison, print_summary, results_html
 from sim.ui.report.commands.capacity import capacity_document
 from sim.ui.report.commands.fit import fit_document
@@ -46,7 +46,7 @@ def report(
         run_experiments(groups, finish, check_workers(workers, None))
 
     options = RunOptions(replications, seed, workers, quiet=True)
-    return _write_report(
+    return write_report(
         source, [over] if isinstance(over, str) else over, ask, Path(out) if out else None, options, run_all, why=why
     )
 

@@ -10,9 +10,9 @@ import pytest
 import sim
 from sim.answer.findings.remarks import remarks_on
 from sim.answer.tables import Tables
-from sim.core.numbers import _format_utilization, format_estimate, format_quantity
+from sim.core.numbers import format_estimate, format_quantity, format_utilization
 from sim.core.statistics import Estimate
-from sim.core.words import _agree_with_one
+from sim.core.words import agree_with_one
 from sim.experiment import Results
 from tests.answer.recomputed import printed_text
 from tests.answer.test_gallery_figures import check_figures
@@ -97,10 +97,10 @@ def test_a_fault_that_relieves_a_neighbour_is_no_trade_off() -> None:
 def test_numbers_have_no_false_precision() -> None:
     assert [format_quantity(count, digits=2) for count in (4.0, 4.5, 40.0)] == ["4", "4.5", "40"]
     assert format_estimate(Estimate(30.0, 29.8, 30.2), spread=False) == "30"
-    assert [_format_utilization(busy) for busy in (0.99903, 0.992, 0.053)] == ["100 %", "99 %", "5.3 %"]
+    assert [format_utilization(busy) for busy in (0.99903, 0.992, 0.053)] == ["100 %", "99 %", "5.3 %"]
 
 
 def test_a_count_of_one_is_singular() -> None:
-    assert _agree_with_one("1 duplicate messages; 1 effects are lost") == "1 duplicate message; 1 effect is lost"
+    assert agree_with_one("1 duplicate messages; 1 effects are lost") == "1 duplicate message; 1 effect is lost"
     for clause in ("21 messages are dropped", "0.1 requests", "4 ±1 violations", "db-1 writes"):
-        assert _agree_with_one(clause) == clause
+        assert agree_with_one(clause) == clause

@@ -48,7 +48,7 @@ def lines_for(given: sim.Scenario) -> dict[str, str]:
 def test_the_model_and_its_outline_agree(arrivals: str, is_scheduled: bool) -> None:
     model = scenario(arrivals=arrivals).resolve("baseline")
     outline = pickle.loads(pickle.dumps(build_outline(describe_model(model))))
-    assert model.sources[0]._is_scheduled == outline.sources[0]._is_scheduled == is_scheduled
+    assert model.sources[0].is_scheduled == outline.sources[0].is_scheduled == is_scheduled
 
 
 QUEUED = "steps: [{repeat: {times: 50, steps: [{publish: jobs.rows}]}}]"

@@ -31,7 +31,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_the_lower_bound_on_requests_holds,
     ),
     "a balancer does not count connections": (
-        Mutant(DIALS, "_mark_opening", "connections += 1", "connections += 0"),
+        Mutant(DIALS, "mark_opening", "connections += 1", "connections += 0"),
         stories.test_a_new_connection_goes_to_the_server_with_the_fewest_of_all_clients,
     ),
     "ages have no jitter": (

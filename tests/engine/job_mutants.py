@@ -18,7 +18,7 @@ MUTANTS = {
     "a batch is one item": (Mutant(BATCHES, "run_batch", ".items = items", ".items = 1"), BATCH),
     "a batch does not wait": (Mutant(BATCHES, "start_timer", "+ collector.wait", ""), BATCH),
     "a request ignores what its batch hands on": (
-        Mutant(BATCHES, "release_batch_origin", "_wait_for_batch(S, origin, batch)", "pass"),
+        Mutant(BATCHES, "release_batch_origin", "wait_for_batch(S, origin, batch)", "pass"),
         examples.test_requests_are_done_when_the_work_that_their_batch_hands_on_is,
     ),
     "a channel restarts the clock": (
@@ -33,7 +33,7 @@ MUTANTS = {
     "delays have no limit": (Mutant(DELIVERIES, "begin_retry", "consumer.longest_backoff", "1e9"), RETRIES),
     "one attempt too many": (Mutant(DELIVERIES, "has_retries_left", "retries + 1", "retries"), RETRIES),
     "unfinished offsets are committed": (
-        Mutant("sim.systems.stores.kafka.groups", "_commit_partition", "most_running > 1", "most_running < 0"),
+        Mutant("sim.systems.stores.kafka.groups", "commit_partition", "most_running > 1", "most_running < 0"),
         examples.test_a_concurrent_consumer_commits_nothing_behind_an_unfinished_message,
     ),
     "an early acknowledgement is not sent": (

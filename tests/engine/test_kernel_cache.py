@@ -148,9 +148,9 @@ def test_code_is_not_cached_if_the_compiler_was_edited_meanwhile(monkeypatch: py
 
 def test_an_object_file_contains_none_of_numbas_counters(monkeypatch: pytest.MonkeyPatch) -> None:
     """They differ between two compilations of one function."""
-    first = unit()._compile(UnitHasher())
+    first = unit().compile(UnitHasher())
     monkeypatch.setattr(compiler, "_compiled_versions", dict(compiler.INTRINSICS))
-    assert unit()._compile(UnitHasher()) == first
+    assert unit().compile(UnitHasher()) == first
 
 
 def test_the_cache_tolerates_a_full_disk(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -190,7 +190,7 @@ def wheel_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, compilations: 
     monkeypatch.setattr(prebuilt, "FOLDER", tmp_path / "prebuilt")
     folder, hasher = prebuilt.FOLDER / prebuilt._PLATFORM, UnitHasher()
     folder.mkdir(parents=True)
-    (folder / "small.o").write_bytes(prebuilt._pack(unit()._hash(hasher), unit()._compile(hasher)))
+    (folder / "small.o").write_bytes(prebuilt.pack(unit()._hash(hasher), unit().compile(hasher)))
     compilations.clear()
     return folder
 

@@ -13,7 +13,7 @@ from sim.importers.fitting.writing.yaml_text import format_yaml
 from sim.importers.formats import unsupported_reason
 from sim.importers.loadtests import jmeter, wrk
 from sim.importers.monitoring.latency import latency_from_log_times
-from sim.importers.monitoring.lines import _LineParser, parse_log_line
+from sim.importers.monitoring.lines import LineParser, parse_log_line
 from sim.importers.monitoring.log_entries import AccessLogLine
 from sim.importers.telemetry.reading import read_spans
 from tests.importers.formats_written import EPOCH_MS, LOAD_TESTS, LOGS, requests
@@ -24,7 +24,7 @@ from tests.importers.test_formats import read
 def test_a_batch_is_parsed_like_single_lines(name: str) -> None:
     lines = list(map(LOGS[name], requests(12)))
     for batch in (lines, [*lines, "{damaged"], [*lines, LOGS["caddy"](next(requests(1)))]):
-        parsed = [fields and AccessLogLine(*fields) for fields in _LineParser().parse_batch(batch)]
+        parsed = [fields and AccessLogLine(*fields) for fields in LineParser().parse_batch(batch)]
         assert repr(parsed) == repr(list(map(parse_log_line, batch)))
 
 

@@ -9,7 +9,7 @@ from sim.kernel.rpc.server_lists import CACHED_MEMBERS
 from sim.kernel.state.calendar import add_to_calendar, remove_from_calendar
 from sim.kernel.state.calendar_tables import BUCKETS
 from sim.kernel.state.tables import new_state
-from sim.model.balancing.policy import _SPECIALIZED, POLICIES
+from sim.model.balancing.policy import POLICIES, SPECIALIZED
 
 FLEET = """
 run: {duration: 6s, warmup: 0s}
@@ -70,7 +70,7 @@ def test_a_full_cache_of_server_lists_is_cleared():
     assert 0 < crowded.tables.state["cached_members"] < 1000
 
 
-@pytest.mark.parametrize("name", _SPECIALIZED)
+@pytest.mark.parametrize("name", SPECIALIZED)
 @pytest.mark.parametrize("selection", ["", f", {EJECT}", ", eject: linkerd"])
 def test_specialized_balancers_pick_the_same_servers(name, selection, monkeypatch):
     fast = start(f"balance: {name}{selection}")

@@ -40,12 +40,12 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.setattr(
         tool,
         "compile_object_files",
-        lambda names, grouping: {f"{name}.o": prebuilt._pack(HASHES[name], b"new") for name in names},
+        lambda names, grouping: {f"{name}.o": prebuilt.pack(HASHES[name], b"new") for name in names},
     )
     (native := tmp_path / tool.PLATFORM).mkdir()
     for name, unit_hash in {"current": "1", "second": "5", "third": "6", "stale": "0", "orphan": "7"}.items():
-        (native / f"{name}.o").write_bytes(prebuilt._pack(unit_hash, b"old"))
-    (native / "damaged.o").write_bytes(prebuilt._pack("3", b"old")[:-1])
+        (native / f"{name}.o").write_bytes(prebuilt.pack(unit_hash, b"old"))
+    (native / "damaged.o").write_bytes(prebuilt.pack("3", b"old")[:-1])
     return native
 
 
@@ -60,14 +60,14 @@ def test_only_outdated_units_are_renewed_even_without_the_linker(
     monkeypatch.setattr(kernel, "find_linker", lambda: None)
     monkeypatch.setattr("sys.argv", ["prebuilt"])
     tool.main()
-    stored = {path.stem: prebuilt._read_code(path.stem, HASHES[path.stem]) for path in folder.iterdir()}
+    stored = {path.stem: prebuilt.read_code(path.stem, HASHES[path.stem]) for path in folder.iterdir()}
     assert stored == dict.fromkeys(HASHES, b"old") | dict.fromkeys(["stale", "damaged", "missing"], b"new")
     assert "wasm32: SKIPPED, because wasm-ld is not installed" in capsys.readouterr().out
 
 
 def test_all_units_are_compiled_together_only_if_most_are_stale() -> None:
     hashes = {"first": "1", "second": "2", "third": "3"}
-    files = {f"{name}.o": prebuilt._pack(unit_hash, b"code") for name, unit_hash in hashes.items()}
+    files = {f"{name}.o": prebuilt.pack(unit_hash, b"code") for name, unit_hash in hashes.items()}
     assert plan_renewal(hashes | {"first": "new"}, files) == (["first"], "alone")
     assert plan_renewal(hashes | {"first": "new", "third": "new"}, files) == (list(hashes), "together")
 

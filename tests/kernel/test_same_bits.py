@@ -32,7 +32,7 @@ from sim.model.steps.process import RunProcess, StatementCall
 from sim.model.steps.replicate import Replicate
 from sim.model.steps.transaction import Transaction, TransactionSession
 from sim.systems.sharding.steps import RelayPerShard
-from sim.systems.stores.cassandra.steps import _Coordinate, _Respond
+from sim.systems.stores.cassandra.steps import Coordinate, Respond
 from sim.systems.stores.postgres.row_versions import BeginWrite, TrackVersion
 from tests.kernel.fingerprint import (
     Fingerprint,
@@ -57,8 +57,8 @@ NEED_A_STORE = (
     Replicate,
     Transaction,
     TransactionSession,
-    _Coordinate,
-    _Respond,
+    Coordinate,
+    Respond,
     BeginWrite,
     TrackVersion,
 )

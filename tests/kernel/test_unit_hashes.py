@@ -94,7 +94,7 @@ def test_a_real_compilation_visits_the_same_functions(monkeypatch: pytest.Monkey
     monkeypatch.setattr(compiler, "_compiled_versions", dict(compiler.INTRINSICS))
     unit = units()["policy-weighted_round_robin-WeightedRoundRobin"]
     unit._hash(hasher := UnitHasher())
-    unit._compile(hasher)
+    unit.compile(hasher)
     assert {*compiler._compiled_versions, *unit._entries} == {*hasher.functions, *compiler.INTRINSICS}
 
 

@@ -131,7 +131,7 @@ def test_a_call_that_ends_between_attempts_frees_its_slot(override: str) -> None
 def test_the_backoffs_of_redis_py_add_up_to_3_9_seconds() -> None:
     """Each of 1,000 commands fails after its ten waits, whose sum has a standard deviation of 0.6 s."""
     retry = policy_of(RESTART).retry
-    assert sum(retry._wait_moments(number)[0] for number in range(1, 11)) == pytest.approx(3.9, abs=0.01)
+    assert sum(retry.wait_moments(number)[0] for number in range(1, 11)) == pytest.approx(3.9, abs=0.01)
     scenario = sim.load_text(
         RESTART, "pools.yaml", ["failures.restart={at: 0s, crash: hot-1}", "run.load=5%", "run.duration=100s"]
     )
@@ -147,4 +147,4 @@ def test_the_moments_of_a_wait_are_those_of_its_definition(cap: str, jitter: str
     for number in range(1, 9):
         backoff_s = 0.11 * 2.0 ** (number - 1)
         waits_s = np.minimum(backoff_s * shares, 1.0) if cap == "after_jitter" else min(backoff_s, 1.0) * shares
-        assert retry._wait_moments(number) == pytest.approx((waits_s.mean(), (waits_s**2).mean()), rel=1e-4)
+        assert retry.wait_moments(number) == pytest.approx((waits_s.mean(), (waits_s**2).mean()), rel=1e-4)

@@ -52,7 +52,7 @@ failures:
 def test_when_the_west_is_lost_the_east_takes_its_bookings_and_adds_pods() -> None:
     scenario = sim.load_text(PARCEL, "parcel.yaml")
     results = sim.run(scenario, workers=1)
-    (run,), regions = results.runs, scenario.resolve("baseline")._instance_regions("shipments")
+    (run,), regions = results.runs, scenario.resolve("baseline").instance_regions("shipments")
 
     def errors(region: str, start_s: float, end_s: float) -> float:
         bookings = results.select(flow="clients → gateway.book", region=region, time=(start_s, end_s))
@@ -67,7 +67,7 @@ def test_when_the_west_is_lost_the_east_takes_its_bookings_and_adds_pods() -> No
 def test_calls_stay_in_their_region_and_use_all_its_zones() -> None:
     overrides = "failures=null", "run.duration=30s", "services.gateway.instances={east: 1, west: 1}"
     scenario = sim.load_text(PARCEL, "parcel.yaml", (*overrides, "traffic.clients.from.region=east", "registry=null"))
-    (run,), regions = sim.run(scenario, workers=1).runs, scenario.resolve("baseline")._instance_regions("shipments")
+    (run,), regions = sim.run(scenario, workers=1).runs, scenario.resolve("baseline").instance_regions("shipments")
     served = {name: run.scope("instance", name).cohort.offered for name in list(regions)[:8]}
     assert {name for name, count in served.items() if count} == {name for name in served if regions[name] == "east"}
     assert not sim.explain(scenario).system.crossings

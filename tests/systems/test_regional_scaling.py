@@ -49,7 +49,7 @@ def counts_over_time(*overrides: str) -> list[Counter[str]]:
     """Return the wanted instances in each region: at the start, and after each instant at which they have changed."""
     scenario = load(*overrides)
     model, (run,) = scenario.resolve("baseline"), sim.run(scenario, workers=1).runs
-    regions, wanted = model._instance_regions("api"), {one.name for one in model.services[0].instances}
+    regions, wanted = model.instance_regions("api"), {one.name for one in model.services[0].instances}
     counts = {-1.0: Counter(regions[name] for name in wanted)}
     for line in run.journal:
         if line.subject in regions and line.event in ("starting", "stopping"):
@@ -78,7 +78,7 @@ def test_each_region_has_its_share_of_any_number_of_instances() -> None:
 @pytest.mark.parametrize("total", [3, 12, 23])
 def test_a_plain_number_keeps_the_proportion_whatever_the_order_of_the_keys(order: list[str], total: int) -> None:
     text = SYSTEM.replace("us: 1, eu: 1", ", ".join(order)) + f"variants: {{a: {{services.api.instances: {total}}}}}"
-    placed = Counter(sim.load_text(text, "scaling.yaml").resolve("a")._instance_regions("api").values())
+    placed = Counter(sim.load_text(text, "scaling.yaml").resolve("a").instance_regions("api").values())
     assert placed.total() == total and is_in_proportion(placed, {"us": 8, "eu": 1, "ap": 1})
 
 
@@ -198,7 +198,7 @@ def test_nodes_are_added_in_the_region_where_pods_are_pending(growth: str, most:
 )
 def test_the_regions_follow_from_where_the_service_runs(overrides: tuple[str, ...], initial: dict[str, int]) -> None:
     model = load(*overrides, HPA).resolve("baseline")
-    regions = model._instance_regions("api")
+    regions = model.instance_regions("api")
     assert Counter(regions[one.name] for one in model.services[0].instances) == initial
     assert Counter(regions.values()) == dict.fromkeys(initial, 3)
 

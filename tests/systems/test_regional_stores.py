@@ -19,7 +19,7 @@ from sim.scenario.analysis.operational import analyse_model
 from sim.scenario.diagnostics import scenario_notes
 from sim.systems.base import STORES, RegistryScope
 from sim.systems.stores.store import Store
-from sim.ui.page.content.structure import _services_of_parts, build_structure
+from sim.ui.page.content.structure import build_structure, services_of_parts
 
 SYSTEM = """
 run: {duration: 4s, warmup: 1s, replications: 1, window: 1s}
@@ -107,7 +107,7 @@ def test_every_kind_of_store_is_tested() -> None:
 def test_each_copy_runs_in_its_region_with_all_its_helpers(kind: str) -> None:
     model = model_of(*with_store(kind))
     added = [service.name for service in model.services if service.name.startswith("data")]
-    regions = {name: set(model._instance_regions(name).values()) for name in added}
+    regions = {name: set(model.instance_regions(name).values()) for name in added}
     assert regions == {name: {name.split("-")[1]} for name in added}
     assert {"us", "eu"} == set.union(*regions.values())
 
@@ -192,7 +192,7 @@ def test_each_region_elects_a_leader() -> None:
     for region in ("us", "eu"):  # one of two instances is on standby; 100 requests give a standard error of 0.05
         assert measure(results, "errors", region) == pytest.approx(0.5, abs=0.2)
     (run,) = simulate(*elected, "failures={x: {at: 3s, crash: {leader: api}}}").runs
-    regions = model_of(*elected)._instance_regions("api")
+    regions = model_of(*elected).instance_regions("api")
     assert sorted(regions[line.subject] for line in run.logged("down")) == ["eu", "us"]
 
 
@@ -320,7 +320,7 @@ def test_each_copy_is_paid_for() -> None:
 
 def test_single_cache_servers_are_the_instances_of_one_service() -> None:
     model = model_of(*with_store("redis", ""))
-    assert model._instance_regions("data") == {"data-1": "us", "data-2": "eu"}
+    assert model.instance_regions("data") == {"data-1": "us", "data-2": "eu"}
 
 
 # The analysis
@@ -347,7 +347,7 @@ def test_explain_shows_no_call_across_regions(kind: str) -> None:
 def test_the_page_counts_the_copies_as_one_part() -> None:
     model = model_of(*with_store("postgres", "shards: 2, replicas: 0"))
     assert build_structure(model).to_dict()["copies"] == {"data-us": "data", "data-eu": "data"}
-    assert _services_of_parts(model)["data"] == ["data-us-s1", "data-us-s2", "data-eu-s1", "data-eu-s2"]
+    assert services_of_parts(model)["data"] == ["data-us-s1", "data-us-s2", "data-eu-s1", "data-eu-s2"]
 
 
 @pytest.mark.parametrize(

@@ -11,7 +11,7 @@ import pytest
 
 import sim
 from sim.search.challenges.course_folder import COURSE_FOLDER
-from sim.search.challenges.definition import _bundled_files
+from sim.search.challenges.definition import bundled_files
 from sim.ui.site.content import read_entries
 from sim.ui.site.course import read_units, site_units
 from sim.ui.site.course_links import course_links
@@ -46,7 +46,7 @@ def test_the_manual_lists_the_units_and_they_have_every_lesson() -> None:
 
 
 def test_every_bundled_exercise_explains_its_solution() -> None:
-    assert [name for name in _bundled_files() if not sim.challenge(name).definition.explanation] == []
+    assert [name for name in bundled_files() if not sim.challenge(name).definition.explanation] == []
 
 
 def test_a_copy_uses_its_own_files_and_links_them_in_order(copy: Path) -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 import sim
-from sim.search.challenges.definition import _bundled_files
+from sim.search.challenges.definition import bundled_files
 from sim.search.challenges.submissions import load_submission
 from sim.ui.page.controls.labels import value_label
 from sim.ui.page.serving.session import Line
@@ -64,7 +64,7 @@ def test_a_forbidden_change_is_refused_at_once(key: str, value: str, problem: st
 
 
 def test_the_preview_has_the_goal_and_the_cost_but_no_fix() -> None:
-    result = last_reply(_bundled_files()["slow-server"].read_text("utf-8"), "ask")
+    result = last_reply(bundled_files()["slow-server"].read_text("utf-8"), "ask")
     assert [score["is_met"] for score in result["scores"]] == [False, True] and result["scores"][1]["value"] == "180"
     assert result["cause"] is None and "least_outstanding" not in json.dumps(result)
 
@@ -84,7 +84,7 @@ def test_a_replay_has_the_runs_of_the_failed_test(name: str) -> None:
 def test_the_plain_worker_runs_no_code(route: str, tmp_path: Path) -> None:
     code = f"open({str(tmp_path / 'ran')!r}, 'w')"
     with pytest.raises(sim.DsimError, match=r"only in its sandbox|Nothing has been run"):
-        last_reply(_bundled_files()["unique-ids"].read_text("utf-8").replace("import sim", code), route, text=code)
+        last_reply(bundled_files()["unique-ids"].read_text("utf-8").replace("import sim", code), route, text=code)
     assert not (tmp_path / "ran").exists()
 
 

@@ -116,7 +116,7 @@ def test_an_outdated_kernel_is_never_used_and_only_its_stale_units_are_compiled(
 
     def compile_units(names: list[str], grouping: str) -> dict[str, bytes]:
         compiled.extend(names)
-        return {f"{name}.o": prebuilt._pack(hashes[name], hashes[name].encode()) for name in names}
+        return {f"{name}.o": prebuilt.pack(hashes[name], hashes[name].encode()) for name in names}
 
     def concatenate(purpose: str, command: list[str], folder: Path) -> None:
         (folder / command[-1]).write_bytes(b"".join(path.read_bytes() for path in sorted(folder.iterdir())))

@@ -111,7 +111,7 @@ def client_limits(account: Account) -> Iterator[Resource]:
         pool = f"{edges[0].client} → {name}"
         holder, holding = holding_of(account, "pool", pool, "slots") if noun == "bulkhead" else ("", "")
         relaxations = [Relaxation(f"no {noun} for {name}", account.calls.change(edges, "limit", "none"))]
-        pools = edges[0].policy._pool_count if is_bulkhead(limit) else 1
+        pools = edges[0].policy.pool_count if is_bulkhead(limit) else 1
         if not isinstance(written, list) and (raised := _raised(written, limit, pools)):
             relaxations.insert(
                 0, Relaxation(f"a larger {noun} for {name}", account.calls.change(edges, "limit", raised))

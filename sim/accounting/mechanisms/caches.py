@@ -21,12 +21,12 @@ from sim.accounting.resource import (
 )
 from sim.accounting.settings import Edge, WrittenStep, with_parameters
 from sim.core.units import ascii_duration, format_size, parse_duration, parse_size
-from sim.engine.observed.amplifiers import CacheOutline, _BlockOutline
+from sim.engine.observed.amplifiers import BlockOutline, CacheOutline
 
 
-def _cached_calls(account: Account) -> Iterator[tuple[CacheOutline, list[Edge], tuple[str, ...]]]:
+def cached_calls(account: Account) -> Iterator[tuple[CacheOutline, list[Edge], tuple[str, ...]]]:
     """Yield each cache with its calls and the services that it shields."""
-    for cache in (one for one in account.outline.caches if not isinstance(one, _BlockOutline)):
+    for cache in (one for one in account.outline.caches if not isinstance(one, BlockOutline)):
         edges = account._edges_between(cache.client, cache.service)
         if edges := [edge for edge in edges if isinstance(account.calls.written(edge, "cache"), Mapping)]:
             yield cache, edges, (cache.service, *sorted(account.downstream(cache.service) - {cache.service}))
@@ -35,7 +35,7 @@ def _cached_calls(account: Account) -> Iterator[tuple[CacheOutline, list[Edge], 
 @mechanism("cache misses", keys="call.cache step.cached store.memory store.evict store.growth store.largest_item")
 def misses(account: Account) -> Iterator[Resource]:
     yield from _block_misses(account)
-    for cache, edges, shielded in _cached_calls(account):
+    for cache, edges, shielded in cached_calls(account):
         lookups, missed = cache.lookup_and_miss_rates(account.runs[0])
         if not lookups:
             continue
@@ -79,9 +79,9 @@ def misses(account: Account) -> Iterator[Resource]:
             yield MeasuredResource(shielded, [relaxation], priority, name, remedies=smaller if limit == "size" else ())
 
 
-def _cached_blocks(account: Account) -> Iterator[tuple[WrittenStep, list[_BlockOutline]]]:
+def cached_blocks(account: Account) -> Iterator[tuple[WrittenStep, list[BlockOutline]]]:
     """Yield each `cached` step with its outlines: one for each handler, shard of the cache and called service."""
-    blocks = [cache for cache in account.outline.caches if isinstance(cache, _BlockOutline)]
+    blocks = [cache for cache in account.outline.caches if isinstance(cache, BlockOutline)]
     for client, step in account.steps("cached"):
         section, handler = step.key.split(".")[2:4]
         ttl = step.body.get("ttl", "none")
@@ -93,7 +93,7 @@ def _cached_blocks(account: Account) -> Iterator[tuple[WrittenStep, list[_BlockO
 
 def _block_misses(account: Account) -> Iterator[Resource]:
     """Yield what limits the hit ratio of each cached block: its stated hits, its TTL, or the memory of its store."""
-    for step, caches in _cached_blocks(account):
+    for step, caches in cached_blocks(account):
         rates = {(one.handler, one.store): one.lookup_and_miss_rates(account.runs[0]) for one in caches}
         lookups, missed = map(sum, zip(*rates.values(), strict=True))
         if not lookups:
@@ -107,7 +107,7 @@ def _block_misses(account: Account) -> Iterator[Resource]:
 
 
 def _block_limits(
-    account: Account, step: WrittenStep, cache: _BlockOutline, misses_per_s: float
+    account: Account, step: WrittenStep, cache: BlockOutline, misses_per_s: float
 ) -> Iterator[tuple[str, Relaxation]]:
     """Yield the name and the relaxation of each limit on the hit ratio of a block."""
     key, store, duration_s = f"{step.key}.cached", step.body["in"], account.outline.run.duration_s
@@ -131,7 +131,7 @@ def evictions(account: Account) -> Iterator[Resource]:
         one.name: one.hottest_key_share * account.rate_per_s(one.name) * duration_s for one in account.outline.sources
     }
     scans = [name for name, count in repeats.items() if 0.0 < count < 1.0]
-    for cache, edges, shielded in _cached_calls(account):
+    for cache, edges, shielded in cached_calls(account):
         (written,) = with_parameters(account.calls.written(edges[0], "cache"), {}).values()
         if not cache.store:
             policy, better = written.get("evict", "lru"), "sieve"
@@ -152,7 +152,7 @@ def evictions(account: Account) -> Iterator[Resource]:
 
 @mechanism("cache fragmentation", "condition")
 def scattered_keys(account: Account) -> Iterator[Resource]:
-    for cache, _, shielded in _cached_calls(account):
+    for cache, _, shielded in cached_calls(account):
         from sim.scenario.analysis.spread import is_hashed  # a plain run does not load the analysis
 
         edges = [one for one in account._edges_to(cache.client) if not is_hashed(one.policy.balance)]
@@ -163,7 +163,7 @@ def scattered_keys(account: Account) -> Iterator[Resource]:
 
 @mechanism("cache stampede")
 def stampedes(account: Account) -> Iterator[Resource]:
-    for cache, edges, shielded in _cached_calls(account):
+    for cache, edges, shielded in cached_calls(account):
         if not cache.store or cache.is_protected:
             continue
         culprit, parameters = account.culprit(cache.service), dict[str, Any](single_flight=True)
@@ -183,7 +183,7 @@ def stampedes(account: Account) -> Iterator[Resource]:
 
 @mechanism("cache lock")
 def _cache_locks(account: Account) -> Iterator[Resource]:
-    for cache, edges, shielded in _cached_calls(account):
+    for cache, edges, shielded in cached_calls(account):
         (written,) = with_parameters(account.calls.written(edges[0], "cache"), {}).values()
         if written.get("single_flight") == "nginx":
             changes = account.calls.change_parameters(edges, "cache", {"single_flight": True})
@@ -194,7 +194,7 @@ def _cache_locks(account: Account) -> Iterator[Resource]:
 
 @mechanism("synchronized expiry", "condition")
 def expiry_waves(account: Account) -> Iterator[Resource]:
-    for cache, edges, shielded in _cached_calls(account):
+    for cache, edges, shielded in cached_calls(account):
         if cache.store and cache.ttl_s < account.outline.run.duration_s and account.share(shielded):
             spread = Relaxation(
                 "a ttl jitter of 50 %", account.calls.change_parameters(edges, "cache", {"jitter": "50%"})

@@ -43,7 +43,7 @@ def _tcp(edge: Edge) -> Tcp:
 
 def _pool_size(edge: Edge) -> int:
     """Return `max_connections` as it is written, for one process, or 0 without a limit."""
-    return (_tcp(edge).max_connections or 0) // edge.policy._pool_count
+    return (_tcp(edge).max_connections or 0) // edge.policy.pool_count
 
 
 def _larger_pools(account: Account, edges: list[Edge], size: int) -> Relaxation:

@@ -11,7 +11,7 @@ from typing import Any
 from sim.accounting.account import Account
 from sim.accounting.culprits import CUT_OFF
 from sim.accounting.measured import MeasuredResource
-from sim.accounting.mechanisms.machines import _is_pinned, more_instances
+from sim.accounting.mechanisms.machines import is_pinned, more_instances
 from sim.accounting.mechanisms.probes import probe_load
 from sim.accounting.registries import change_registry
 from sim.accounting.registry import mechanism
@@ -84,7 +84,7 @@ def _partly_failed(account: Account) -> tuple[tuple[str, ...], list[Edge]]:
     }
     cut_off = _affected(account, *CUT_OFF)
     found = tuple(name for name, own in hit.items() if len(own) > 1 and not all(own) and (any(own) or name in cut_off))
-    return found, [edge for edge in account.edges if edge.to.service in found and not _is_pinned(edge)]
+    return found, [edge for edge in account.edges if edge.to.service in found and not is_pinned(edge)]
 
 
 @mechanism("stale registry view", "protection", keys="scenario.registry service.registry")
@@ -202,7 +202,7 @@ def single_instances(account: Account) -> Iterator[Resource]:
 @mechanism("long timeout", "protection")
 def long_timeouts(account: Account) -> Iterator[Resource]:
     normal_s = account._patience_s / 4
-    for name, all_edges in account.edges_by_callee(lambda policy: (policy._attempt_limit_s or math.inf) > 2 * normal_s):
+    for name, all_edges in account.edges_by_callee(lambda policy: (policy.attempt_limit_s or math.inf) > 2 * normal_s):
         edges = [edge for edge in all_edges if edge.section == "services"]
         is_optional = any((edge.client, name) in account.outline.dispensable for edge in edges)
         if is_optional:
@@ -211,7 +211,7 @@ def long_timeouts(account: Account) -> Iterator[Resource]:
         holds_workers = holds_workers and account.saturation(name) < SATURATED
         is_awaited = (account.runs[0].faults or is_optional) and account.share([name], "silent", "work", "queue")
         if edges and (is_awaited or holds_workers):
-            limit_s = edges[0].policy._attempt_limit_s
+            limit_s = edges[0].policy.attempt_limit_s
             timeout = round_duration(normal_s)
             shorter = Relaxation(
                 f"a timeout of {timeout} for {name}",

@@ -7,8 +7,8 @@ from typing import Any
 
 from sim.accounting.account import Account
 from sim.accounting.measured import MeasuredResource
-from sim.accounting.mechanisms.caches import _cached_blocks, _cached_calls
-from sim.accounting.mechanisms.network import DISTANT_S, _delayed_services
+from sim.accounting.mechanisms.caches import cached_blocks, cached_calls
+from sim.accounting.mechanisms.network import DISTANT_S, delayed_services
 from sim.accounting.mechanisms.placement import colocations
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import INHERENT, LIKELY, POSSIBLE, SOURCE_OF_LOAD, Relaxation, Resource, pressure
@@ -29,7 +29,7 @@ def distances(account: Account) -> Iterator[Resource]:
         places = set(filter(network.has_place, places))
     changes: dict[str, Any] = {"network.locations": {place: [0, 0] for place in sorted(places)}}
     changes |= {"network.matrix": None} if network.matrix else {}
-    delayed = _delayed_services(account)
+    delayed = delayed_services(account)
     waiting_s = account.waiting_s(delayed or account.services)
     plausible = min(10.0 * longest.latency.mean() / waiting_s, 1.0) if waiting_s else 0.0
     yield MeasuredResource(
@@ -48,7 +48,7 @@ def purges(account: Account) -> Iterator[Resource]:
         for name, step in account.steps("purge")
         if isinstance(step.body, str)
     ]
-    for cache, _, shielded in _cached_calls(account) if steps else ():
+    for cache, _, shielded in cached_calls(account) if steps else ():
         removed = {key: {"io": "0s"} for target, key in steps if target == cache.client and not cache.store}
         lookups, missed = cache.lookup_and_miss_rates(account.runs[0])
         if removed and missed and lookups:
@@ -64,8 +64,8 @@ def stale_entries(account: Account) -> Iterator[Resource]:
     """Report all caches together, because an outdated entry in any tier keeps the others outdated."""
     if not account.share(None, "stale_read_share"):
         return
-    calls = list(_cached_calls(account))
-    blocks = [(step, one) for step, own in _cached_blocks(account) for one in own if one._can_be_stale]
+    calls = list(cached_calls(account))
+    blocks = [(step, one) for step, own in cached_blocks(account) for one in own if one.can_be_stale]
     if not (caches := [*(cache for cache, _, _ in calls), *(cache for _, cache in blocks)]):
         return
     longest_s, changes = max(cache.ttl_s for cache in caches), dict[str, Any]()

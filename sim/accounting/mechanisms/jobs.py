@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from sim.accounting.account import Account
 from sim.accounting.measured import MeasuredResource, holding_of, workers_holding
-from sim.accounting.mechanisms.messaging import _subscriptions
+from sim.accounting.mechanisms.messaging import subscriptions
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import CONTENDED, HELD, INHERENT, Relaxation, Resource, pressure
 from sim.core.names import Endpoint
@@ -31,7 +31,7 @@ class BatchedInput(NamedTuple):
 
 
 def _batched_inputs(account: Account) -> Iterator[BatchedInput]:
-    for one in _subscriptions(account):
+    for one in subscriptions(account):
         if one.settings.batch and not account.tree["services"][one.service].get("batch"):
             key, prefetch = f"services.{one.service}.consume.{one.queue}", None if one.topic else one.settings.at_once
             yield BatchedInput(one.service, one.queue, key, one.settings.batch, prefetch)
@@ -80,7 +80,7 @@ def _full_batches(account: Account, one: BatchedInput, *, is_behind: bool) -> It
 
 @mechanism("concurrent handlers", stations=["queue"])
 def concurrent_handlers(account: Account) -> Iterator[Resource]:
-    for one in _subscriptions(account):
+    for one in subscriptions(account):
         if one.topic and (count := one.settings.concurrent) > 1 and (busy := account.utilization("queue", one.backlog)):
             holder, holding = holding_of(account, "queue", one.backlog, "handlers")
             more = Relaxation(f"{4 * count:,} concurrent handlers", one.change(concurrent=4 * count))

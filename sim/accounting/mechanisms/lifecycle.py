@@ -43,7 +43,7 @@ def _boot_s(service: Service) -> float:
     return max((time.mean() for time in times if time), default=0.0)
 
 
-def _autoscaled(account: Account) -> Iterator[tuple[str, Service, Mapping[str, Any], int]]:
+def autoscaled(account: Account) -> Iterator[tuple[str, Service, Mapping[str, Any], int]]:
     """Yield each autoscaled service with the autoscaler's parameters, and the number of instances that it used.
 
     These numbers are for all regions together. With `per: region`, each region counts as the busiest one.
@@ -51,8 +51,8 @@ def _autoscaled(account: Account) -> Iterator[tuple[str, Service, Mapping[str, A
     scalers = {one.service: one.scaler for one in account.model.components if isinstance(one, Autoscaling)}
     for name, scaler in scalers.items():
         if service := account.services.get(name):
-            regions, count = account.model._instance_regions(name), len(service._scaled_regions) or 1
-            groups = [[one for one in regions if regions[one] == region] for region in service._scaled_regions]
+            regions, count = account.model.instance_regions(name), len(service.scaled_regions) or 1
+            groups = [[one for one in regions if regions[one] == region] for region in service.scaled_regions]
             used = max(
                 sum(run.scope("instance", one).total.offered > 0 for one in group)
                 for run in account.runs
@@ -62,23 +62,23 @@ def _autoscaled(account: Account) -> Iterator[tuple[str, Service, Mapping[str, A
             yield name, service, {**scaler.params, **bounds}, count * used
 
 
-def _change_autoscaler(account: Account, name: str, parameters: Mapping[str, Any]) -> Changes:
+def change_autoscaler(account: Account, name: str, parameters: Mapping[str, Any]) -> Changes:
     """Return the changes of an autoscaler, given its `min` and `max` for all regions together."""
-    bounds = {key: account.services[name]._autoscaler_bound(parameters[key]) for key in _BOUNDS if key in parameters}
+    bounds = {key: account.services[name].autoscaler_bound(parameters[key]) for key in _BOUNDS if key in parameters}
     written = account.tree["services"][name]["autoscale"]
     return change_parameters(f"services.{name}.autoscale", written, {**parameters, **bounds})
 
 
 @mechanism("autoscaling lag", keys="service.autoscale service.spare")
 def slow_autoscalers(account: Account) -> Iterator[Resource]:
-    for name, service, parameters, used in _autoscaled(account):
+    for name, service, parameters, used in autoscaled(account):
         if (least := parameters.get("min", service.most)) >= service.most or account.share([name], KILLED_JOBS):
             continue  # a higher minimum would also spare killed jobs, but not because of any lag
         has_grown = account.events(name, "starting")
         counts = dict.fromkeys((used, min(2 * used, service.most), service.most) if has_grown else (service.most,))
         warm = [
             Relaxation(
-                f"at least {counted(count, 'instance')} of {name}", _change_autoscaler(account, name, {"min": count})
+                f"at least {counted(count, 'instance')} of {name}", change_autoscaler(account, name, {"min": count})
             )
             for count in counts
         ]
@@ -87,9 +87,9 @@ def slow_autoscalers(account: Account) -> Iterator[Resource]:
             evidence = max(evidence, LIKELY * account.share([name]))
         remedies = []
         if has_grown and not least and parameters.get("polling"):
-            remedies.append(Relaxation(f"at least 1 instance of {name}", _change_autoscaler(account, name, {"min": 1})))
+            remedies.append(Relaxation(f"at least 1 instance of {name}", change_autoscaler(account, name, {"min": 1})))
         if parameters.get("cpu") and account.workers.get(name, 0.0) > 2 * account.cpu[name]:
-            by_workers = _change_autoscaler(account, name, {"workers": "40%"})
+            by_workers = change_autoscaler(account, name, {"workers": "40%"})
             remedies.append(Relaxation(f"an autoscaler that also watches the workers of {name}", by_workers))
         yield MeasuredResource(
             (name,), warm, SOURCE_OF_LOAD * evidence, utilization=account.saturation(name), remedies=remedies
@@ -98,23 +98,23 @@ def slow_autoscalers(account: Account) -> Iterator[Resource]:
 
 @mechanism("autoscaling limit", stations=["cpu", "workers"], keys="node.autoscale")
 def autoscaler_limits(account: Account) -> Iterator[Resource]:
-    for name, service, parameters, used in _autoscaled(account):
+    for name, service, parameters, used in autoscaled(account):
         is_function = account.outline.service(name).function_limit
         if used >= parameters.get("max", math.inf) or (is_function and account.outcomes(name, "shed")):
             raised = Relaxation(
                 f"up to {4 * service.most} instances of {name}",
-                _change_autoscaler(account, name, {"max": 4 * service.most}),
+                change_autoscaler(account, name, {"max": 4 * service.most}),
             )
             evidence = max(pressure(account.saturation(name)), account.share([name], "barred", "queue"))
             evidence = max(evidence, account.significance(account.outcomes(name, "shed"))) if is_function else evidence
             bounds = {"min": 2 * service.most, "max": 4 * service.most}  # a short run may end before it has grown
             early = Relaxation(
-                f"{bounds['min']} to {bounds['max']} instances of {name}", _change_autoscaler(account, name, bounds)
+                f"{bounds['min']} to {bounds['max']} instances of {name}", change_autoscaler(account, name, bounds)
             )
             yield MeasuredResource(
                 (name,), [raised, early], SOURCE_OF_LOAD * evidence, utilization=account.saturation(name)
             )
-    scaling = {name for name, *_ in _autoscaled(account)}
+    scaling = {name for name, *_ in autoscaled(account)}
     for name, _, written in account.written_services():
         if written.get("autoscale", "none") != "none" and name not in scaling:  # min equals max
             busy = account.saturation(name)

@@ -59,7 +59,7 @@ def _lock_resource(
     callees = [name for _, step in steps for name in called_services(step.body["steps"]) if name != owner]
     occupant = holder or _main_lock_holder(uses)
     services = tuple(dict.fromkeys((*(name for name, _ in steps), owner)))
-    relaxations = [_calls_before_lock(owner, steps), *relaxations]
+    relaxations = [calls_before_lock(owner, steps), *relaxations]
     delay = min(longest.longest_wait_s / (account.waiting_s(services) or math.inf), 1.0)
     priority = CONTENDED * max(pressure(held), account.significance(failed), delay, POSSIBLE)
     locking = {f"{step.key}.lock.mode": "row" for _, step in steps if step.body.get("mode") == "optimistic"}
@@ -84,7 +84,7 @@ def _main_lock_holder(uses: Sequence[LockContention]) -> str:
     return majority(held_s)
 
 
-def _calls_before_lock(owner: str, steps: Sequence[tuple[str, WrittenStep]]) -> Relaxation:
+def calls_before_lock(owner: str, steps: Sequence[tuple[str, WrittenStep]]) -> Relaxation:
     changes: dict[str, Any] = {}
     for _, lock in steps:
         remote = [step for step in lock.body["steps"] if "call" in step and called_services(step) != [owner]]
@@ -209,7 +209,7 @@ def distributed_locks(account: Account) -> Iterator[Resource]:
         if account.share(None, "invariants"):  # without the lock, its violations would only go uncounted
             relaxations, priority = [], POSSIBLE
         by_key = {
-            f"{step.key}.lock.mode": "row" for _, step in steps if any(one._has_keys for one in account.model.sources)
+            f"{step.key}.lock.mode": "row" for _, step in steps if any(one.has_keys for one in account.model.sources)
         }
         finer = [Relaxation(f"a lock {key} for each key", by_key)]
         yield MeasuredResource(users, relaxations, priority, f"{key} in {store}", busy, remedies=finer)

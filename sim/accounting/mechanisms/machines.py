@@ -50,12 +50,10 @@ def more_instances(account: Account, name: str, factor: int) -> Relaxation:
     changes: dict[str, Any] = {f"services.{name}.instances": count}
     if written.get("autoscale", "none") != "none":
         most = (
-            max(Counter(region_of_each(service._counts_by_region, count)).values())
-            if service._scaled_regions
-            else count
+            max(Counter(region_of_each(service.counts_by_region, count)).values()) if service.scaled_regions else count
         )
-        bounds = {"min": service._autoscaler_bound(count)}
-        bounds |= {"max": most} if most > service._autoscaler_bound(service.most) else {}
+        bounds = {"min": service.autoscaler_bound(count)}
+        bounds |= {"max": most} if most > service.autoscaler_bound(service.most) else {}
         changes |= change_parameters(f"services.{name}.autoscale", written["autoscale"], bounds)
     return Relaxation(f"{count:,} instances of {name}", changes)
 
@@ -90,7 +88,7 @@ def _more_cpu(account: Account, name: str) -> Iterator[Relaxation]:
         for group, nodes, _ in account.node_groups():
             if first.node in nodes and first.cores > 1:
                 yield _larger_nodes(account, group, first.node)
-        auxiliary, shard_maps = account.model._auxiliaries.get(name), maps_by_shard(account.model)
+        auxiliary, shard_maps = account.model.auxiliaries.get(name), maps_by_shard(account.model)
         owner = auxiliary.owner if auxiliary else name
         sharded = shard_maps[owner].name if owner in shard_maps else None
         for store in (store for store in account.form.stores if store in (owner, sharded)):
@@ -103,7 +101,7 @@ def _more_cpu(account: Account, name: str) -> Iterator[Relaxation]:
         yield Relaxation(f"{cores} cores for each instance of {name}", {f"services.{name}.cores": cores})
 
 
-def _is_pinned(edge: Edge) -> bool:
+def is_pinned(edge: Edge) -> bool:
     """Return whether each request of these calls has only one instance that it can go to."""
     return any(use.params.get("size") == 1 for use in edge.policy.filters.get("subset", ()))
 
@@ -173,7 +171,7 @@ def cores(account: Account) -> Iterator[Resource]:
             )
 
 
-def _without_cpu_limit(name: str, requested_cores: float) -> Relaxation:
+def without_cpu_limit(name: str, requested_cores: float) -> Relaxation:
     request = float(plain_number(requested_cores))
     return Relaxation(
         "a request and no limit", {f"services.{name}.cores": {"request": request if request % 1 else int(request)}}
@@ -201,7 +199,7 @@ def quotas(account: Account) -> Iterator[Resource]:
             [raised],
             priority,
             utilization=account._machines.value("instance", worst),
-            remedies=[_without_cpu_limit(name, cgroup.requested_cores)],
+            remedies=[without_cpu_limit(name, cgroup.requested_cores)],
         )
 
 

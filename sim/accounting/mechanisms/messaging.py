@@ -56,13 +56,13 @@ class _Subscription(NamedTuple):
         return fmean(run.scope("queue", self.backlog).attempts.get(counter, 0) for run in account.runs)
 
 
-def _subscriptions(account: Account) -> Iterator[_Subscription]:
+def subscriptions(account: Account) -> Iterator[_Subscription]:
     for name, service, _ in account.written_services():
         for one in service.consumes:
             if ("queue", one.backlog(name)) in account.runs[0].scope_of:
                 topic = getattr(account.form.stores.get(one.broker), "topics", {}).get(one.queue)
                 written = f"{group_of(account.tree, one.broker) if one._region else one.broker}.{one.queue}"
-                queue, instances = Endpoint(one.broker, one.queue), len(one._consumers_among(service.instances))
+                queue, instances = Endpoint(one.broker, one.queue), len(one.consumers_among(service.instances))
                 yield _Subscription(name, queue, one.backlog(name), one.how, topic, written, instances)
 
 
@@ -78,7 +78,7 @@ def _with_enough_threads(account: Account, one: _Subscription, change: Relaxatio
 
 @mechanism("consumer concurrency", stations=["queue"], keys="service.consume")
 def consumers(account: Account) -> Iterator[Resource]:
-    for one in _subscriptions(account):
+    for one in subscriptions(account):
         each, instances = one.settings.at_once, one.instances
         if one.topic and each * instances >= one.topic.partitions:
             continue
@@ -107,7 +107,7 @@ def _has_hot_consumer(account: Account, backlog: str) -> bool:
 
 @mechanism("topic partitions", stations=["queue"], keys="store.topics")
 def partitions(account: Account) -> Iterator[Resource]:
-    for one in (one for one in _subscriptions(account) if one.topic):
+    for one in (one for one in subscriptions(account) if one.topic):
         busy, count = account.utilization("queue", one.backlog) or 0.0, one.topic.partitions
         if _has_hot_consumer(account, one.backlog):
             keys = {
@@ -172,7 +172,7 @@ def _early_acknowledgement(account: Account, one: _Subscription) -> Iterator[Res
 
 @mechanism("redelivery", keys="store.queues store.consumer_timeout")
 def redeliveries(account: Account) -> Iterator[Resource]:
-    for one in _subscriptions(account):
+    for one in subscriptions(account):
         yield from _attempt_limit(account, one)
         yield from _early_acknowledgement(account, one)
         if not (again := max(one.mean_count(account, "redeliveries"), one.mean_count(account, "doubled"))):
@@ -206,7 +206,7 @@ def redeliveries(account: Account) -> Iterator[Resource]:
 
 @mechanism("no backoff in consumers")
 def _impatient_consumers(account: Account) -> Iterator[Resource]:
-    for one in (one for one in _subscriptions(account) if not one.settings._retry):
+    for one in (one for one in subscriptions(account) if not one.settings._retry):
         dropped = fmean(dropped_by_queue(run)[one.backlog] for run in account.runs)
         own = account._edges_from(one.service)
         edges = [edge for edge in own if (one.service, edge.to.service) not in account.outline.dispensable]
@@ -223,7 +223,7 @@ def _impatient_consumers(account: Account) -> Iterator[Resource]:
 
 @mechanism("consumer rebalancing", "protection")
 def rebalances(account: Account) -> Iterator[Resource]:
-    for one in _subscriptions(account):
+    for one in subscriptions(account):
         if one.topic and account.events(one.service, "down", "paused", "stopping"):
             sooner = Relaxation("a session timeout of 6 s", one.change(session_timeout="6s", heartbeat="1s"))
             yield MeasuredResource((one.service,), [sooner], CONTENDED, one.backlog)
@@ -253,7 +253,7 @@ def producers(account: Account) -> Iterator[Resource]:
 
 @mechanism("large prefetch", "condition")
 def hoarding_consumers(account: Account) -> Iterator[Resource]:
-    for one in _subscriptions(account):
+    for one in subscriptions(account):
         if not one.topic and not one.settings.batch and one.settings.at_once >= 20:
             smaller = Relaxation("a prefetch of 4", one.change(prefetch=4))
             yield MeasuredResource((one.service,), [smaller], HELD, one.backlog, remedies=[smaller])

@@ -28,7 +28,7 @@ from sim.accounting.timers import round_duration
 from sim.core.units import ascii_duration, format_bit_rate, format_size, parse_bandwidth, parse_size
 from sim.experiment.selection.levels import link_names
 from sim.model import Service, Udp
-from sim.model.network.links import DEFAULT_BUFFER_S, _default_buffer_bytes, _interface_ends
+from sim.model.network.links import DEFAULT_BUFFER_S, default_buffer_bytes, interface_ends
 from sim.model.steps.body import BodyTransfer
 from sim.scenario.sections.links import is_unlimited
 
@@ -55,7 +55,7 @@ def _links_with(account: Account, setting: str) -> list[tuple[str, Mapping[str, 
     return [(key, link) for key, link in links if setting in link and not is_unlimited(link[setting])]
 
 
-def _delayed_services(account: Account) -> tuple[str, ...]:
+def delayed_services(account: Account) -> tuple[str, ...]:
     """Return the service whose calls most harmed requests lost their time to in the network, if there is one."""
     shares = {name: share for name in account.services if (share := account.share([name], "way", "silent"))}
     return tuple(sorted(shares, key=lambda name: -shares[name])[:1])
@@ -90,7 +90,7 @@ def bandwidth(account: Account) -> Iterator[Resource]:
 def _links_behind(account: Account, gauges: Collection[str]) -> list[tuple[str, Mapping[str, Any]]]:
     """Return the declared links that have the bandwidth of one of these gauges."""
     links = account.model.network.links.items()
-    rates_bps = {link.bandwidth_bps for pair, link in links if any(name in gauges for name in link._gauges(pair))}
+    rates_bps = {link.bandwidth_bps for pair, link in links if any(name in gauges for name in link.gauges(pair))}
     return [one for one in _links_with(account, "bandwidth") if parse_bandwidth(one[1]["bandwidth"]) in rates_bps]
 
 
@@ -98,7 +98,7 @@ def _interface_bandwidths(account: Account, gauges: Collection[str]) -> dict[str
     """Return the bandwidths of those gauges that are interfaces of nodes or instances, by their scenario keys."""
 
     def has_gauge(kind: str, name: str) -> bool:
-        return any(" → ".join(ends) in gauges for ends in _interface_ends(kind, name))
+        return any(" → ".join(ends) in gauges for ends in interface_ends(kind, name))
 
     found = {}
     for group, nodes, _ in account.node_groups():
@@ -115,7 +115,7 @@ def _queue_remedies(account: Account, links: Iterable[tuple[str, Mapping[str, An
     fair, shorter = {}, {}
     for key, link in links:
         rate_bps = parse_bandwidth(link["bandwidth"])
-        buffer_bytes = parse_size(link["buffer"]) if "buffer" in link else _default_buffer_bytes(rate_bps)
+        buffer_bytes = parse_size(link["buffer"]) if "buffer" in link else default_buffer_bytes(rate_bps)
         smaller_bytes = max(min(buffer_bytes / 4, DEFAULT_BUFFER_S * rate_bps / 8.0), _LEAST_BUFFER_BYTES)
         wait_s = 8.0 * buffer_bytes / rate_bps
         if link.get("sharing") == "first_come":
@@ -184,7 +184,7 @@ def _route_convergence(account: Account) -> Iterator[Resource]:
     if delay_s and any(fault.touches_network for fault in account.model.faults):
         sooner = Relaxation("routes that converge sooner", {"network.convergence": ascii_duration(delay_s / 10)})
         priority = HELD * account.share(None, "way", "silent", "line")
-        yield MeasuredResource(_delayed_services(account), [sooner], max(priority, POSSIBLE), "network.convergence")
+        yield MeasuredResource(delayed_services(account), [sooner], max(priority, POSSIBLE), "network.convergence")
 
 
 @mechanism("packet loss", keys="link.loss")
@@ -196,7 +196,7 @@ def loss(account: Account) -> Iterator[Resource]:
 
 
 def _loss_remedies(account: Account) -> Iterator[Relaxation]:
-    delayed = _delayed_services(account)
+    delayed = delayed_services(account)
     edges = [edge for edge in account.edges if edge.to.service in delayed]
     if datagrams := [edge for edge in edges if isinstance(edge.policy.transport, Udp)]:
         yield Relaxation("TCP instead of UDP", account.calls.change(datagrams, "transport", "tcp"))
@@ -210,7 +210,7 @@ def _loss_remedies(account: Account) -> Iterator[Relaxation]:
     "network latency", keys="link.latency link.jitter scenario.network service.zone node.zones node.at node.racks"
 )
 def distance(account: Account) -> Iterator[Resource]:
-    delayed = _delayed_services(account)
+    delayed = delayed_services(account)
     links = account.model.network.links.values()
     longest_s = max((link.latency.mean() + (link.jitter.mean() if link.jitter else 0.0) for link in links), default=0.0)
     waiting_s = account.waiting_s(delayed or account.services)

@@ -40,12 +40,12 @@ SKEWED = 1.25
 def short_timeouts(account: Account) -> Iterator[Resource]:
     yield from _store_timeouts(account)
     for key in TIME_LIMIT_KEYS:
-        for name, all_edges in account.edges_by_callee(lambda policy: policy._time_limits):
+        for name, all_edges in account.edges_by_callee(lambda policy: policy.time_limits):
             edges = [one for one in all_edges if getattr(one.policy, f"{key}_s") and account.attempts([one], "timeout")]
             if account.has_harmful_fault:  # users who wait out a fault are harmed all the same
                 edges = [edge for edge in edges if edge.section == "services"]
             if key == "read_timeout":  # it cannot have fired if another limit is shorter
-                edges = [edge for edge in edges if edge.policy.read_timeout_s == edge.policy._shortest_limit_s]
+                edges = [edge for edge in edges if edge.policy.read_timeout_s == edge.policy.shortest_limit_s]
             if not edges:
                 continue
             limit_s, expired = max(getattr(one.policy, f"{key}_s") for one in edges), account.attempts(edges, "timeout")

@@ -11,7 +11,7 @@ from sim.accounting.mechanisms.machines import more_instances
 from sim.accounting.registry import mechanism
 from sim.accounting.resource import CONTENDED, POSSIBLE, Relaxation, Resource
 from sim.accounting.settings import change_parameters
-from sim.core.station_kinds import _PROCESS_RESOURCE
+from sim.core.station_kinds import PROCESS_RESOURCE
 from sim.engine.observed.resources import NamedResource, named_resources
 from sim.experiment.selection.levels import waiting_tasks
 from sim.model.steps.process import PROCESSES
@@ -19,7 +19,7 @@ from sim.model.steps.process import PROCESSES
 LARGER = 4
 
 
-@mechanism("resource of a process", stations=[_PROCESS_RESOURCE])
+@mechanism("resource of a process", stations=[PROCESS_RESOURCE])
 def process_resources(account: Account) -> Iterator[Resource]:
     for resource, instances in named_resources(account.runs).items():
         name = resource.service
@@ -29,10 +29,10 @@ def process_resources(account: Account) -> Iterator[Resource]:
             min(waiting_s / (account.service_latency_s(name) or waiting_s), 1.0),
             f"{resource.name} in {name}",
         )
-        if resource.kind != _PROCESS_RESOURCE:
+        if resource.kind != PROCESS_RESOURCE:
             yield MeasuredResource((name,), [], POSSIBLE * delay, label, waiting_s=waiting_s)
             continue
-        busy = account.during_harm(_PROCESS_RESOURCE, [resource.gauge_name(instance) for instance in instances])
+        busy = account.during_harm(PROCESS_RESOURCE, [resource.gauge_name(instance) for instance in instances])
         remedies = [more_instances(account, name, factor) for factor in (2, 4) if name in account.form.services]
         relaxations = list(_larger(account, resource))
         yield MeasuredResource((name,), relaxations, CONTENDED * delay, label, busy, waiting_s, remedies=remedies)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple
 
-from sim.core.names import _FlowName, _RegionalUsers
+from sim.core.names import FlowName, RegionalUsers
 from sim.engine.observed.subjects import Flow, TrafficClass
 from sim.experiment.long_run.budget import LONG_RUN, SHARES, ErrorBudget, LongRun, Subject
 from sim.experiment.metrics.replications import Replications
@@ -90,7 +90,7 @@ class BudgetRows:
         flow = Subject("flow", cell.flow)
         if any(flow in one.budgets for one in self.long_runs.values()):
             return flow
-        return Subject(SHARES[cell.metric.removeprefix(LONG_RUN)][0], *_RegionalUsers.parse(cell.flow))
+        return Subject(SHARES[cell.metric.removeprefix(LONG_RUN)][0], *RegionalUsers.parse(cell.flow))
 
     def _distinct_parts(self, whole: Subject) -> list[Subject]:
         """Return the worst parts of a class (for all traffic: the worst jobs), and those that verdicts name."""
@@ -112,7 +112,7 @@ class BudgetRows:
             return Subject("source", subject.name) if is_part else None
         if subject.region:
             return None
-        origin = Subject("source", _FlowName.parse(subject.name).origin)
+        origin = Subject("source", FlowName.parse(subject.name).origin)
         return origin if any(origin in one.budgets for one in self.long_runs.values()) else ALL_TRAFFIC
 
 

@@ -129,7 +129,7 @@ class Fix:
     """The fix as a variant: its `verdict`, `rows`, `remaining` harm, `cost` and `claims`."""
 
     @property
-    def _drawbacks(self) -> str:
+    def drawbacks(self) -> str:
         parts = [
             f"Price: {'; '.join(self.price)}" if self.price else "",
             self.gives_up and f"It gives up {self.gives_up}",

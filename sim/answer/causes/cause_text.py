@@ -36,7 +36,7 @@ CONNECTION_PROBLEMS = {
 
 def problem_sentence(culprit: Culprit) -> str:
     """Return a sentence on what happens to the requests that were traced to a service, without a full stop."""
-    service, template = _culprit_name(culprit), SYMPTOMS[culprit.how]
+    service, template = culprit_name(culprit), SYMPTOMS[culprit.how]
     cause = culprit.counted.connection_failure_cause(culprit.blamed) if culprit.how in (*CUT_OFF, "line") else ""
     if cause:
         template = f"{{calls}} {CONNECTION_PROBLEMS[cause]}"
@@ -51,7 +51,7 @@ def problem_sentence(culprit: Culprit) -> str:
     return template.format(calls=f"Calls {caller}to {service}", service=service, time=time)
 
 
-def _culprit_name(culprit: Culprit) -> str:
+def culprit_name(culprit: Culprit) -> str:
     """Return the name of the service, or of its new version or one instance if the other instances are healthy."""
     service, counts = culprit.counted.service_outline(culprit.blamed), culprit.requests_by_instance
     if len(culprit.service_names) > 1:

@@ -118,7 +118,7 @@ def _template(ended: str, reasons: Reasons) -> str:
     return text.removeprefix("were ").replace("{", "{{").replace("}", "}}").replace("\0", "{0}")
 
 
-def _failed_jobs(runs: Sequence[Run], outline: Outline, queue: str) -> tuple[list[FailureReason], int]:
+def failed_jobs(runs: Sequence[Run], outline: Outline, queue: str) -> tuple[list[FailureReason], int]:
     """Return why the deliveries of a queue's jobs failed, and the number of all its deliveries."""
     source, consumers = BacklogName.parse(queue).queue, {one.name for one in outline.consumers_of(queue)}
     origins, offered = Counter[Origin](), 0

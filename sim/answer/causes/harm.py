@@ -257,7 +257,7 @@ class _KilledJobs(Harm):
 
 
 @dataclass(frozen=True, kw_only=True)
-class _ListedHarm(Harm):
+class ListedHarm(Harm):
     """Any other harm on the list of concerns, such as stale reads. Its `Blame.how` is the name of its metric."""
 
     concern: Concern
@@ -302,21 +302,21 @@ def _all_traffic(runs: Sequence[Run], outline: Outline) -> MeasureInput:
     return MeasureInput(runs, names, services=outline.services, billing=outline.billing, outline=outline)
 
 
-def _other_harm(outline: Outline, runs: Sequence[Run]) -> _ListedHarm | None:
+def other_harm(outline: Outline, runs: Sequence[Run]) -> ListedHarm | None:
     """Return the most serious harm that has no class of its own, preferring the one that `judge_by` names."""
     found = [concern for concern, _ in harms(_all_traffic(runs, outline)) if concern.is_explained]
     asked = [concern for concern in found if concern.metric == outline.run.judged_by]
-    is_stale_by_design = any(cache._can_be_stale for cache in outline.caches)
+    is_stale_by_design = any(cache.can_be_stale for cache in outline.caches)
     found = [one for one in found if not (is_stale_by_design and one.metric == "stale_read_share")]
-    return _ListedHarm(concern=(asked or found)[0]) if asked or found else None
+    return ListedHarm(concern=(asked or found)[0]) if asked or found else None
 
 
-def _repeated_messages(outline: Outline, runs: Sequence[Run]) -> _ListedHarm | None:
+def _repeated_messages(outline: Outline, runs: Sequence[Run]) -> ListedHarm | None:
     """Return the messages that are processed twice. Any crash repeats a few, so all other harm comes first."""
     found = (
         one for one, count in harms(_all_traffic(runs, outline)) if one.metric == "doubled" and count >= MIN_TRACED
     )
-    return next((_ListedHarm(concern=concern) for concern in found), None)
+    return next((ListedHarm(concern=concern) for concern in found), None)
 
 
 def _drops_many(runs: Sequence[Run], queue: QueueSummary) -> bool:
@@ -329,11 +329,11 @@ def _dropped_messages(runs: Sequence[Run], queues: Sequence[QueueSummary]) -> Ha
     return _DroppedMessages(queue=max(dropping, key=lambda queue: queue.given_up).name) if dropping else None
 
 
-def _harm_to_data(outline: Outline, runs: Sequence[Run], queues: Sequence[QueueSummary]) -> Harm | None:
+def harm_to_data(outline: Outline, runs: Sequence[Run], queues: Sequence[QueueSummary]) -> Harm | None:
     """Return the harm to data, which can have another mechanism than the failed requests beside it."""
     if mean_count(runs):
         return RuleViolations()
-    other = _other_harm(outline, runs)
+    other = other_harm(outline, runs)
     return other if other and other.concern.group == "data" else _dropped_messages(runs, queues)
 
 
@@ -347,7 +347,7 @@ def find_harm(
     is_failing = bool(bad) and any(_is_failing(scopes) for scopes in classes)
     if mean_count(runs) and (not is_failing or isinstance(MEASURES.get(outline.run.judged_by), ViolationCount)):
         return RuleViolations()
-    other = _other_harm(outline, runs)
+    other = other_harm(outline, runs)
     if other and other.concern.metric == outline.run.judged_by:
         return other
     if is_failing:

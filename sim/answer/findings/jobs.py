@@ -17,7 +17,7 @@ LATER = 1.01
 
 def jobs_sentence(outline: Outline, runs: Sequence[Run]) -> str:
     """Return `nightly took 31.2 s`, for all scheduled traffic classes; "" if there is none."""
-    scheduled = (source.name for source in outline.sources if source._is_scheduled)
+    scheduled = (source.name for source in outline.sources if source.is_scheduled)
     return ". ".join(f"{name} {duration_text(runs, name)}" for name in scheduled)
 
 
@@ -30,7 +30,7 @@ def duration_text(runs: Sequence[Run], source: str) -> str:
 
 def job_caveats(outline: Outline, runs: Sequence[Run]) -> str:
     """Return what the duration of the scheduled traffic classes does not say, or ""."""
-    caveats = ((source.name, _caveats(runs, source.name)) for source in outline.sources if source._is_scheduled)
+    caveats = ((source.name, _caveats(runs, source.name)) for source in outline.sources if source.is_scheduled)
     return ". ".join(f"{name}: {'; '.join(clauses)}" for name, clauses in caveats if clauses)
 
 

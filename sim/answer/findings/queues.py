@@ -10,7 +10,7 @@ import numpy as np
 
 from sim.core.equality import equal_nan
 from sim.core.names import BacklogName
-from sim.engine.observed.backlog_growth import _prefetched_messages, backlog_by_window
+from sim.engine.observed.backlog_growth import backlog_by_window, prefetched_messages
 from sim.engine.observed.flow_backlogs import NOTABLE_WAIT_S, feeds, job_flows, notable_backlogs
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
@@ -109,7 +109,7 @@ def _summarize_queue(runs: Sequence[Run], outline: Outline, name: str) -> QueueS
         mean("redeliveries"),
         mean("doubled"),
         str(BacklogName.parse(name).queue) in runs[0]._callers,
-        float(_prefetched_messages(runs[worst], outline, name)[np.argmax(backlogs[worst])]) if longest else 0.0,
+        float(prefetched_messages(runs[worst], outline, name)[np.argmax(backlogs[worst])]) if longest else 0.0,
         tuple((counter, mean(counter.name)) for counter in broker_counters() if counter.name in scopes[0].attempts),
     )
 

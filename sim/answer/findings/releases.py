@@ -9,7 +9,7 @@ from itertools import dropwhile
 
 import numpy as np
 
-from sim.core.names import _version_roles, fault_of_episode
+from sim.core.names import fault_of_episode, version_roles
 from sim.core.numbers import format_quantity
 from sim.engine.observed.impacts import flow_impacts
 from sim.engine.observed.incidents import incidents_of
@@ -111,7 +111,7 @@ def summarize_releases(results: Results, variant: str) -> Iterator[ReleaseSummar
     released = Counter[str]()
     for at_s, _, _, service, name in begun:
         released[service] += 1
-        prefixes = tuple(f"{service}-{role}-" for role in _version_roles(released[service]))
+        prefixes = tuple(f"{service}-{role}-" for role in version_roles(released[service]))
         new = next(outline.new for outline in results.models[variant].services if outline.name == service)
         own = {place.name for place in new if place.name.startswith(prefixes)}
         counts = [_request_counts(run, own) for run in runs]

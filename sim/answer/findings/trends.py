@@ -17,7 +17,7 @@ from sim.engine.observed.collapse import (
     LASTING_GAP,
     MIN_LOST_REQUESTS,
     STUCK_GAP,
-    _Aftermath,
+    Aftermath,
     _aftermath,
     find_collapses,
     source_names,
@@ -49,7 +49,7 @@ FAILING = FinalState("is still failing at the end", "are still failing at the en
 
 class _ClassAftermath(NamedTuple):
     name: str
-    aftermath: _Aftermath
+    aftermath: Aftermath
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,7 +18,7 @@ from sim.model.reporting.claims import Claim, Op
 
 MARKS: dict[Status, str] = {"holds": "✓", "fails": "✗", "undecided": "?"}
 _WORDS: dict[Op, str] = {"<": "below", "<=": "at most", ">": "above", ">=": "at least"}
-_SIGNS: dict[Op, str] = {"<": "<", "<=": "≤", ">": ">", ">=": "≥"}
+SIGNS: dict[Op, str] = {"<": "<", "<=": "≤", ">": ">", ">=": "≥"}
 _BEFORE_UNIT = re.compile(r"(?<=\d)(?=[a-zµ%]+$)")
 
 
@@ -70,14 +70,14 @@ def claim_sentence(judged: ClaimJudgement) -> str:
     subject = ".".join(filter(None, (claim.source, CLAIMED[claim.metric].claim)))
     subject = f"long-run {subject}" if judged.is_long_run and not claim.metric.startswith("long_run") else subject
     if judged.status == "holds" and math.isfinite(judged.value.value):
-        limit = f"{_SIGNS[claim.op]} {_limit_text(judged)}"
-        return f"{subject} {_measured_text(judged)} {f'({limit})' if claim.of else limit}"
+        limit = f"{SIGNS[claim.op]} {_limit_text(judged)}"
+        return f"{subject} {measured_text(judged)} {f'({limit})' if claim.of else limit}"
     due = f"must be {_WORDS[claim.op]} {_limit_text(judged)}"
     why = f" ({judged.reason})" if judged.reason else ""
     if judged.status != "undecided":
-        return f"{subject} {_measured_text(judged)}, {due}{why}"
+        return f"{subject} {measured_text(judged)}, {due}{why}"
     if judged.reason == UNSEEN_FAULTS:
-        return f"{subject} {_measured_text(judged)} in the runs, {due}: undecided{why}"
+        return f"{subject} {measured_text(judged)} in the runs, {due}: undecided{why}"
     runs = f"undecided after {judged.runs} run{'s' if judged.runs != 1 else ''}"
     runs = "undecided" if judged.is_long_run else runs
     if claim.of is None and judged.value.has_interval:
@@ -87,7 +87,7 @@ def claim_sentence(judged: ClaimJudgement) -> str:
             f"at least {low}" if math.isinf(judged.value.high) and judged.is_long_run else f"between {low} and {high}"
         )
         return f"{subject} {ends}, {due}: {runs}{why if is_explained else ''}"
-    return f"{subject} {_measured_text(judged)}, {due}: {runs}{why}"
+    return f"{subject} {measured_text(judged)}, {due}: {runs}{why}"
 
 
 def _time_range_text(claim: Claim) -> str:
@@ -100,7 +100,7 @@ def _time_range_text(claim: Claim) -> str:
     return f"after {after}" if after else f"before {before}" if before else ""
 
 
-def _measured_text(judged: ClaimJudgement) -> str:
+def measured_text(judged: ClaimJudgement) -> str:
     value, base = judged.value.value, judged.base
     if math.isnan(value):
         return "unknown"

@@ -92,7 +92,7 @@ class RowTimers:
         if _is_about(wait, *EXPIRED) or wait.activity == waits.NO_RESPONSE:
             above = (call for call in calls if wait.place in downstream_services(self.runs[0], call.to.service))
             for call in (call for call in above if call in self._timed_out):
-                yield from self._time_limits(call, was_dialling=call in direct and HANDSHAKE in wait.detail)
+                yield from self.time_limits(call, was_dialling=call in direct and HANDSHAKE in wait.detail)
         yield from self._of_transport(wait, direct)
         yield from self._absent_limits(wait, direct)
         for template, keys in KEYS_OF_CALLS.items():
@@ -108,7 +108,7 @@ class RowTimers:
             pinging = (call for call in calls if any(self._of_calls([call], "transport.ping")))
             yield from self._of_calls(pinging, "transport.ping_timeout")
         for call in calls if HANDSHAKE in wait.detail else ():
-            shortest_s = min((one._shortest_limit_s or math.inf for one in self._policies(call)), default=math.inf)
+            shortest_s = min((one.shortest_limit_s or math.inf for one in self._policies(call)), default=math.inf)
             found = self._of_calls([call], "transport.connect_timeout", when_absent=True)
             yield from (timer for timer in found if timer.value is None or timer.duration_s <= shortest_s)
 
@@ -120,7 +120,7 @@ class RowTimers:
             return timer._replace(key=wording) if timer and timer.value is None else None
 
         if wait.activity == waits.NO_RESPONSE or wait.detail == "no response":
-            for call in (call for call in calls if not any(one._time_limits for one in self._policies(call))):
+            for call in (call for call in calls if not any(one.time_limits for one in self._policies(call))):
                 yield absent(TimerName(call.caller.client, "timeout", wait.place), f"timeout in {call.caller.client}")
             yield absent(TimerName(wait.place, "keep_alive"), "keep_alive")
         if wait.place in self.saturated and _is_about(wait, waits.WORKER):
@@ -146,10 +146,10 @@ class RowTimers:
     def _policies(self, call: CallName) -> list[CallPolicy]:
         return self.timers.policies(call.caller.client, call.to.service)
 
-    def _time_limits(self, call: CallName, *, was_dialling: bool) -> Iterator[Timer]:
+    def time_limits(self, call: CallName, *, was_dialling: bool) -> Iterator[Timer]:
         """Yield the limit that ends a call's first attempt, unless a shorter one has ended its dial."""
         for policy in self._policies(call):
-            limits_s, transport = policy._time_limits, policy.transport
+            limits_s, transport = policy.time_limits, policy.transport
             dial_s = transport.connect_timeout_s if was_dialling and isinstance(transport, Tcp) else None
             if limits_s and min(limits_s.values()) <= (dial_s or math.inf):
                 yield from self._of_calls([call], min(limits_s, key=limits_s.__getitem__))

@@ -11,7 +11,7 @@ from itertools import chain
 from sim.answer.budget.rows import is_of_long_run
 from sim.answer.tables.figures import Figure, Figures, distinct_texts
 from sim.answer.tables.flows import Flows, NamedFlow
-from sim.core.names import _RegionalUsers
+from sim.core.names import RegionalUsers
 from sim.core.numbers import MISSING, ROUNDING, format_estimate
 from sim.core.statistics.quantiles import TAIL_OBSERVATIONS_MIN
 from sim.engine.measures import MEASURES
@@ -94,8 +94,8 @@ class FlowRows:
         for traffic in self._flows.classes:
             distinct = self._flows.distinct_parts(traffic, [self._figures.whole])
             parts = (*self._flows.regions(traffic), *self._flows.endpoints(traffic))
-            found += [traffic, *(part for part in parts if part in distinct or self._is_judged(part))]
-        return found + [job for job in self._flows.jobs if self._is_judged(job) or self._is_harmed(job)]
+            found += [traffic, *(part for part in parts if part in distinct or self.is_judged(part))]
+        return found + [job for job in self._flows.jobs if self.is_judged(job) or self._is_harmed(job)]
 
     @cached_property
     def rows(self) -> list[Row]:
@@ -130,7 +130,7 @@ class FlowRows:
     def _is_harmed(self, flow: NamedFlow) -> bool:
         return any(self._flows.is_harmed(variant, flow) for variant in self._variants)
 
-    def _is_judged(self, flow: NamedFlow) -> bool:
+    def is_judged(self, flow: NamedFlow) -> bool:
         return any(cell.flow == scorecard_name(flow) for cells in self._chosen_cells.values() for cell in cells)
 
     # Throughput, failures and latency
@@ -250,7 +250,7 @@ def is_side_by_side(variants: Sequence[str]) -> bool:
 
 def scorecard_name(flow: NamedFlow) -> str:
     """Return the name that a flow has in the cells of a scorecard."""
-    return str(_RegionalUsers(flow.source, flow.subject.region)) if flow.subject.region else flow.label
+    return str(RegionalUsers(flow.source, flow.subject.region)) if flow.subject.region else flow.label
 
 
 def _identity(cell: Cell) -> tuple[str, str, tuple[float, float] | None]:

@@ -13,13 +13,13 @@ from sim.answer.findings.unknowns import comparison_lines, variant_lines
 from sim.answer.overview.blocks import Line, labelled
 from sim.answer.overview.headline import ranked_verdicts, with_owners
 from sim.core.numbers import format_number
-from sim.core.words import _agree_with_one, listed, truncate_names
+from sim.core.words import agree_with_one, listed, truncate_names
 from sim.engine.measures import MEASURES
 from sim.engine.measures.measure import Measure
 from sim.engine.measures.workloads import GuaranteeViolations
 from sim.experiment import Results
 from sim.experiment.verdicts.comparison import UNSHARED_SOURCE, Comparison
-from sim.systems.python.measure import _PythonMeasure
+from sim.systems.python.measure import PythonMeasure
 
 JUDGED, RELEASED, CONNECTIONS = "Answer", "Released", "Connections"
 MOST_NAMED = 3
@@ -80,7 +80,7 @@ def _measure_lines(measure: Measure, found: Sequence[Remarks], *, is_compared: b
 
     A user's own measure has its sentence in any case, unless a comparison judges it.
     """
-    is_own = isinstance(measure, _PythonMeasure) or not type(measure).__module__.startswith("sim.")
+    is_own = isinstance(measure, PythonMeasure) or not type(measure).__module__.startswith("sim.")
 
     def shown_sentence(answer: Remarks) -> str:
         if (extra := answer.extras.get(measure.name)) is None:
@@ -88,7 +88,7 @@ def _measure_lines(measure: Measure, found: Sequence[Remarks], *, is_compared: b
         has_advice = bool(measure._advice) and measure._advice in extra.sentence
         is_violated = isinstance(measure, GuaranteeViolations) and extra.estimate.value > 0.0
         is_shown = has_details or has_advice or is_violated or (is_own and not is_compared)
-        return _agree_with_one(extra.sentence) if is_shown else ""
+        return agree_with_one(extra.sentence) if is_shown else ""
 
     return _lines(measure.heading or measure.label.capitalize(), found, map(shown_sentence, found))
 
@@ -104,7 +104,7 @@ def verdict_remarks(comparison: Comparison) -> list[str]:
     for variant, verdict in ranked_verdicts(comparison):
         for change, verb in (("added", "adds"), ("removed", "removes")):
             own = [work for work in verdict.unshared if work.change == change]
-            counts = (_agree_with_one(f"{format_number(work.per_run)} {work.label}") for work in own)
+            counts = (agree_with_one(f"{format_number(work.per_run)} {work.label}") for work in own)
             names = [f"{work.flow} ({count} per run)" for work, count in zip(own, counts, strict=True)]
             sentences += [f"{variant} {verb} {listed(truncate_names(names, MOST_NAMED))}."] if own else []
             unshared += (UNSHARED_SOURCE.format(work.flow) for work in own)

@@ -13,9 +13,9 @@ from sim.answer.why.event_kinds import FAULT, KINDS, OF_CLIENT, OF_GROUP, OF_MEM
 from sim.answer.why.event_log import AFTERMATH_S, CausalLog, Event
 from sim.answer.why.event_selection import is_implied
 from sim.answer.why.event_text import EventText
-from sim.core.names import Endpoint, _FlowName
-from sim.core.words import _agree_with_one, listed, truncate_names
-from sim.engine.observed.journal import _AUTOSCALER, _DESIRED
+from sim.core.names import Endpoint, FlowName
+from sim.core.words import agree_with_one, listed, truncate_names
+from sim.engine.observed.journal import AUTOSCALER, DESIRED
 from sim.scenario.analysis.timers import Timer
 
 VIEW_VERBS = {"dropped": ("drops", "drop"), "replaced": ("begins to call", "begin to call")}
@@ -113,7 +113,7 @@ class Waves:
     def _scaled_at_s(self) -> dict[str, set[float]]:
         """The times at which the autoscaler of each service changed the instances that it asks for."""
         found: dict[str, set[float]] = {}
-        for line in self.log.run.logged(_DESIRED, _AUTOSCALER):
+        for line in self.log.run.logged(DESIRED, AUTOSCALER):
             found.setdefault(line.subject, set()).add(line.time_s)
         return found
 
@@ -136,7 +136,7 @@ class Waves:
         if event.kind == FAULT:
             return FAULT, entry
         if self._is_scaling(event):
-            return _AUTOSCALER, event.kind, event.service
+            return AUTOSCALER, event.kind, event.service
         text = KINDS[event.kind].text
         named = [getattr(event, name) for name in ("service", "component", "detail") if f"{{{name}}}" in text]
         named = [] if event.kind in OF_MEMBER else named
@@ -180,7 +180,7 @@ class Waves:
     def _queue_totals(self) -> Iterator[Wave]:
         """Yield a line for each queue that has given messages up, or delivered them again after a time limit."""
         for scope in (scope for scope in self.log.run.scopes if scope.kind == "flow"):
-            queue, again = Endpoint.parse(_FlowName.parse(scope.name).origin), round(scope.work.get("redelivered", 0))
+            queue, again = Endpoint.parse(FlowName.parse(scope.name).origin), round(scope.work.get("redelivered", 0))
             timers, given_up = (
                 self.words.all_timers.of(queue.service),
                 scope.unsuccessful_count - scope.cohort.unfinished,
@@ -264,7 +264,7 @@ class Hosts(NamedTuple):
 
 
 def _total_wave(text: str, timer: Timer) -> Wave:
-    return Wave(_agree_with_one(text), math.inf, math.inf, timers=(timer._replace(key=timer.name),))
+    return Wave(agree_with_one(text), math.inf, math.inf, timers=(timer._replace(key=timer.name),))
 
 
 def _sentence(callers: Sequence[Hosts], verbs: tuple[str, str], instances: str) -> str:

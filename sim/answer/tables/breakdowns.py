@@ -11,7 +11,7 @@ from sim.answer.budget.rows import is_of_long_run
 from sim.answer.tables.breakdown_tables import rows_table
 from sim.core.errors import DsimError
 from sim.core.grid import TextTable
-from sim.core.names import _FlowName, _RegionalUsers
+from sim.core.names import FlowName, RegionalUsers
 from sim.engine.observed.flow_periods import job_scopes_by_source
 from sim.engine.observed.subjects import Flow, TrafficClass
 from sim.experiment.metrics.replications import Replications
@@ -129,10 +129,10 @@ def _compared_parts(source: PathSource, variants: tuple[str, str], cell: Cell) -
     assert cell.key is not None
     before = after = cell.key
     users = source.users
-    if isinstance(before, TrafficClass) and (region := _RegionalUsers.parse(cell.flow).region):
+    if isinstance(before, TrafficClass) and (region := RegionalUsers.parse(cell.flow).region):
         users = replace(users, regions={region})
     if isinstance(before, Flow):
-        after = replace(before, name=_FlowName.parse(cell.flow_after)) if cell.flow_after != cell.flow else before
+        after = replace(before, name=FlowName.parse(cell.flow_after)) if cell.flow_after != cell.flow else before
         old, new = (_causes(source, variant, flow) for variant, flow in zip(variants, (before, after), strict=True))
         shared = old & new & set(users.sources or old)
         users = replace(users, sources=shared) if shared and old != new else users

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from sim.core.numbers import _format_utilization, format_quantity
+from sim.core.numbers import format_quantity, format_utilization
 
 
 def share_text(share: float) -> str:
@@ -10,7 +10,7 @@ def share_text(share: float) -> str:
 
 
 def utilization_text(share: float) -> str:
-    return _format_utilization(share if share >= 0.1 else round(share, 3))
+    return format_utilization(share if share >= 0.1 else round(share, 3))
 
 
 def time_text(time_s: float) -> str:

@@ -80,7 +80,7 @@ class Flows:
     def _classes_of(self, variant: str) -> Iterator[NamedFlow]:
         first_run = self._results.of(variant)[0]
         for source in self._results.models[variant].sources:
-            kind: FlowKind = "scheduled" if source._is_scheduled else "requests"
+            kind: FlowKind = "scheduled" if source.is_scheduled else "requests"
             if client_counts(first_run, CONNECTED, [source.name]):
                 kind = "connections"
             yield NamedFlow(Subject(source.name, "source", source.name), TrafficClass(source.name), kind)
@@ -137,7 +137,7 @@ class Flows:
 
     def _notable_share(self, variant: str, flow: NamedFlow) -> float:
         """Return the share above which failures are harm. An error budget can be smaller than the usual one."""
-        source = self._results.models[variant]._sources_by_name.get(flow.source)
+        source = self._results.models[variant].sources_by_name.get(flow.source)
         objective = source.slo_availability if source and flow.kind != "jobs" else None
         return min(NOTABLE_SHARE, 1.0 - (objective or 0.0))
 

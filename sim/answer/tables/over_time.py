@@ -125,7 +125,7 @@ class OverTime:
         return found
 
     def _flow_rows(self, variant: str) -> Iterator[Row]:
-        sources = self.figures.results.models[variant]._sources_by_name
+        sources = self.figures.results.models[variant].sources_by_name
         for traffic, parts in self._parts.items():
             if (source := sources.get(traffic.source)) is None or traffic.kind == "scheduled":
                 continue

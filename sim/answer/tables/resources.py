@@ -63,7 +63,7 @@ def resource_rows(
 ) -> list[ResourceRow]:
     """Return the rows of one variant: all used resources, or the notable ones for a table of so many variants."""
     outlook = variant.results.outlook(variant.name)
-    demands = CalculatedDemands(outlook._demands if outlook else (), variant.outline)
+    demands = CalculatedDemands(outlook.demands if outlook else (), variant.outline)
     ranked = sorted(filter(is_used, variant.usages(phases)), key=lambda usage: _rank(usage, demands))
     rows = {
         usage: _row(variant.name, usage, demands)

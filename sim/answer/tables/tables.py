@@ -61,7 +61,7 @@ class Tables:
         """Whether anything but chance can make the parts of the time differ."""
         outlines = [variant.outline for variant in self._variants]
         return (
-            any(source.varies or source._is_scheduled for outline in outlines for source in outline.sources)
+            any(source.varies or source.is_scheduled for outline in outlines for source in outline.sources)
             or any(service.is_elastic for outline in outlines for service in outline.services)
             or any(run.faults for variant in self._variants for run in variant.runs)
             or any(variant.growing or self.saturated[variant.name] for variant in self._variants)

@@ -14,7 +14,7 @@ from sim.accounting.registry import Candidate
 from sim.accounting.resource import Resource
 from sim.answer.causes.cause import Observation
 from sim.answer.causes.cause_text import problem_sentence
-from sim.answer.causes.failures import _failed_jobs
+from sim.answer.causes.failures import failed_jobs
 from sim.answer.causes.harm import Backlog, Harm, Latency, RuleViolations
 from sim.answer.causes.link import Link
 from sim.answer.why.event_kinds import OF_ROUTING
@@ -87,7 +87,7 @@ class Chains:
         """Return the clause on why a queue's jobs fail, or "" if few do."""
         if not isinstance(self.harm, Backlog):
             return ""
-        reasons, deliveries = _failed_jobs(self.account.runs, self.account.outline, self.harm.queue)
+        reasons, deliveries = failed_jobs(self.account.runs, self.account.outline, self.harm.queue)
         failed, is_dropping = sum(reason.count for reason in reasons), type(self.harm) is not Backlog
         if not failed or not (is_dropping or failed >= MANY_FAILED * deliveries):
             return ""
@@ -140,7 +140,7 @@ class Chains:
             mechanism, resource = candidate.mechanism, candidate.resource
             text = "; ".join(filter(None, [resource.text, _failure_phrase(resource, group)]))
             if text and candidate.identity in tested and group.is_explained_by(self.account, candidate):
-                label = "" if mechanism._is_built_in else f"{mechanism.name[0].upper()}{mechanism.name[1:]}: "
+                label = "" if mechanism.is_built_in else f"{mechanism.name[0].upper()}{mechanism.name[1:]}: "
                 yield Link(label + text, subject=mechanism.name)
 
 

@@ -74,7 +74,7 @@ class CausalLog:
             groups = {f"source:{source.name}", *(group.name for group in source.client_groups)}
             self.owner |= dict.fromkeys(groups, source.name)
             self.members.setdefault(source.name, frozenset(groups))
-        self.auxiliaries = model._auxiliaries
+        self.auxiliaries = model.auxiliaries
         self._parts = defaultdict[str, list[str]](list)
         """The shards and the auxiliary services of each service, store or registry."""
         for shard_map in shard_maps(model):

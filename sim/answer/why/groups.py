@@ -12,7 +12,7 @@ from sim.accounting.culprits import Culprit
 from sim.accounting.phrases import duration, names, percent
 from sim.accounting.registry import Candidate
 from sim.accounting.window_counts import TracedRequests
-from sim.answer.causes.cause_text import _culprit_name
+from sim.answer.causes.cause_text import culprit_name
 from sim.core.numbers import ROUNDING
 from sim.engine.observed.outline import Outline
 from sim.model.reasons import Reasons, identities, merged, reasons_phrase
@@ -85,7 +85,7 @@ class Group:
         """Where its requests ended: some services, or one instance if the others were healthy."""
         if self.places[1:]:
             return names(self.owners.get(one, one) for one in self.places)
-        return _culprit_name(self.culprit)
+        return culprit_name(self.culprit)
 
     @property
     def is_unreachable(self) -> bool:

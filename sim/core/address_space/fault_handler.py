@@ -132,9 +132,9 @@ class FaultHandler:
         self._previous = _SignalAction()
         self._has_passed_on = ctypes.c_int()
         self._signal_set = (ctypes.c_uint64 * 16)(1 << (signal.SIGSEGV - 1))
-        self._action = _SignalAction(handler=self._compile(area_start), flags=_ACTION_FLAGS)
+        self._action = _SignalAction(handler=self.compile(area_start), flags=_ACTION_FLAGS)
 
-    def _compile(self, area_start: int) -> int:
+    def compile(self, area_start: int) -> int:
         """Compile the handler, and return its address."""
         import llvmlite.binding as llvm
 

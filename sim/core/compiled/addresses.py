@@ -94,7 +94,7 @@ def prefetch(array: Any, index: Any) -> None:
     """Prefetch an array element into the CPU cache. In interpreted mode this does nothing."""
 
 
-def _trailing_zeros(bits: Any) -> Any:
+def trailing_zeros(bits: Any) -> Any:
     """Return the position of the lowest set bit of a nonzero integer."""
     return (int(bits) & -int(bits)).bit_length() - 1
 

@@ -19,7 +19,7 @@ from types import CodeType, FunctionType
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
-from sim.core.cache import _evict_files, read_cached, writable_root, write_cached
+from sim.core.cache import evict_files, read_cached, writable_root, write_cached
 
 CACHE_BYTES = 8 << 20
 """The size up to which summaries are kept. Those of all built-in units take about a twentieth of it."""
@@ -199,7 +199,7 @@ def _cache_folder() -> Path:
 @cache
 def _bound_cache(folder: Path) -> None:
     """Evict old summaries. Once in a process is enough, since it adds only a few hundred small files."""
-    _evict_files(folder, CACHE_BYTES)
+    evict_files(folder, CACHE_BYTES)
 
 
 _METHOD = sha256(f"{sys.version} {sys.flags.optimize}".encode() + Path(__file__).read_bytes()).digest()

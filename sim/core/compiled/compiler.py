@@ -45,7 +45,7 @@ def compile_entries(entries: Entries) -> bytes | list[int]:
             gc.enable()
 
 
-def _forget_changed_functions(hashes: Mapping[FunctionType, str]) -> None:
+def forget_changed_functions(hashes: Mapping[FunctionType, str]) -> None:
     """Drop the compiled versions of functions whose hash has changed, because they have frozen the earlier values."""
     for function, current in hashes.items():
         if _compiled_hashes.get(function, current) != current:
@@ -310,7 +310,7 @@ INTRINSICS = {
     addresses.address_of: _address_of,
     addresses.arena_records: _arena_records,
     addresses.prefetch: _prefetch,
-    addresses._trailing_zeros: _trailing_zeros,
+    addresses.trailing_zeros: _trailing_zeros,
     addresses.call_by_address: _invoke,
 }
 _compiled_versions: dict[Any, Any] = dict(INTRINSICS)

@@ -28,7 +28,7 @@ from numba import types
 
 from sim.core.compiled import hints, wasm
 from sim.core.compiled.declarations import DISABLED_INTERNALS, KernelSignature
-from sim.core.compiled.target import _emit_object_file, target_machine
+from sim.core.compiled.target import emit_object_file, target_machine
 
 TESTED = "0.68"
 """Numba version that these optimizations were written for."""
@@ -427,7 +427,7 @@ def objects() -> Any:
             if wasm.CROSS_COMPILING:
                 assert linking(), "this version of Numba optimizes for the host's pointers"
                 return wasm.object_file(unit.get_llvm_str())
-            return _emit_object_file(llvm.parse_assembly(unit.get_llvm_str() + _WRITABLE_DATA), machine)
+            return emit_object_file(llvm.parse_assembly(unit.get_llvm_str() + _WRITABLE_DATA), machine)
 
     return object_file
 

@@ -19,11 +19,11 @@ from importlib import import_module
 from pathlib import Path
 from typing import Any
 
-from sim.core.cache import _evict_files, read_cached, writable_root, write_cached
+from sim.core.cache import evict_files, read_cached, writable_root, write_cached
 from sim.core.compiled import prebuilt, wasm
 from sim.core.compiled.code_summaries import text_hash
 from sim.core.compiled.declarations import BOUNDS_CHECKED, DISABLED_INTERNALS, INTERPRETED, KernelSignature, declared
-from sim.core.compiled.target import _HAS_NEAR_CALLS, raised, target_machine, target_processor  # noqa: F401 (re-exported)
+from sim.core.compiled.target import HAS_NEAR_CALLS, raised, target_machine, target_processor  # noqa: F401 (re-exported)
 from sim.core.compiled.unit_hash import UnitHasher, current_generator_hash, generator_hash
 
 PACKAGE = Path(__file__).resolve().parents[2]
@@ -64,7 +64,7 @@ def kernel(result: Any = None, *arguments: Any, inline: bool = False) -> Callabl
 C_TYPES: dict[str, Any] = {void: None, i8: ctypes.c_int64, f8: ctypes.c_double, u8: ctypes.c_uint64}
 
 
-def _print_progress(line: str) -> None:
+def print_progress(line: str) -> None:
     """Print a line about a compilation on stderr, unless this is a worker process."""
     from multiprocessing import parent_process
 
@@ -73,10 +73,10 @@ def _print_progress(line: str) -> None:
             print(line, file=sys.stderr, flush=True)
 
 
-_progress_listener: Callable[[str], None] = _print_progress
+_progress_listener: Callable[[str], None] = print_progress
 
 
-def _send_progress_to(listener: Callable[[str], None]) -> None:
+def send_progress_to(listener: Callable[[str], None]) -> None:
     """Choose the function that receives this process's lines about the progress of compilations."""
     global _progress_listener
     _progress_listener = listener
@@ -162,7 +162,7 @@ class CompilationUnit:
         return dict(zip(self._entries, addresses, strict=True))
 
     def _machine_code(self) -> bytes | list[int]:
-        """Return the unit's object file: prebuilt, cached or newly compiled. See `_compile` for the other result."""
+        """Return the unit's object file: prebuilt, cached or newly compiled. See `compile` for the other result."""
         hasher = UnitHasher()
         unit_hash = self._hash(hasher)
         if stored := self._stored_code(unit_hash):
@@ -171,18 +171,18 @@ class CompilationUnit:
         from sim.core.compiled.progress import reporting_progress
 
         with reporting_progress(self.name, hasher.functions, _progress_listener):
-            code = self._compile(hasher)
+            code = self.compile(hasher)
         # The compiler is imported late, and may have been edited since this process hashed it.
         if isinstance(code, bytes) and hasher.is_complete and current_generator_hash() == generator_hash():
             _write_object_file(self._cache_path(unit_hash), code)
         return code
 
-    def _compile(self, hasher: UnitHasher) -> bytes | list[int]:
+    def compile(self, hasher: UnitHasher) -> bytes | list[int]:
         """Compile the unit, which `hasher` has hashed. Return an object file, or the addresses of the entry points if
         this version of Numba makes none."""
         from sim.core.compiled import compiler
 
-        compiler._forget_changed_functions(hasher.functions)
+        compiler.forget_changed_functions(hasher.functions)
         return compiler.compile_entries(self._entries_by_symbol())
 
     def _hash(self, hasher: UnitHasher) -> str:
@@ -206,7 +206,7 @@ class CompilationUnit:
         return self._prebuilt_code(unit_hash) or read_cached(self._cache_path(unit_hash))
 
     def _prebuilt_code(self, unit_hash: str) -> bytes | None:
-        return prebuilt._read_code(self.name, unit_hash) if prebuilt.is_enabled() else None
+        return prebuilt.read_code(self.name, unit_hash) if prebuilt.is_enabled() else None
 
 
 KERNEL = CompilationUnit("kernel")
@@ -219,7 +219,7 @@ def _load_object_file(code: bytes, names: Any) -> list[int]:
     import llvmlite.binding as llvm
 
     machine = target_machine()
-    engine = llvm.create_mcjit_compiler(llvm.parse_assembly(""), machine, use_lmm=_HAS_NEAR_CALLS or None)
+    engine = llvm.create_mcjit_compiler(llvm.parse_assembly(""), machine, use_lmm=HAS_NEAR_CALLS or None)
     engine.add_object_file(llvm.ObjectFileRef.from_data(code))
     engine.finalize_object()
     _engines.append(engine)
@@ -250,7 +250,7 @@ def cache_folder() -> Path:
 def _write_object_file(path: Path, code: bytes) -> None:
     """Write an object file to the cache, and evict the least recently used files and folders beyond its bounds."""
     write_cached(path, code)
-    _evict_files(path.parent, _CACHE_FOLDER_BYTES)
+    evict_files(path.parent, _CACHE_FOLDER_BYTES)
     with suppress(OSError):
         others = sorted(path.parent.parent.glob("kernel-*"), key=lambda p: p.stat().st_mtime, reverse=True)
         for stale in others[CACHES_KEPT:]:

@@ -12,7 +12,7 @@ import platform
 import sys
 from pathlib import Path
 
-from sim.core.cache import _with_checksum, verified_content
+from sim.core.cache import verified_content, with_checksum
 from sim.core.compiled.declarations import BOUNDS_CHECKED, DISABLED_INTERNALS
 
 FOLDER = Path(__file__).resolve().parents[2] / "prebuilt"
@@ -26,20 +26,20 @@ def is_enabled() -> bool:
     return os.environ.get(VARIABLE) != "off" and not BOUNDS_CHECKED and not DISABLED_INTERNALS and FOLDER.is_dir()
 
 
-def _pack(unit_hash: str, code: bytes) -> bytes:
+def pack(unit_hash: str, code: bytes) -> bytes:
     """Return the contents of a prebuilt file."""
-    return _with_checksum(f"{unit_hash}\n".encode() + code)
+    return with_checksum(f"{unit_hash}\n".encode() + code)
 
 
-def _unpack(data: bytes, unit_hash: str) -> bytes | None:
+def unpack(data: bytes, unit_hash: str) -> bytes | None:
     """Return the machine code in a prebuilt file's contents, or None if they are damaged or have another hash."""
     stored_hash, _, code = (verified_content(data) or b"").partition(b"\n")
     return code if stored_hash == unit_hash.encode() else None
 
 
-def _read_code(unit: str, unit_hash: str) -> bytes | None:
+def read_code(unit: str, unit_hash: str) -> bytes | None:
     """Return this platform's machine code for a unit, or None if it is missing, stale or damaged."""
     try:
-        return _unpack((FOLDER / _PLATFORM / f"{unit}.o").read_bytes(), unit_hash)
+        return unpack((FOLDER / _PLATFORM / f"{unit}.o").read_bytes(), unit_hash)
     except OSError:
         return None

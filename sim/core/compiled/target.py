@@ -13,7 +13,7 @@ from typing import Any
 
 raised: list[str] = []
 """Exceptions raised by compiled code. They only occur with bounds checking, or in a user's policy."""
-_HAS_NEAR_CALLS = sys.platform == "linux" and platform.machine() == "x86_64"
+HAS_NEAR_CALLS = sys.platform == "linux" and platform.machine() == "x86_64"
 """Whether code uses 32-bit relative addresses, which makes calls direct. A unit must then be loaded in one piece."""
 
 
@@ -33,15 +33,15 @@ def target_machine() -> Any:
 
     llvm.initialize_native_target()
     llvm.initialize_native_asmprinter()
-    llvm.add_symbol("dsim_raise", ctypes.cast(_on_raise, ctypes.c_void_p).value)
+    llvm.add_symbol("dsim_raise", ctypes.cast(on_raise, ctypes.c_void_p).value)
     target = llvm.Target.from_default_triple()
-    if _HAS_NEAR_CALLS:
+    if HAS_NEAR_CALLS:
         return target.create_target_machine(*target_processor(), opt=3, reloc="pic", codemodel="small", jit=True)
     relocation = "static" if target.name.startswith("x86") else "default"
     return target.create_target_machine(*target_processor(), opt=3, reloc=relocation, codemodel="jitdefault", jit=True)
 
 
-def _emit_object_file(module: Any, machine: Any) -> bytes:
+def emit_object_file(module: Any, machine: Any) -> bytes:
     """Return the machine code of an LLVM module, without what only reflects the process's earlier compilations.
 
     Those are Numba's unused variables, and the counters in its names of symbols. The names also lose their modules.
@@ -70,7 +70,7 @@ def _plain_name(symbol: str) -> str:
 
 
 @ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_int32)
-def _on_raise(address: int | None, length: int) -> None:
+def on_raise(address: int | None, length: int) -> None:
     """Record an exception of compiled code from its pickled class and arguments. `address` is None if unknown."""
     kind: type = Exception
     arguments: Any = ("in compiled code",)

@@ -14,7 +14,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from sim.core.compiled.target import _emit_object_file, _on_raise
+from sim.core.compiled.target import emit_object_file, on_raise
 
 IN_BROWSER: bool = sys.platform == "emscripten"
 CROSS_COMPILING = os.environ.get("DSIM_TARGET") == "wasm32"
@@ -65,7 +65,7 @@ def object_file(ir: str) -> bytes:
             symbol.linkage = llvm.Linkage.internal
     builder = llvm.create_pass_builder(machine, llvm.create_pipeline_tuning_options(speed_level=3))
     builder.getModulePassManager().run(module, builder)
-    return _emit_object_file(module, machine)
+    return emit_object_file(module, machine)
 
 
 def function_address(name: str) -> int:
@@ -77,5 +77,5 @@ def function_address(name: str) -> int:
 def _library() -> Any:
     library = ctypes.CDLL(str(LIBRARY))
     library.dsim_set_handler.restype = None
-    library.dsim_set_handler(_on_raise)
+    library.dsim_set_handler(on_raise)
     return library

@@ -73,9 +73,9 @@ def _solve_beta_quantile(a: float, b: float, probability: float) -> float:
                 break
         weight = math.exp(a * math.log(x) + b * math.log1p(-x) - log_beta)
         if x < (a + 1.0) / (a + b + 2.0):
-            excess = weight * _continued_fraction(a, b, x) / a - probability
+            excess = weight * continued_fraction(a, b, x) / a - probability
         else:
-            excess = (1.0 - probability) - weight * _continued_fraction(b, a, 1.0 - x) / b
+            excess = (1.0 - probability) - weight * continued_fraction(b, a, 1.0 - x) / b
         low, high = (low, x) if excess > 0.0 else (x, high)
         step = excess * x * (1.0 - x) / max(weight, TINY)
         if abs(step) <= 1e-9 * min(x, 1.0 - x):  # the error after this step is about its square
@@ -93,7 +93,7 @@ def _log_beta(small: float, large: float) -> float:
     return math.lgamma(small) - log_ratio + small / (12.0 * large * total)
 
 
-def _continued_fraction(a: float, b: float, x: float) -> float:
+def continued_fraction(a: float, b: float, x: float) -> float:
     """Evaluate the continued fraction of I_x(a, b) by Lentz's method. It converges quickly below the mean."""
     value = numerator = 1.0
     denominator, term = 0.0, 0

@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 
 from sim.core.scipy.solvers import bisect
-from sim.core.statistics.inverse_cdf import _continued_fraction
+from sim.core.statistics.inverse_cdf import continued_fraction
 
 LARGE_SHAPE = 1e5
 """Above this shape, the cube root of a gamma variable is taken to be normal (Wilson and Hilferty)."""
@@ -66,8 +66,8 @@ def _beta_cdf(a: float, b: float, x: float) -> float:
         return float(x > 0.0)
     weight = math.exp(a * math.log(x) + b * math.log1p(-x) - math.lgamma(a) - math.lgamma(b) + math.lgamma(a + b))
     if x < (a + 1.0) / (a + b + 2.0):
-        return weight * _continued_fraction(a, b, x) / a
-    return 1.0 - weight * _continued_fraction(b, a, 1.0 - x) / b
+        return weight * continued_fraction(a, b, x) / a
+    return 1.0 - weight * continued_fraction(b, a, 1.0 - x) / b
 
 
 @_elementwise

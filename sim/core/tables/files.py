@@ -66,7 +66,7 @@ def pick_column(frame: pd.DataFrame, path: Path, column: str | None) -> str:
 
     Raises: DsimError if there is no such column, or if a cell of it holds several values.
     """
-    column = _find_column(frame, path, column)
+    column = find_column(frame, path, column)
     if frame[column].dtype == object:
         nested = frame[column].map(type).isin((list, dict, np.ndarray)).to_numpy()
         if nested.any():
@@ -74,7 +74,7 @@ def pick_column(frame: pd.DataFrame, path: Path, column: str | None) -> str:
     return column
 
 
-def _find_column(frame: pd.DataFrame, path: Path, column: str | None) -> str:
+def find_column(frame: pd.DataFrame, path: Path, column: str | None) -> str:
     names = ", ".join(frame.columns)
     if column is None:
         if len(frame.columns) > 1:

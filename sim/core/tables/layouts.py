@@ -18,7 +18,7 @@ from sim.core.time_texts import is_formatted_duration
 SEPARATORS = (",", ";", "\t", "|")
 NONE = "\x1f"
 """Separator for single-column tables: a control character that does not occur in files."""
-_HEAD_BYTES = 2**16
+HEAD_BYTES = 2**16
 _MOST_LINES = 200
 _MOST_TITLES = 10
 _USUAL_NAME = re.compile(r"time|timestamp|date|latency|duration|elapsed|value|size|[\w ]+s", re.IGNORECASE)
@@ -42,9 +42,9 @@ class TableLayout:
 
 def detect_layout(text: str) -> TableLayout:
     """Detect a table's layout from its first lines."""
-    head = text[:_HEAD_BYTES]
-    lines = [line for line in _split_lines(head) if line.strip()]
-    lines = lines[: -1 if len(head) == _HEAD_BYTES and len(lines) > 1 else None][:_MOST_LINES]
+    head = text[:HEAD_BYTES]
+    lines = [line for line in split_lines(head) if line.strip()]
+    lines = lines[: -1 if len(head) == HEAD_BYTES and len(lines) > 1 else None][:_MOST_LINES]
     hint = _EXCEL_HINT.fullmatch(lines[0]) if lines else None
     if hint:
         header = _find_header(_split_cells(lines[1:], hint.group(1)))
@@ -55,7 +55,7 @@ def detect_layout(text: str) -> TableLayout:
 
 def row_line_numbers(path: Path, layout: TableLayout) -> list[int]:
     """Return the line number, from 1, of each data row."""
-    lines = _split_lines(decode_text(path.read_bytes()))
+    lines = split_lines(decode_text(path.read_bytes()))
     filled = [number for number, line in enumerate(lines, 1) if line.strip()]
     return filled[0 if layout.header is None else layout.header + 1 :]
 
@@ -67,7 +67,7 @@ def is_value(cell: str) -> bool:
     return is_duration or bool(_VALUE.fullmatch(text) or _QUANTITY.fullmatch(text))
 
 
-def _split_lines(text: str) -> list[str]:
+def split_lines(text: str) -> list[str]:
     return text.replace("\r\n", "\n").replace("\r", "\n").split("\n")
 
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from sim.core.encodings import decode_text
 from sim.core.errors import DsimError
 from sim.core.tables.files import TEXT_SUFFIXES, load_table
-from sim.core.tables.layouts import _HEAD_BYTES, TableLayout, _split_lines
+from sim.core.tables.layouts import HEAD_BYTES, TableLayout, split_lines
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -42,13 +42,13 @@ def _is_markdown(path: Path) -> bool:
     if path.suffix.lower() not in TEXT_SUFFIXES:
         return path.suffix.lower() in MARKDOWN_SUFFIXES
     with path.open("rb") as file:
-        text = decode_text(file.read(_HEAD_BYTES))
-    return "|" in text and bool(_header_positions(_split_lines(text)))
+        text = decode_text(file.read(HEAD_BYTES))
+    return "|" in text and bool(_header_positions(split_lines(text)))
 
 
 def _read_page(path: Path) -> list[pd.DataFrame]:
     """Return the tables of a page with their cells as plain text. Raises: ValueError."""
-    lines = _split_lines(decode_text(path.read_bytes()))
+    lines = split_lines(decode_text(path.read_bytes()))
     if not (headers := _header_positions(lines)):
         raise ValueError("it has no Markdown table; a row such as |---|---| must follow the header")
     ends = [*headers[1:], len(lines)]

@@ -12,7 +12,7 @@ import numpy as np
 from sim.core.distributions import Distribution
 from sim.core.encodings import decode_text
 from sim.core.tables.cells import CellError, read_cells
-from sim.core.tables.files import _find_column, cell_error
+from sim.core.tables.files import cell_error, find_column
 from sim.core.tables.json_rows import INDEX_IS_LINE
 from sim.core.tables.layouts import TableLayout
 
@@ -55,7 +55,7 @@ def read_field(frame: pd.DataFrame, written: pd.DataFrame, path: Path, column: s
 
     Raises: DsimError for a missing column, and for an ambiguous number or a placeholder among numbers.
     """
-    column = _find_column(frame, path, column)
+    column = find_column(frame, path, column)
     cells = written[column]
     values = [None if is_empty else _plain(cell) for cell, is_empty in zip(cells.tolist(), cells.isna(), strict=True)]
     if frame.attrs.get(INDEX_IS_LINE) or "layout" not in frame.attrs:  # JSON and Parquet have types of their own

@@ -41,7 +41,7 @@ class Keys(Parameterized, ABC):
         """Return how keys shift over time: (requests between shifts or 0 for never, size of a shift, modulus)."""
         return 0, 0, 0
 
-    def _initial_ranges(self) -> np.ndarray:
+    def initial_ranges(self) -> np.ndarray:
         """Return the ranges from which a key is drawn before `moves` shifts it."""
         return self.ranges()
 
@@ -125,7 +125,7 @@ class _SequentialKeys(Keys):
     def ranges(self) -> np.ndarray:
         return np.array([[1.0, self.keys, 2.0**40]])
 
-    def _initial_ranges(self) -> np.ndarray:
+    def initial_ranges(self) -> np.ndarray:
         return np.array([[1.0, self.keys, 1.0]])
 
     def moves(self) -> tuple[int, int, int]:

@@ -14,7 +14,7 @@ import numpy as np
 from sim.core.distributions import Parameter
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameters, Signature
-from sim.core.tables.files import _find_column, cell_error, line_hint, load_table, pick_column, read_quantities
+from sim.core.tables.files import cell_error, find_column, line_hint, load_table, pick_column, read_quantities
 from sim.core.traffic.base import TRACE, Arrivals, CompiledArrivals
 from sim.core.traffic.clocks import read_timestamps
 from sim.core.traffic.fields import read_field
@@ -62,7 +62,7 @@ class Trace(Arrivals):
     """Playback speed relative to the recording."""
     repeat_s: float | None = field(default=None, compare=False)
     """The period after which the trace starts again, or None if it is played once."""
-    _field_names: tuple[str, ...] = ()
+    field_names: tuple[str, ...] = ()
     _field_values: np.ndarray | None = field(default=None, repr=False, compare=False)
     """The fields of the requests as Python objects; shape (requests, fields)."""
     warnings: tuple[FileWarning, ...] = field(default=(), repr=False, compare=False)
@@ -76,7 +76,7 @@ class Trace(Arrivals):
         path, fields = values["file"], values.get("fields") or {}
         frame, column, times_s = _read_times(path, values["column"], values["unit"], values["from_zero"])
         named = [values["endpoint"], values["key"], values["size"], *fields.values()]
-        used = [_find_column(frame, path, name) for name in named if name is not None]
+        used = [find_column(frame, path, name) for name in named if name is not None]
         disorder = list(order_warnings(frame, path, times_s))
         as_table = table_warning(frame, path, column, times_s, used)
         if disorder and not as_table and not used:  # a table's counts may have been named as the times
@@ -95,7 +95,7 @@ class Trace(Arrivals):
             sizes_bytes=in_order(_read_sizes(frame, path, values["size"])),
             origin=str(path),
             repeat_s=values.get("repeat"),
-            _field_names=tuple(fields),
+            field_names=tuple(fields),
             _field_values=in_order(_read_fields(frame, path, fields)),
             warnings=(as_table, *disorder) if as_table else tuple(disorder),
         )

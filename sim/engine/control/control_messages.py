@@ -28,8 +28,8 @@ from sim.engine.kernel_loop import loop
 from sim.kernel.state.codes import NONE
 from sim.kernel.transport.control_messages import (
     TICKS_PER_SECOND,
-    _idle_transmission_time,
     first_failed_exchange,
+    idle_transmission_time,
     max_message_time,
     message_time_entry_point,
 )
@@ -54,16 +54,16 @@ class MessageRecord:
     arrived_s: float | None = None
     _request: MessageRecord | None = field(default=None, repr=False)
     """The request that a reply answers."""
-    _cause: MessageRecord | None = field(default=None, repr=False)
+    cause: MessageRecord | None = field(default=None, repr=False)
     """The request whose handler has sent it; only set for an event log."""
-    _interception: str = field(default="", repr=False)
+    interception: str = field(default="", repr=False)
     """Its fate in the fault `intercept`."""
-    _outcome: str = field(default="", repr=False)
-    """How its call ended for the caller, at `_ended_s`."""
-    _ended_s: float = field(default=0.0, repr=False)
+    outcome: str = field(default="", repr=False)
+    """How its call ended for the caller, at `ended_s`."""
+    ended_s: float = field(default=0.0, repr=False)
     _text: str = field(default="", repr=False)
     """Its text in an event log, if that is not the message's own."""
-    _use: Any = field(default=None, repr=False)
+    use: Any = field(default=None, repr=False)
     """In an event log: its `DataUse`, if it concerns the data of a store."""
 
 
@@ -83,10 +83,10 @@ class MessageRoute:
         self._last = [(-1, 0.0, 0), (-1, 0.0, 0)]
         """The send time and size of the last message on this route, and the number of equal messages sent before it at
         that time. The second entry is used while skipped messages are replayed."""
-        self._constant_latency_s: float | None = None
+        self.constant_latency_s: float | None = None
         """The latency of every message while the network is constant. None until it is known, and with bandwidths."""
         self._keys: dict[float, int] = {}
-        self._has_bandwidths = bool(env.tables.state["links_unit"])
+        self.has_bandwidths = bool(env.tables.state["links_unit"])
         self._instances = tuple(env.tables.instance_row.get(host.name, NONE) for host in (sender, receiver))
 
     def random_key(self, size_bytes: float) -> int:
@@ -98,11 +98,11 @@ class MessageRoute:
     def latency_s(self, size_bytes: float) -> float:
         """Return the latency of a message sent now, in seconds; negative if it is lost."""
         if self._network.is_constant:
-            if self._has_bandwidths:
+            if self.has_bandwidths:
                 return float(self._call_kernel(message_time_entry_point, size_bytes, 0, 0))
-            if self._constant_latency_s is None:
-                self._constant_latency_s = self._call_kernel(message_time_entry_point, 0.0, 0, 0)
-            return self._constant_latency_s
+            if self.constant_latency_s is None:
+                self.constant_latency_s = self._call_kernel(message_time_entry_point, 0.0, 0, 0)
+            return self.constant_latency_s
         moment, (last, size, others) = int(self._env.now * TICKS_PER_SECOND), self._last[self._env.is_in_past]
         others = others + 1 if (moment, size_bytes) == (last, size) else 0
         self._last[self._env.is_in_past] = moment, size_bytes, others
@@ -115,12 +115,12 @@ class MessageRoute:
         only by what their sizes cause."""
         return float(self._call_kernel(message_time_entry_point, size_bytes, self.random_key(0.0), number))
 
-    def _send_parcel(
+    def send_parcel(
         self, size_bytes: float, latency_s: float, arrive: Callable[[], None], lose: Callable[[], None]
     ) -> bool:
         """Send a message through the bandwidths of its path. Return False if there are none."""
         env = self._env
-        idle_s = float(self._call_kernel(_idle_transmission_time, *self._instances, size_bytes))
+        idle_s = float(self._call_kernel(idle_transmission_time, *self._instances, size_bytes))
         if idle_s < 0.0:
             return False
 
@@ -128,7 +128,7 @@ class MessageRoute:
             env.call_at(env.now + max(latency_s - idle_s, 0.0), self.rank, arrive if outcome == "ok" else lose)
 
         sender, receiver = (place | (row + 1) << 32 for place, row in zip(self.places, self._instances, strict=True))
-        env.begin_kernel_operation(loop._PARCEL, sender, 0, passed, receiver, size_bytes)
+        env.begin_kernel_operation(loop.PARCEL, sender, 0, passed, receiver, size_bytes)
         return True
 
     def is_deliverable(self, changes: int) -> bool:
@@ -166,9 +166,9 @@ class MessageInFlight:
         if taken_s < 0.0:
             self.handle_loss()
         elif not (
-            route._has_bandwidths
+            route.has_bandwidths
             and not env.is_in_past
-            and route._send_parcel(self.size_bytes, taken_s, self.deliver, self.handle_loss)
+            and route.send_parcel(self.size_bytes, taken_s, self.deliver, self.handle_loss)
         ):
             env.call_at(self.sent_s + taken_s, route.rank, self.deliver)
 
@@ -234,7 +234,7 @@ class ControlNetwork:
         """Send a message. `arrive` is called if and when it reaches a machine that has power. A lost message is sent
         again while `is_wanted(first_sent_s)` is true; without `is_wanted` it is sent once."""
         route = self._routes.get((sender, receiver)) or self.route(sender, receiver)
-        latency_s, network = route._constant_latency_s, self.network
+        latency_s, network = route.constant_latency_s, self.network
         if latency_s is None or latency_s < 0.0 or not network.is_constant:
             MessageInFlight(self, route, size_bytes, arrive, is_wanted).transmit()
             return

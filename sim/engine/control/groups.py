@@ -12,8 +12,6 @@ from sim.engine.control.commands import CommandLog, LogCommand
 from sim.engine.kernel_loop import loop
 from sim.engine.tables.devices import check_table_capacity
 from sim.kernel.state.codes import (
-    _SIGNAL_OVERDUE,
-    _STANDBY_BITS,
     COMMAND,
     FOLLOW,
     HAND_OVER,
@@ -28,7 +26,9 @@ from sim.kernel.state.codes import (
     SIGNAL_CAUGHT_UP,
     SIGNAL_COMMAND,
     SIGNAL_HANGS,
+    SIGNAL_OVERDUE,
     SIGNAL_TERM,
+    STANDBY_BITS,
 )
 from sim.kernel.state.tables import CAPACITY
 from sim.model import Model, Service
@@ -127,7 +127,7 @@ class ReplicationGroups:
         self._commands = [CommandLog(env.tables) for _ in groups]
         self._log_of = [self._commands[group] for group in self._group]
         self._members: dict[int, LogListener] = {}
-        self._on_overdue: dict[int, Callable[[], None]] = {}
+        self.on_overdue: dict[int, Callable[[], None]] = {}
         self._proposed: dict[int, Any] = {}
         """Proposed commands that are not in any log yet, by number."""
         self._numbers = 0
@@ -141,38 +141,38 @@ class ReplicationGroups:
         """Make a member the leader of a term, after an election or a promotion."""
         if int(self._tables.state.epochs) >= CAPACITY["epoch"]:
             raise DsimError(f"more than {CAPACITY['epoch']:,} elections; reduce the number of leader changes")
-        self._notify_member(LEAD, instance, term)
+        self.notify_member(LEAD, instance, term)
 
     def set_follower(self, instance: str, leader: str | None, term: int) -> None:
         """Move a member to a term, as a follower of `leader` or without a leader."""
-        self._notify_member(FOLLOW, instance, term, 0 if leader is None else self._replica_row(leader) + 1)
+        self.notify_member(FOLLOW, instance, term, 0 if leader is None else self.replica_row(leader) + 1)
 
     def set_leadership_transfer(self, instance: str, does: bool) -> None:
         """Stop (True) or resume (False) a leader's writes, so that a follower can catch up for a leadership
         transfer."""
-        self._notify_member(HAND_OVER, instance, int(does))
+        self.notify_member(HAND_OVER, instance, int(does))
 
     def set_synchronous_standbys(self, instance: str, needed: int, standbys: Collection[str]) -> None:
         """Require `needed` of the standbys to confirm each commit of a primary (`synchronous_standby_names`)."""
-        state, primary = self._tables.state, self._replica_row(instance)
+        state, primary = self._tables.state, self.replica_row(instance)
         group = state.group[self._group[primary]]
-        members = {self._replica_row(standby) - int(group["first"]) for standby in standbys}
-        for member in range(_STANDBY_BITS, group["count"]):
+        members = {self.replica_row(standby) - int(group["first"]) for standby in standbys}
+        for member in range(STANDBY_BITS, group["count"]):
             state.peer["counts"][state.replica[primary]["peers"] + member] = member in members
-        names = sum(1 << member for member in members if member < _STANDBY_BITS)
-        self._notify_member(REQUIRE, instance, needed, names)
+        names = sum(1 << member for member in members if member < STANDBY_BITS)
+        self.notify_member(REQUIRE, instance, needed, names)
 
     # Writes and reads
 
     def subscribe_to_log(self, instance: str, member: LogListener) -> CommandLog:
         """Subscribe the listener `member` to changes of an instance's replicated log, and return the replica group's
         committed commands."""
-        self._members[self._replica_row(instance)] = member
-        return self._log_of[self._replica_row(instance)]
+        self._members[self.replica_row(instance)] = member
+        return self._log_of[self.replica_row(instance)]
 
     def bootstrap_group(self, leader: str, commands: Sequence[Any]) -> None:
         """Initialize a group in its steady state: all members have these commands and follow `leader` in term 1."""
-        S, replica = self._tables.state, self._replica_row(leader)
+        S, replica = self._tables.state, self.replica_row(leader)
         epoch, row = int(S.epochs), self._group[replica]
         group, last = S.group[row], len(commands) + 1
         S.epochs = epoch + 1
@@ -199,11 +199,11 @@ class ReplicationGroups:
     def propose(self, instance: str, number: int, data: Any, size_bytes: float) -> None:
         """Propose a command through a member."""
         self._proposed[number] = data
-        self.env.apply_control_action(loop.TELL_MEMBER, self._replica_row(instance), 0, number, COMMAND, size_bytes)
+        self.env.apply_control_action(loop.TELL_MEMBER, self.replica_row(instance), 0, number, COMMAND, size_bytes)
 
     def start_linearizable_read(self, instance: str, number: int) -> None:
         """Start a read at a member. The read waits until the member has applied all entries that are committed now."""
-        self._notify_member(READ, instance, number)
+        self.notify_member(READ, instance, number)
 
     def handle_signal(self, kind: int, replica: int, other: int, value: int, outcome: int) -> None:
         """Handle the kernel's notification that something happened to a replica's log; `sim.kernel.state.codes` lists
@@ -227,8 +227,8 @@ class ReplicationGroups:
             member.hangs(bool(outcome))
         elif kind == SIGNAL_CAUGHT_UP:
             member.caught_up(self._names[value])
-        elif kind == _SIGNAL_OVERDUE:
-            self._on_overdue[replica]()
+        elif kind == SIGNAL_OVERDUE:
+            self.on_overdue[replica]()
 
     # Queries
 
@@ -243,7 +243,7 @@ class ReplicationGroups:
     def log_segments(self, instance: str) -> list[LogSegment]:
         """Return the segments of a member's log, newest first."""
         found = []
-        epoch, last, _ = self._tables.replicas["last"].item(self._replica_row(instance))
+        epoch, last, _ = self._tables.replicas["last"].item(self.replica_row(instance))
         while epoch != NONE:
             term, (origin, before, _) = self._tables.epochs.item(epoch)
             found.append(LogSegment(epoch, term, before + 1, last))
@@ -252,25 +252,25 @@ class ReplicationGroups:
 
     def match_index(self, leader: str, follower: str) -> int:
         """Return the index of the last log entry that a leader knows to be on a follower's disk."""
-        replica = self._replica_row(leader)
+        replica = self.replica_row(leader)
         S = self._tables.state
         peer = (
-            int(S.replica[replica]["peers"]) + self._replica_row(follower) - int(S.group[self._group[replica]]["first"])
+            int(S.replica[replica]["peers"]) + self.replica_row(follower) - int(S.group[self._group[replica]]["first"])
         )
         return int(S.peer[peer]["match"]["index"])
 
     def current_term(self, instance: str) -> int:
         """Return the latest term that a member has seen."""
-        return int(self._tables.state.replica[self._replica_row(instance)]["term"])
+        return int(self._tables.state.replica[self.replica_row(instance)]["term"])
 
     def log_length(self, instance: str) -> tuple[int, float]:
         """Return the length of an instance's log in memory, in entries and bytes."""
-        _, index, offset = self._tables.replicas["last"].item(self._replica_row(instance))
+        _, index, offset = self._tables.replicas["last"].item(self.replica_row(instance))
         return index, offset
 
     def confirmed_index_by_standby(self, primary: str) -> dict[str, int]:
         """Return, for each standby that a primary replicates to, the last log entry that the standby has confirmed."""
-        S, replica = self._tables.state, self._replica_row(primary)
+        S, replica = self._tables.state, self.replica_row(primary)
         group, peers = S.group[self._group[replica]], int(S.replica[replica]["peers"])
         found = {}
         for ordinal in range(int(group["count"])):
@@ -281,14 +281,14 @@ class ReplicationGroups:
 
     def flushed_position(self, standby: str) -> LogPosition:
         """Return the end of the log on a member's disk."""
-        return LogPosition(*self._tables.replicas["stable"].item(self._replica_row(standby)))
+        return LogPosition(*self._tables.replicas["stable"].item(self.replica_row(standby)))
 
     def limit_replay(self, standby: str, position: LogPosition | None) -> None:
         """Suspend the replay of a standby's streamed log, and advance it to `position` if the standby has that entry.
 
         A restart resumes the replay, and so does the end of a replay that is in progress. Call this periodically.
         """
-        replica = self._tables.state.replica[self._replica_row(standby)]
+        replica = self._tables.state.replica[self.replica_row(standby)]
         if replica.leading:
             return
         replica.ticking = 1
@@ -296,14 +296,14 @@ class ReplicationGroups:
             return
         if any(one.epoch == position.epoch and position.entry <= one.last for one in self.log_segments(standby)):
             replica.commit.epoch, replica.commit.index, replica.commit.offset = position
-            self._notify_member(MEMBER_LOOP, standby, int(replica.generation))  # acknowledges it to the primary
+            self.notify_member(MEMBER_LOOP, standby, int(replica.generation))  # acknowledges it to the primary
 
     def resume_replay(self, standby: str) -> None:
         """End `limit_replay`."""
-        replica = self._tables.state.replica[self._replica_row(standby)]
+        replica = self._tables.state.replica[self.replica_row(standby)]
         if not replica.leading:
             replica.ticking = 0
-            self._notify_member(MEMBER_LOOP, standby, int(replica.generation))
+            self.notify_member(MEMBER_LOOP, standby, int(replica.generation))
 
     def lost_commit_count(self, service: str) -> int:
         """Return the number of committed entries that a later leader lacked: 0 under Raft, and the lost acknowledged
@@ -312,13 +312,13 @@ class ReplicationGroups:
         return int(self._tables.state.group[int(self._tables.state.service[rows].group)].lost)
 
     def _term_and_index(self, instance: str, which: str) -> tuple[int, int]:
-        epoch, index, _ = self._tables.replicas[which].item(self._replica_row(instance))
+        epoch, index, _ = self._tables.replicas[which].item(self.replica_row(instance))
         return (0 if epoch == NONE else self._tables.epochs["term"].item(epoch)), index
 
-    def _notify_member(self, action: int, instance: str, value: int, key: int = 0) -> None:
-        self.env.apply_control_action(loop.TELL_MEMBER, self._replica_row(instance), key, value, action)
+    def notify_member(self, action: int, instance: str, value: int, key: int = 0) -> None:
+        self.env.apply_control_action(loop.TELL_MEMBER, self.replica_row(instance), key, value, action)
 
-    def _replica_row(self, instance: str) -> int:
+    def replica_row(self, instance: str) -> int:
         row = self._rows.get(instance)
         if row is not None:
             return row

@@ -22,13 +22,13 @@ LOG_START: Position = codes.NONE, 0, 0.0
 
 class LogHeartbeats:
     def __init__(self, groups: ReplicationGroups, host: str, on_overdue: Callable[[], None]) -> None:
-        self._groups, self._host, self._row = groups, host, groups._replica_row(host)
+        self._groups, self._host, self._row = groups, host, groups.replica_row(host)
         self._tables, state = groups.env.tables, groups.env.tables.state
         replica = state["replica"][self._row]
         group = state["group"][replica["group"]]
         group["has_daemons"] = 1
         self._first, self._count, self._first_peer = int(group["first"]), int(group["count"]), int(replica["peers"])
-        groups._on_overdue[self._row] = on_overdue
+        groups.on_overdue[self._row] = on_overdue
 
     # Stored views would keep the tables' memory after the run, until a garbage collection.
     @property
@@ -59,7 +59,7 @@ class LogHeartbeats:
 
     def receive_reply(self, follower: str) -> None:
         if not self._groups.env.is_in_past and self._peers["is_overdue"].item(self._peer_row(follower)):
-            self._groups._notify_member(codes._HEARTBEAT_REPLY, self._host, self._groups._replica_row(follower))
+            self._groups.notify_member(codes.HEARTBEAT_REPLY, self._host, self._groups.replica_row(follower))
 
     def _is_awaited(self, index: int) -> bool:
         state = self._tables.state
@@ -72,4 +72,4 @@ class LogHeartbeats:
         return bool(row != codes.NONE)
 
     def _peer_row(self, follower: str) -> int:
-        return self._first_peer + self._groups._replica_row(follower) - self._first
+        return self._first_peer + self._groups.replica_row(follower) - self._first

@@ -72,7 +72,7 @@ class LoadMonitor:
                 row = tables.state["instance"][tables.instance_row[name]]
                 counter = float(row["busy_area"] + row["share"] * (now_s - row["settled"]))
                 self._counters[name] = counter
-                earlier, self._arrived[name] = self._arrived.get(name, 0), _requests_received(self._env, name)
+                earlier, self._arrived[name] = self._arrived.get(name, 0), requests_received(self._env, name)
                 if name in before:
                     busy = (counter - before[name]) / since_s / self._requested.get(name, float(row["own_cores"]))
                     rate_per_s = (self._arrived[name] - earlier) / since_s
@@ -82,7 +82,7 @@ class LoadMonitor:
                     )
 
 
-def _requests_received(env: Environment, name: str) -> int:
+def requests_received(env: Environment, name: str) -> int:
     """Return the number of requests that have reached an instance so far."""
     state = env.tables.state
     row = state["instance"][env.tables.instance_row[name]]

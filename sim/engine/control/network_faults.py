@@ -10,7 +10,7 @@ import numpy as np
 
 from sim.core.distributions import Distribution
 from sim.core.errors import DsimError
-from sim.engine.tables.network import LinkChange, LinkTables, _has_random_delays
+from sim.engine.tables.network import LinkChange, LinkTables, has_random_delays
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import CAPACITY, annex
 from sim.kernel.transport.packets import RECEIVES, SENDS
@@ -26,10 +26,10 @@ class NetworkFaults:
     def __init__(self, tables: KernelTables, set_speed: Callable[[int, float], object]) -> None:
         self._tables = tables
         self._set_speed = set_speed
-        self._set_capacity: Callable[[int, float], object] = lambda resource, bytes_per_s: None
-        self._change_later: Callable[[float, Callable[[], None]], object] = lambda delay_s, change: change()
+        self.set_capacity: Callable[[int, float], object] = lambda resource, bytes_per_s: None
+        self.change_later: Callable[[float, Callable[[], None]], object] = lambda delay_s, change: change()
         """The cluster sets these two: they change a fairly shared bandwidth, and change the routes after a delay."""
-        self._is_steady = not _has_random_delays(tables.model.network)
+        self._is_steady = not has_random_delays(tables.model.network)
         self._in_force = self.changes = 0
         """The number of active faults, and the topology version: how often a fault has begun or ended."""
         self.is_constant = self._is_steady
@@ -105,7 +105,7 @@ class NetworkFaults:
             links.compute_routes()
 
         self._adjust_active_fault_count(1)
-        self._change_later(network.convergence_s, converge)
+        self.change_later(network.convergence_s, converge)
 
     def _recompute_link(self, links: LinkTables, pair: tuple[str, str]) -> bool:
         """Recompute a link from all its active changes, so that it returns to its original state when they end. Return
@@ -139,9 +139,9 @@ class NetworkFaults:
         fastest = max(own_factors.values())
         for resource, factor in own_factors.items() if link.trunk != NONE else ():
             annex(S)["resource"]["is_passive"][resource] = factor == fastest
-            self._set_capacity(resource, bytes_per_s * factor)
+            self.set_capacity(resource, bytes_per_s * factor)
         if link.station == NONE:
-            self._set_capacity(int(link.resource if link.trunk == NONE else link.trunk), bytes_per_s * fastest)
+            self.set_capacity(int(link.resource if link.trunk == NONE else link.trunk), bytes_per_s * fastest)
         else:
             self._set_speed(int(S.instance[link.station].node), bytes_per_s * fastest)
 

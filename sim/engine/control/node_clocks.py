@@ -22,7 +22,7 @@ class NodeClock:
     def __init__(self, env: Environment, clock: Clock | None) -> None:
         self.env = env
         self.rate = 1.0 if clock is None else 1.0 + clock.drift
-        self._ahead_s = 0.0 if clock is None else clock.offset_s
+        self.ahead_s = 0.0 if clock is None else clock.offset_s
         self.before_jump: list[Callable[[], object]] = []
         """Callbacks that run just before the node's wall clock jumps."""
         self.on_jump: list[Callable[[], object]] = []
@@ -35,7 +35,7 @@ class NodeClock:
 
     def wall(self) -> float:
         """Return the wall clock's seconds since the start of the run, including its offset and all jumps."""
-        return self.monotonic() + self._ahead_s
+        return self.monotonic() + self.ahead_s
 
     def time_s(self, monotonic_s: float) -> float:
         """Return the earliest simulated time at which the monotonic clock reads at least `monotonic_s`."""
@@ -51,6 +51,6 @@ class NodeClock:
         """Set the wall clock forward, or back if `by_s` is negative."""
         for callback in self.before_jump:
             callback()
-        self._ahead_s += by_s
+        self.ahead_s += by_s
         for callback in self.on_jump:
             callback()

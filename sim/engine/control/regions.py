@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 def regional_views(model: Model) -> list[tuple[str, str]]:
     """Return each client group in a region, and each instance at the edge, with each service of which a registry gives
     it all regions' instances."""
-    services = model._listed_across_regions
+    services = model.listed_across_regions
     at_edge = [(one.name, callee) for caller, callee in calls_from_the_edge(model) for one in caller.all_instances]
     return [view for view in at_edge if view[1] in services] + [
         (group.name, service)

@@ -75,7 +75,7 @@ def _filter_cells(tables: KernelTables) -> dict[tuple[str, str], list[int]]:
     for row, edge in enumerate(tables.edges):
         if "locality" not in edge.policy.filters:
             continue
-        filters = resolve_call_filters(edge.policy, tables.services[edge.service]._has_canaries)
+        filters = resolve_call_filters(edge.policy, tables.services[edge.service].has_canaries)
         for number in (number for number, (kind, _) in enumerate(filters) if kind is TopologyAwareRouting):
             ordinal = state["filter"][state["edge"][row]["filters"] + number]["cell"]
             for client, host in tables.caller_rows[edge.client].items():

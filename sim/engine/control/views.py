@@ -14,7 +14,7 @@ import numpy as np
 from sim.core.errors import DsimError
 from sim.engine.clock import Environment
 from sim.engine.kernel_loop import loop
-from sim.kernel.rpc.filters import _PEERS, PEERS_START
+from sim.kernel.rpc.filters import PEERS, PEERS_START
 
 REFERRING = "listing", "listed"
 """Names of the fields in a client-side load balancer's table row that refer to a list of instances."""
@@ -95,10 +95,10 @@ class ClientViews:
 
     def _write_list(self, members: tuple[int, ...]) -> int:
         state = self._tables.state
-        if self._rows_used == _PEERS or self._members_used + len(members) > PEERS_START:
+        if self._rows_used == PEERS or self._members_used + len(members) > PEERS_START:
             self._compact()
         row, start = self._rows_used, self._members_used
-        if row == _PEERS or start + len(members) > PEERS_START:
+        if row == PEERS or start + len(members) > PEERS_START:
             raise DsimError(
                 f"clients have more than {row:,} different lists of instances at once; the kernel has no room for more"
             )

@@ -86,7 +86,7 @@ class EffectTables:
 
     def keep_in_region(self, block: int, service: str, region: str) -> None:
         """Let only the instances in one region run a relay."""
-        flags = [place == region for place in self._model._instance_regions(service).values()]
+        flags = [place == region for place in self._model.instance_regions(service).values()]
         self.update(block, hosts=store_in_arena(self._state, np.array(flags, np.int64)))
 
     def update(self, block: int, **settings: Any) -> None:
@@ -125,7 +125,7 @@ class EffectTables:
         queues: dict[str, dict[str, list[Call]]] = {}
         for service in self._model.services:
             for one in service.consumes:
-                group = one.how.group_of(one._shard_of or service.name)
+                group = one.how.group_of(one.shard_of or service.name)
                 calls = queues.setdefault(f"{one.broker}.{one.queue}", {}).setdefault(group, [])
                 calls += [Call(service.name, endpoint, ROW_POLICY) for endpoint in one._endpoints]
         numbers: dict[tuple[str, str], int] = {}

@@ -105,7 +105,7 @@ def record_run(
                 recorder.add(event)
         if runtime:
             with runtime.advancing():
-                runtime._kill()
+                runtime.kill()
     finally:
         simulation.tables.release_memory()
     events = [
@@ -164,7 +164,7 @@ def _topic(record: MessageRecord) -> str:
 
 
 def _use_of(event: Event) -> DataUse | None:
-    use: DataUse | None = event.content._use if isinstance(event.content, MessageRecord) else event.content
+    use: DataUse | None = event.content.use if isinstance(event.content, MessageRecord) else event.content
     return use
 
 
@@ -215,8 +215,8 @@ class _Recorder(list[MessageRecord]):
         if self._covers(record.sent_s):
             sender = record.sender.partition("/")[0]
             origin = sender, record.sent_s
-            if self._runtime and (cause := record._cause or self._runtime.handled_message() or record._request):
-                record._cause = cause
+            if self._runtime and (cause := record.cause or self._runtime.handled_message() or record._request):
+                record.cause = cause
                 origin = self._origin_of(cause)
             if hasattr(record.message, "endpoint"):  # a retry or a duplicate has the same content
                 origin = self._origins.setdefault(id(record.message), origin)
@@ -231,7 +231,7 @@ class _Recorder(list[MessageRecord]):
             self.add(Event(time_s, "state", place, without_addresses(text), content=use, topic=DATA_TOPIC))
 
     def cause_of(self, event: Event) -> MessageRecord | None:
-        return event.content._cause if event.kind == "message" else self._state_causes.get(event[:4])
+        return event.content.cause if event.kind == "message" else self._state_causes.get(event[:4])
 
     def _covers(self, time_s: float) -> bool:
         return any(start_s <= time_s <= end_s for start_s, end_s in self._windows)
@@ -243,7 +243,7 @@ class _Recorder(list[MessageRecord]):
         if is_full and len(self.events) > 3 * self._max_events // 4:
             middle = slice(self._max_events // 2, 3 * self._max_events // 4)
             self.events[middle] = [
-                one for one in self.events[middle] if one.kind == "message" and one.content._interception
+                one for one in self.events[middle] if one.kind == "message" and one.content.interception
             ]
         if len(self.events) >= self._max_events:
             error = TooManyEvents(

@@ -27,36 +27,36 @@ class Fates:
     def __init__(self, simulation: Simulation, until_s: float) -> None:
         runtime = simulation.behaviours._runtime
         self._until_s, self._processes = until_s, set(runtime.hosts if runtime else ())
-        self._outages = defaultdict[str, list[list[float]]](list)
+        self.outages = defaultdict[str, list[list[float]]](list)
         for line in simulation.cluster.journal:
             if line.component == TRUTH and line.event == "down":
-                self._outages[line.subject].append([line.time_s, inf])
+                self.outages[line.subject].append([line.time_s, inf])
             elif line.component == TRUTH and line.event == "up":
-                for outage in self._outages[line.subject]:
+                for outage in self.outages[line.subject]:
                     outage[1] = min(outage[1], line.time_s)
 
     def describe(self, record: MessageRecord) -> Fate:
         call = record._request or record
-        has_failed = call._outcome not in ("", "ok", "error") and call._ended_s <= self._until_s
-        failed_s = call._ended_s if has_failed else inf
+        has_failed = call.outcome not in ("", "ok", "error") and call.ended_s <= self._until_s
+        failed_s = call.ended_s if has_failed else inf
         delivery, is_lost = self._delivery(record, failed_s)
         is_failed_request = has_failed and call is record
-        failure = f"{call._outcome} at {failed_s:.4f} s" if is_failed_request else ""
-        note = "; ".join(filter(None, (INTERCEPTIONS.get(record._interception), delivery, failure)))
-        return Fate(note, is_lost, bool(record._interception), failed_s if is_failed_request else None)
+        failure = f"{call.outcome} at {failed_s:.4f} s" if is_failed_request else ""
+        note = "; ".join(filter(None, (INTERCEPTIONS.get(record.interception), delivery, failure)))
+        return Fate(note, is_lost, bool(record.interception), failed_s if is_failed_request else None)
 
     def _delivery(self, record: MessageRecord, failed_s: float) -> tuple[str, bool]:
         """Return a note, and whether the message is known to be lost."""
-        if record._interception == "drop":
+        if record.interception == "drop":
             return "", True
         if record.arrived_s is not None:
             if record.arrived_s > self._until_s:
                 return "still under way", False
             return "arrived after its caller gave up" if record.arrived_s > failed_s else "", False
-        if record._outcome in ("ok", "error"):  # built-in steps record no arrival
-            return f"ends with {record._outcome}" if record._ended_s <= self._until_s else "no reply yet", False
+        if record.outcome in ("ok", "error"):  # built-in steps record no arrival
+            return f"ends with {record.outcome}" if record.ended_s <= self._until_s else "no reply yet", False
         if not record._request and record.receiver not in self._processes:
-            return "" if failed_s < inf else "no delivery recorded", record._outcome in NOT_DELIVERED
+            return "" if failed_s < inf else "no delivery recorded", record.outcome in NOT_DELIVERED
         if crash := self._crash(record, min(failed_s, self._until_s)):
             return f"not delivered: {crash}", True
         if failed_s < inf:
@@ -65,7 +65,7 @@ class Fates:
 
     def _crash(self, record: MessageRecord, until_s: float) -> str:
         for place in record.receiver, record.sender:
-            for start_s, end_s in self._outages[place]:
+            for start_s, end_s in self.outages[place]:
                 if start_s <= until_s and record.sent_s < end_s:
                     return f"{place} {'was down' if start_s < record.sent_s else 'crashed'}"
         return ""

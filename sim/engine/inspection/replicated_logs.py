@@ -23,7 +23,7 @@ class LogInspector:
         self._writer, self._tables = writer, writer.tables
         services = enumerate(writer.tables.model.services)
         self._services = {int(self._tables.state["service"][row]["group"]): one for row, one in services if one.log}
-        self._seen: dict[int, tuple[bytes, bool]] = {}
+        self.seen: dict[int, tuple[bytes, bool]] = {}
         writer.handlers[observed.LOG_SENT].append(self._sent)
         writer.handlers[observed.LOG_DELIVERED].append(self._delivered)
         writer.handlers[observed.LOG_CHANGED].append(self._read_group)
@@ -64,13 +64,13 @@ class LogInspector:
     def _read_host(self, name: str) -> None:
         """A crash and a daemon's heartbeat change a log without an event of its group."""
         if (groups := self._writer.cluster.groups).has_member(name):
-            self._read_member(groups._replica_row(name))
+            self._read_member(groups.replica_row(name))
 
     def _read_member(self, member: int) -> None:
         replica, host = self._tables.state["replica"][member], self._host(member)
         service, is_up = self._services[int(replica["group"])], self._writer.cluster.is_up(host)
-        if self._seen.get(member) != (content := (replica.tobytes(), is_up)):
-            self._seen[member] = content
+        if self.seen.get(member) != (content := (replica.tobytes(), is_up)):
+            self.seen[member] = content
             if isinstance(service.log, ReplicatedLog):
                 state = self._raft_state(replica, replica["last" if is_up else "stable"])
             else:

@@ -166,7 +166,7 @@ class CommandInspector:
         record, command, call = message.record, message.command, _CALL.get()
         if record is None or not (command or message.is_published):
             return
-        use = record._use = self._running_use(Role.COMMAND)
+        use = record.use = self._running_use(Role.COMMAND)
         if call:
             self._silent_calls.pop(call, None)
         if message.is_published and not self.is_detailed:
@@ -200,7 +200,7 @@ class CommandInspector:
         if activity.message is None and activity.row != NONE and self._network.broker_edges:
             self._queues.on_request(life, activity)
         if record := getattr(activity, "record", None):
-            self._origins[activity] = (record._use and record._use.origin) or self._origin_of(record)
+            self._origins[activity] = (record.use and record.use.origin) or self._origin_of(record)
 
     def on_handled(self, activity: Activity, error: CallError | None) -> None:
         self._queues.on_settled(activity)
@@ -213,7 +213,7 @@ class CommandInspector:
 
     def on_served(self, message: Message, host: str) -> None:
         self.values.after_command()
-        if self.is_detailed or not (message.record and (use := message.record._use)):
+        if self.is_detailed or not (message.record and (use := message.record.use)):
             return
         keys = use.keys
         if use.transaction is not None:  # its commit changes the keys of its earlier commands
@@ -223,9 +223,9 @@ class CommandInspector:
         self.values.before_command(self._parts[host], host, message.command.name, names)
 
     def touch(self, message: Message, host: str, keys: Iterable[Hashable]) -> None:
-        if message.record and message.record._use:
+        if message.record and message.record.use:
             names = list(keys)
-            message.record._use.keys |= self._keys(host, names)
+            message.record.use.keys |= self._keys(host, names)
             if not self.is_detailed:
                 self.values.before_command(self._parts[host], host, message.command.name, names)
 
@@ -233,22 +233,22 @@ class CommandInspector:
         self._reply_texts[message] = outcome_text(value)
 
     def on_reply(self, message: Message, reply: MessageRecord) -> None:
-        if message.record and (use := message.record._use):
+        if message.record and (use := message.record.use):
             self.values.compare_keys(self._parts[reply.sender], use.keys)
             default = UNSEEN_REPLY if use.is_converted and reply.message.is_ok else ""
-            reply._use, reply._text = use, self._reply_texts.pop(message, default)
+            reply.use, reply._text = use, self._reply_texts.pop(message, default)
 
     def on_traced(self, record: MessageRecord) -> None:
         """Link a daemon's message to keys if it has `_pushed_keys`, as the events of a watch do."""
         if (names := getattr(record.message, "_pushed_keys", None)) is not None:
             host = record.sender.partition("/")[0]
-            record._use = DataUse(Role.NOTICE, self._keys(host, names))
-            self.values.compare_keys(self._parts.get(host, host), record._use.keys)
+            record.use = DataUse(Role.NOTICE, self._keys(host, names))
+            self.values.compare_keys(self._parts.get(host, host), record.use.keys)
 
     def push(self, host: str, client: str, text: str, keys: Iterable[Hashable]) -> Callable[[], None]:
         record = self._network.cluster.messages.record_message(host, client, text)
         assert record is not None
-        record._use = DataUse(Role.NOTICE, self._keys(host, keys))
+        record.use = DataUse(Role.NOTICE, self._keys(host, keys))
 
         def arrive() -> None:
             record.arrived_s = self._env.now

@@ -15,7 +15,7 @@ from sim.kernel.state import client_tables, codes, effect_tables, payloads
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import call_compiled_unit, distribution_data
-from sim.kernel.state.requests import _take_given_key, choose_client_group, request_key
+from sim.kernel.state.requests import choose_client_group, request_key, take_given_key
 from sim.kernel.state.rows import new_call, signal_control_plane
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.traces import REQUESTED
@@ -76,17 +76,17 @@ def _new_request(S, source_row, user, index, key, data_key, position):
 @kernel(void, STATE, i8, i8, i8, u8, inline=True)
 def issue_request(S, source_row, user, index, key):
     if S.source[source_row].is_driven:
-        signal_control_plane(S, codes._SIGNAL_DUE, source_row, user, index, codes.OK)
+        signal_control_plane(S, codes.SIGNAL_DUE, source_row, user, index, codes.OK)
     else:
         calls.start_call(S, _new_request(S, source_row, user, index, key, request_key(S, source_row, index), NONE))
     S.source[source_row].issued += 1
 
 
 @kernel(void, STATE, i8, i8, i8, i8, i8, i8)
-def _issue_message(S, source_row, user, index, position, message, pinned):
+def issue_message(S, source_row, user, index, position, message, pinned):
     """Send a request of a traffic class that Python drives."""
     key = derive(S.source[source_row].key, np.uint64(index))
-    row = _new_request(S, source_row, user, index, key, _take_given_key(S, request_key(S, source_row, index)), position)
+    row = _new_request(S, source_row, user, index, key, take_given_key(S, request_key(S, source_row, index)), position)
     S.call[row].message, S.call[row].pinned = message, pinned
     payloads.start_payload(annex(S).call_payload[row], message, S.given_bytes)
     calls.start_call(S, row)

@@ -77,7 +77,7 @@ def reset_attempt(S, row):
 @kernel(void, STATE, i8, i8, i8, inline=True)
 def dispatch_event(S, kind, slot, generation):
     """Dispatch one event. An event carries its row's generation, and is ignored if the row has been reused."""
-    if kind == codes._ARRIVAL:
+    if kind == codes.ARRIVAL:
         if not arrive(S, slot, generation):
             return
         packet = S.packet[slot]
@@ -106,10 +106,8 @@ def dispatch_event(S, kind, slot, generation):
     elif kind == codes.OVERDUE:
         expire_after_pause(S, slot)
     elif kind >= codes.SEVERED:
-        if kind >= codes._DEPARTURE:
-            call_compiled_unit(
-                S, S.transport_unit if kind == codes._DEPARTURE else S.links_unit, kind, slot, generation
-            )
+        if kind >= codes.DEPARTURE:
+            call_compiled_unit(S, S.transport_unit if kind == codes.DEPARTURE else S.links_unit, kind, slot, generation)
         elif kind >= codes.LAPSED:
             call_compiled_unit(S, S.reports if kind >= codes.LOAD_PROBE else S.queues, kind, slot, generation)
         elif kind >= codes.PEER_MESSAGE:

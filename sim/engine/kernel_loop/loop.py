@@ -12,12 +12,12 @@ from sim.core.compiled.addresses import address_of, call_by_address, integers_at
 from sim.core.compiled.jit import KERNEL, b1, f8, i8, kernel, u8
 from sim.core.traffic.base import POISSON
 from sim.core.traffic.kernel import next_arrival
-from sim.engine.kernel_loop.arrivals import NEVER, _issue_message, schedule_arrival, send_probe_request
+from sim.engine.kernel_loop.arrivals import NEVER, issue_message, schedule_arrival, send_probe_request
 from sim.engine.kernel_loop.dispatch import dispatch_event, expire_attempt
 from sim.kernel.metrics.measure import flush_pending_bins
 from sim.kernel.metrics.windows import close_window, next_window_end, time_series_at
 from sim.kernel.resources.calendar_tuning import tune_calendar
-from sim.kernel.resources.io_jobs import _start_disk_operation, start_io_job
+from sim.kernel.resources.io_jobs import start_disk_operation, start_io_job
 from sim.kernel.resources.memory import check_memory_limits
 from sim.kernel.resources.pauses import pause_instance, pause_node, release_deferred_events, update_core_cap
 from sim.kernel.resources.processors import finish_burst, start_burst, update_speed
@@ -37,7 +37,7 @@ from sim.kernel.state.requests import request_key, request_priority
 from sim.kernel.state.rows import new_branch
 from sim.kernel.state.tables import ATTEMPTS, CAPACITY, STATE, annex
 from sim.kernel.state.traces import trace_buffer_needs_draining
-from sim.kernel.transport.control_messages import _send_control_parcel
+from sim.kernel.transport.control_messages import send_control_parcel
 
 TASKS, CALLS, HEAP, READY = CAPACITY["task"], CAPACITY["call"], CAPACITY["heap"], CAPACITY["ready"]
 ARENA, HELD, PACKETS = CAPACITY["arena"], CAPACITY["held"], CAPACITY["packet"]
@@ -219,8 +219,8 @@ PAUSE_INSTANCE, RESUME_INSTANCE, PAUSE_NODE, RESUME_NODE = range(6, 10)
 SET_SPEED, SET_OWN_SPEED, SET_CORES, WEIGH = range(10, 14)
 BURST, CALL, FINISH = range(14, 17)
 PROBE, WRITE, RENEW_VIEW = range(17, 20)
-TELL_MEMBER, SIGN_OFF, CUT_SESSIONS, SET_PACE, CHANGE_NETWORK, FUNCTION_STARTED, _COMPUTE = range(20, 27)
-_MESSAGE, _WORK, _ISSUE, _GIVE_UP, _STEPS, _RETURN, _PARCEL, _SET_BANDWIDTH, _EXPAND_PLANS = range(27, 36)
+TELL_MEMBER, SIGN_OFF, CUT_SESSIONS, SET_PACE, CHANGE_NETWORK, FUNCTION_STARTED, COMPUTE = range(20, 27)
+MESSAGE, WORK, ISSUE, GIVE_UP, STEPS, RETURN, PARCEL, SET_BANDWIDTH, EXPAND_PLANS = range(27, 36)
 
 
 @KERNEL.entry(i8, u8, i8, i8, i8, i8, i8, f8)
@@ -230,14 +230,14 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
     - BURST, CALL, FINISH: `row` and `generation` identify the task of a behaviour. The `amount` of a CALL is the
       number of its item, or 0.
     - PROBE: along edge `row`, from client `pc` (an instance, or -1 - source), to endpoint `amount`.
-    - WRITE: `amount` bytes to the disk of node `row`. _COMPUTE: `amount` core-seconds at instance `row`.
+    - WRITE: `amount` bytes to the disk of node `row`. COMPUTE: `amount` core-seconds at instance `row`.
     - CUT_SESSIONS: reset the connections of channel `row` to instance `pc`.
-    - _MESSAGE, _WORK, _ISSUE, _GIVE_UP: `operation` is a message (`sim.kernel.rpc.messages`). The upper half of `pc`
-      selects the random draws, and the lower one the callee. _STEPS likewise runs an effect.
-    - _RETURN: FINISH for a process, with the number of its result as `operation`, and its size as `amount`.
-    - _PARCEL: `amount` bytes from `row` to `pc`, whose arrival ends `operation`.
-    - _SET_BANDWIDTH: `amount` bytes per second for the resource `row`.
-    - _EXPAND_PLANS: the network is about to change (`sim.kernel.transport.fast_path`).
+    - MESSAGE, WORK, ISSUE, GIVE_UP: `operation` is a message (`sim.kernel.rpc.messages`). The upper half of `pc`
+      selects the random draws, and the lower one the callee. STEPS likewise runs an effect.
+    - RETURN: FINISH for a process, with the number of its result as `operation`, and its size as `amount`.
+    - PARCEL: `amount` bytes from `row` to `pc`, whose arrival ends `operation`.
+    - SET_BANDWIDTH: `amount` bytes per second for the resource `row`.
+    - EXPAND_PLANS: the network is about to change (`sim.kernel.transport.fast_path`).
 
     For PROBE and WRITE, `operation` is the id reported at the end, and `generation` the key of the random draws.
     """
@@ -298,33 +298,30 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
         check_memory_limits(S, row)
     elif act == RENEW_VIEW:
         channels.notify_view_change(S, row)
-    elif (
-        act in (PROBE, WRITE, _COMPUTE, _MESSAGE, _WORK, _ISSUE, _STEPS, _PARCEL)
-        and events_until_capacity_check(S) == 0
-    ):
+    elif act in (PROBE, WRITE, COMPUTE, MESSAGE, WORK, ISSUE, STEPS, PARCEL) and events_until_capacity_check(S) == 0:
         return -1
-    elif act == _MESSAGE:
+    elif act == MESSAGE:
         branch = messages.new_operation(S, row, generation, pc >> 32)
         messages.send_message(S, branch, pc & 0xFFFFFFFF, operation, int(amount))
-    elif act == _WORK:
+    elif act == WORK:
         messages.start_work(S, messages.new_operation(S, row, generation, pc >> 32), operation, amount)
-    elif act == _STEPS:
+    elif act == STEPS:
         messages.start_steps(S, messages.new_operation(S, row, generation, pc >> 32), pc & 0xFFFFFFFF, operation)
-    elif act == _ISSUE:
-        _issue_message(S, row, generation, pc >> 32, pc & 0xFFFFFFFF, operation, int(amount))
-    elif act == _GIVE_UP:
+    elif act == ISSUE:
+        issue_message(S, row, generation, pc >> 32, pc & 0xFFFFFFFF, operation, int(amount))
+    elif act == GIVE_UP:
         messages.give_up(S, operation, pc, amount)
     elif act == PROBE:
         send_probe_request(S, row, pc, operation, int(amount), np.uint64(generation))
     elif act == WRITE:
-        _start_disk_operation(S, operation, 0, row, codes.REPORT_PC, amount, 1, np.uint64(generation), operation)
-    elif act == _PARCEL:
-        _send_control_parcel(S, row, pc, operation, amount)
-    elif act == _SET_BANDWIDTH:
+        start_disk_operation(S, operation, 0, row, codes.REPORT_PC, amount, 1, np.uint64(generation), operation)
+    elif act == PARCEL:
+        send_control_parcel(S, row, pc, operation, amount)
+    elif act == SET_BANDWIDTH:
         call_by_address(S.links_unit, address_of(S), row, np.uint64(0), 0, amount, link_tables.SET_CAPACITY)
-    elif act == _EXPAND_PLANS:
+    elif act == EXPAND_PLANS:
         call_compiled_unit(S, S.transport_unit, codes.EXPAND_PLANS, 0, 0)
-    elif act == _COMPUTE:
+    elif act == COMPUTE:
         start_io_job(S, operation, 0, row, codes.REPORT_PC, amount)
     elif act == CUT_SESSIONS:
         call_completion.reset_connections_to(S, row, pc)
@@ -343,7 +340,7 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
         call_by_address(rules, address_of(S), row, np.uint64(generation), pc, amount, operation)
     elif S.task[row].generation != generation:
         return 0
-    elif act == _RETURN:
+    elif act == RETURN:
         messages.end_coroutine(S, row, pc, operation, amount)
     elif act == FINISH:
         call_completion.resume_task(S, row, pc)
@@ -371,7 +368,7 @@ def apply_control_action(address, act, row, generation, pc, operation, amount):
 
 
 @KERNEL.entry(i8, u8, i8, f8)
-def _resume_arrivals(address, row, now):
+def resume_arrivals(address, row, now):
     """Skip the arrivals of a new process that lie before `now`, and schedule its next one."""
     S = state_at(address)
     arrival, time = S.source[row].arrival, -1.0
@@ -385,12 +382,12 @@ def _resume_arrivals(address, row, now):
 
 
 @KERNEL.entry(i8, u8, u8, i8, u8, i8, f8, i8)
-def _call_hook(address, hook, row, seed, place, seconds, code):
+def call_hook(address, hook, row, seed, place, seconds, code):
     return call_by_address(hook, address, row, seed, place, seconds, code)
 
 
 @KERNEL.entry(i8, u8, i8, u8, f8)
-def _has_cache_entry(address, instance, key, time_s):
+def has_cache_entry(address, instance, key, time_s):
     S = state_at(address)
     service = S.service[S.instance[instance].service]
     entry = find_entry(S, service.cache + instance - service.first_instance, key)
@@ -408,8 +405,8 @@ def _request_priority(address, source, index):
 
 
 @KERNEL.entry(i8, u8)
-def _act_and_advance(mailbox):
-    """Call `apply_control_action` and then `advance_until`, with the arguments in an array (`Environment._deferred`).
+def act_and_advance(mailbox):
+    """Call `apply_control_action` and then `advance_until`, with the arguments in an array (`Environment.deferred`).
 
     This takes a third of the time of two calls from Python. Return -1 if the tables are too full for the action.
     """

@@ -27,7 +27,7 @@ class CacheContents:
         self._table = self._allocate(len(self._tables.instance_row))
         self._caches = {refill.cache: self._add_cache(refill, 1 + number) for number, refill in enumerate(refills)}
         for row in np.flatnonzero(self._tables.steps["hook"] == refill_hook_address()):
-            step = self._tables._program_steps[int(row)]
+            step = self._tables.program_steps[int(row)]
             assert isinstance(step, CachedBlock | OriginCache)
             self._tables.steps["b"][row] = self._caches[step.cache]
         services = dict.fromkeys(refill.cache.service for refill in refills)

@@ -70,17 +70,17 @@ class FaultInjector:
         self._network = NetworkFaults(
             env.tables, lambda row, bytes_per_s: self.env.apply_control_action(loop.SET_SPEED, row, amount=bytes_per_s)
         )
-        self._network._set_capacity = lambda row, bytes_per_s: self.env.apply_control_action(
-            loop._SET_BANDWIDTH, row, amount=bytes_per_s
+        self._network.set_capacity = lambda row, bytes_per_s: self.env.apply_control_action(
+            loop.SET_BANDWIDTH, row, amount=bytes_per_s
         )
-        self._network._change_later = lambda delay_s, change: self.env.call_later(
+        self._network.change_later = lambda delay_s, change: self.env.call_later(
             delay_s, self._apply_to_network, change
         )
 
     def _service_row(self, name: str) -> Any:
         """Return the row of a service."""
         names = [service.name for service in self._tables.model.services]
-        return self._tables.state.service[names.index(_require_known(names, name, "service"))]
+        return self._tables.state.service[names.index(require_known(names, name, "service"))]
 
     def _node_row(self, name: str) -> int:
         return _row_by_name(self._tables.node_row, name, "node")
@@ -153,7 +153,7 @@ class FaultInjector:
 
     def _apply_to_network[Result](self, change: Callable[[], Result]) -> Result:
         self.quiescence.wake_all()
-        self.env.apply_control_action(loop._EXPAND_PLANS, 0)
+        self.env.apply_control_action(loop.EXPAND_PLANS, 0)
         result = change()
         self.env.apply_control_action(loop.CHANGE_NETWORK, 0)
         return result
@@ -260,10 +260,10 @@ class FaultInjector:
 
 
 def _row_by_name(rows: dict[str, int], name: str, kind: str) -> int:
-    return rows[_require_known(rows, name, kind)]
+    return rows[require_known(rows, name, kind)]
 
 
-def _require_known(names: Collection[str], name: str, kind: str) -> str:
+def require_known(names: Collection[str], name: str, kind: str) -> str:
     if name not in names:
         raise DsimError(f"{kind} {name!r} does not exist; there are: {', '.join(names)}")
     return name

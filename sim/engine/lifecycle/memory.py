@@ -37,7 +37,7 @@ class OomKiller:
         name = self._names[row]
         wait_s = self._backoff_s(name)
         self._episodes.append((f"{name} out of memory", self.env.now, self.env.now + wait_s))
-        self.env._on_episode_edge()
+        self.env.on_episode_edge()
         self._kill_and_restart(name, wait_s)
 
     def restart(self, name: str) -> None:
@@ -63,7 +63,7 @@ class OomKiller:
     def _restart_after(self, restart: Undo, wait_s: float) -> Process:
         yield self.env.timeout(wait_s)
         restart()
-        self.env._on_episode_edge()
+        self.env.on_episode_edge()
 
 
 class MemoryPressureState:

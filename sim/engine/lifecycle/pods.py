@@ -63,7 +63,7 @@ class PodScheduler:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster, model = cluster, cluster.env.tables.model
         self._nodes = {node.name: node for node in model.nodes}
-        self.current = {one.name: ReplicaSet(one, one, one.instances + one._own_spare) for one in model.services}
+        self.current = {one.name: ReplicaSet(one, one, one.instances + one.own_spare) for one in model.services}
         """The replica set of each service that an autoscaler's new pods belong to."""
         self.updates: dict[str, Counter[str]] = {}
         """The desired pods in each region, for the services whose pods a rollout is replacing."""
@@ -134,7 +134,7 @@ class PodScheduler:
         sets the number that the rollout aims at."""
         model, desired = self.current[service].service, self.desired(service)
         if region:
-            desired[region] = min(pods, model._autoscaler_bound(model.most))
+            desired[region] = min(pods, model.autoscaler_bound(model.most))
         else:
             desired = self.shares(model, min(max(pods, self.least[service]), model.most))
         if service in self.updates:
@@ -144,7 +144,7 @@ class PodScheduler:
 
     def shares(self, service: Service, pods: int) -> Counter[str]:
         """Divide a number of pods among a service's regions."""
-        counts = service._counts_by_region
+        counts = service.counts_by_region
         return Counter(region_of_each(counts, pods) if counts else {ANY_REGION: pods})
 
     def _reconcile(self, service: str, desired: Counter[str]) -> None:
@@ -184,7 +184,7 @@ class PodScheduler:
     def replace(self, pod: Pod, *, can_stop: bool = True) -> None:
         """Delete a pod and create its successor, which in a StatefulSet has the latest version."""
         current = self.current[pod.replica_set.service.name]
-        if pod.replica_set.is_canary or not current.service._is_stateful:
+        if pod.replica_set.is_canary or not current.service.is_stateful:
             self.delete(pod, can_stop=can_stop)
             self.create(pod.replica_set, [pod.region])
         elif pod.instance is None:
@@ -206,7 +206,7 @@ class PodScheduler:
         self._requests[instance.node][name] = self._cluster.stops.version_of(name).request_cores
         if name not in self._pod_of:
             current = self.current[service]
-            region = self._nodes[instance.node].region if current.service._counts_by_region else ANY_REGION
+            region = self._nodes[instance.node].region if current.service.counts_by_region else ANY_REGION
             pod = self._pod_of[name] = Pod(current, next(self._ordinals), region or ANY_REGION, instance=instance)
             self._pods[service][pod] = None
 

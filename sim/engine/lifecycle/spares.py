@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from sim.core.errors import DsimError
-from sim.engine.observed.journal import _AUTOSCALER, _DESIRED
+from sim.engine.observed.journal import AUTOSCALER, DESIRED
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -37,7 +37,7 @@ class SpareInstances:
         self._desired: dict[str, Counter[str | None]] = {}
         """What the autoscaler of each service last asked for, by region."""
         self.canaries = {
-            i.name for service in model.services for one in service._versions for i in one.new_instances[: one.canaries]
+            i.name for service in model.services for one in service.versions for i in one.new_instances[: one.canaries]
         }
         self.listeners: list[Callable[[str, str, bool], None]] = []
         """Callbacks for an instance that has come up or is about to end."""
@@ -85,13 +85,13 @@ class SpareInstances:
         if self._service:
             self._cluster.pods.schedule_soon()
 
-    def _make_elastic(self, service: str) -> None:
+    def make_elastic(self, service: str) -> None:
         """Allow all instances of a service to be stopped."""
         model = next(one for one in self._cluster.env.tables.model.services if one.name == service)
         self._service = {instance.name: model for instance in model.all_instances} | self._service
         self._cluster.pods.least[service] = 0
 
-    def _note_desired(self, service: str, count: int, region: str) -> None:
+    def note_desired(self, service: str, count: int, region: str) -> None:
         """Log the instances that the autoscalers of a service ask for in all its regions, if that has changed."""
         before = sum(self._desired[service].values()) if service in self._desired else None
         if service not in self._desired:
@@ -99,7 +99,7 @@ class SpareInstances:
             self._desired[service] = Counter(self._cluster.hosts.find_host(name).region for name in initial)
         self._desired[service][region] = count
         if (total := sum(self._desired[service].values())) != before:
-            self._cluster.record(_AUTOSCALER, _DESIRED, service, str(total))
+            self._cluster.record(AUTOSCALER, DESIRED, service, str(total))
 
     def is_ready(self, name: str) -> bool:
         """Return whether an instance is up and, under Kubernetes, has passed its readiness probe."""

@@ -108,7 +108,7 @@ class CacheLocks:
 
     def _call_as_holder(self, request: Any, name: EntryName, age_s: float) -> Steps:
         """Take the lock, make the call, store the response and release the lock. Return whether the call succeeded."""
-        self._release_lock(name)
+        self.release_lock(name)
         lock = self._locks[name] = CacheLock(request.now + age_s, request.env.event())
         crashes, meter, user = request.crash_count, _meter(request, name), request._endpoint
         meter.acquire(name, user)
@@ -120,17 +120,17 @@ class CacheLocks:
             if not request.is_run_over and self._locks.get(name) is lock:
                 is_orphaned = request.crash_count > crashes and request.now < lock.expires_s < inf
                 if not is_orphaned:  # the lock of a crashed process stays until it is too old
-                    self._release_lock(name)
+                    self.release_lock(name)
 
     def _call_and_store(self, request: Any, name: EntryName) -> Steps:
         """Make the call and store a successful response. Return whether the call succeeded."""
         if (yield request.run_operation("call")) != "ok":
             return False
         if (yield request.run_operation("keep")) == "ok":
-            self._release_lock(name)
+            self.release_lock(name)
         return True
 
-    def _release_lock(self, name: EntryName) -> None:
+    def release_lock(self, name: EntryName) -> None:
         if name in self._locks:
             self._locks.pop(name).released.succeed()
 

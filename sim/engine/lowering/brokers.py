@@ -13,7 +13,7 @@ from sim.kernel.messaging.go_channels import GO_CHANNELS, handle_go_channel_oper
 from sim.kernel.messaging.stopping import ON_STOP
 from sim.kernel.state.codes import BY_LIBRARY, GOROUTINES, IN_PROCESS, NONE
 from sim.model import ChannelWorkerPool, Model, Service
-from sim.model.messaging import Consume, Consumption, _Prefetching
+from sim.model.messaging import Consume, Consumption, Prefetching
 from sim.model.policies.calls import JITTERS
 
 if TYPE_CHECKING:
@@ -79,14 +79,14 @@ def add_brokers(
                 if isinstance(consumed.how, Consume) and consumed.how.queue_order == "strict":
                     rank = model.services[reader].consumes.index(consumed)
                     ranks |= dict.fromkeys(range(first, int(S.consumers)), rank)
-                if service.broker.has_library or service.broker._delivers_in_process:
+                if service.broker.has_library or service.broker.delivers_in_process:
                     S.edge["route"][edges] = IN_PROCESS
         if service.broker.has_library:
             S.edge["route"][:edge_count][S.edge["service"][:edge_count] == row] = BY_LIBRARY
         rows = {name.removeprefix(f"{service.name}."): number for name, number in own.items()}
         key = stream_key(model.run.seed, replication, f"broker:{service.name}")
         zones = {node.name: node.zone for node in model.nodes}
-        rules = service.broker._in_zones(tuple(zones[instance.node] for instance in service.instances))
+        rules = service.broker.in_zones(tuple(zones[instance.node] for instance in service.instances))
         kept[service.name] = rules.lower(S, broker, rows, key)
     S.queue_count = len(places)
     _link_sharers(S.consumer, ranks)
@@ -111,16 +111,16 @@ def record_broker_event(cluster: Cluster, row: int, event: int, subject: int, de
     news = rules.news(own, event, subject, detail, list(tables.instance_row))
     hosts = [cluster.hosts.find_host(broker) for broker in cluster.instances_of(name)]
     has_silent_broker = any(not (host.is_running or cluster.stops.is_stopping(host.name)) for host in hosts)
-    cluster.record(name, *news, timed_by=rules._timers_of(name, news[0], news[2], has_silent_broker=has_silent_broker))
+    cluster.record(name, *news, timed_by=rules.timers_of(name, news[0], news[2], has_silent_broker=has_silent_broker))
 
 
 def _add_consumers(S: Any, service: Service, consumed: Consumption, number: int, edges: Sequence[int]) -> None:
     """Add a consumer row for each consuming instance. `edges` deliver the kinds of job of the queue `number`."""
     how, edge, job_edges = consumed.how, edges[0], store_in_arena(S, np.array(edges))
-    S.queue[number].shard = 1 + S.edge[edge].service if consumed._shard_of else 0
+    S.queue[number].shard = 1 + S.edge[edge].service if consumed.shard_of else 0
     S.queue[number].has_windows |= getattr(how, "window", None) is not None
     first = int(S.service[int(S.edge[edge].service)].first_instance)
-    consumers = {instance.name for instance in consumed._consumers_among(service.all_instances)}
+    consumers = {instance.name for instance in consumed.consumers_among(service.all_instances)}
     for ordinal in (number for number, one in enumerate(service.all_instances) if one.name in consumers):
         c = int(S.consumers)
         check_table_capacity("consumer", c + 1)
@@ -128,14 +128,14 @@ def _add_consumers(S: Any, service: Service, consumed: Consumption, number: int,
         row = S.consumer[c]
         row.queue, row.instance, row.ordinal, row.edge = number, first + ordinal, ordinal, edge
         row.prefetch, row.puts_back = how.at_once * how._slots, how.requeues_failures
-        row.job_edges, row.batch_size = job_edges, how._batch_size
+        row.job_edges, row.batch_size = job_edges, how.batch_size
         if how._retry:
             backoff = how._retry.backoff
             row.attempts, row.backoff, row.factor = how._retry.attempts, backoff.initial_s, backoff.factor
             row.longest_backoff, row.least_share = max(backoff.max_s, backoff.initial_s), JITTERS[backoff.jitter][0]
             row.backoff_power, row.backoff_spread = backoff.power or 0, backoff.spread_s
-        if isinstance(how, _Prefetching):
-            row.acks_early, row.acks_failures = how.ack == "before", how._acknowledges_failures
+        if isinstance(how, Prefetching):
+            row.acks_early, row.acks_failures = how.ack == "before", how.acknowledges_failures
             row.on_stop, row.stop_timeout = ON_STOP[how.on_stop], how.stop_timeout_s or 0.0
         row.up = not S.instance[first + ordinal].down
 

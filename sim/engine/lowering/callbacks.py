@@ -40,12 +40,12 @@ def _address(env: Environment, function: Callable[..., int], subject: str) -> in
     columns = env.tables._columns
 
     def fail(error: BaseException) -> None:
-        env._hook_error = user_error(subject, error, env.now) if isinstance(error, Exception) else error
+        env.hook_error = user_error(subject, error, env.now) if isinstance(error, Exception) else error
         env.tables.recalled[()] = 1
 
     def callback(state: int, row: int, seed: int, place: int, seconds: float, code: int) -> int:
         try:
-            if env._hook_error is None:
+            if env.hook_error is None:
                 env._now = columns.now[0]
                 return function(row, seed, place, seconds, code)
         except BaseException as error:

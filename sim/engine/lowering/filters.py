@@ -12,8 +12,6 @@ from sim.engine.tables.call_filters import resolve_call_filters, worker_cpu_shar
 from sim.engine.tables.devices import check_table_capacity, store_in_arena
 from sim.engine.tables.lowered import CallEdge
 from sim.kernel.rpc.filters import (
-    _LOCALITY,
-    _OUTER_SUBSET,
     ADMITS,
     ANOTHER,
     COPIES,
@@ -22,7 +20,9 @@ from sim.kernel.rpc.filters import (
     HIDES,
     KEEPS_SLOT,
     KEYED,
+    LOCALITY,
     ONCE,
+    OUTER_SUBSET,
     PLACES,
     REPEATS,
     STICKS,
@@ -49,7 +49,7 @@ HOOK_BITS = {
 }
 RETRY_SERVER_BITS = {"any": 0, "another": ANOTHER, "untried": UNTRIED, "once": ONCE, "same": SAME_SERVER}
 """The flag bits that tell the kernel which servers a retry may use, for each value of `RetryFilter.server`."""
-_ROLES = {"locality": _LOCALITY, "subset": _OUTER_SUBSET}
+_ROLES = {"locality": LOCALITY, "subset": OUTER_SUBSET}
 """The kernel's `filter.role` by stage, in a call policy that has `locality`."""
 LOCATED = "level", "zone", "cluster_zone"
 """The fields of a filter's server records that hold the server's locality
@@ -71,7 +71,7 @@ class ServerLocalities:
         nodes = {node.name: node for node in model.nodes}
         self.templates: dict[Any, RecordTemplate] = {}
         """Initial states by viewpoint. Clients that share one also share the kernel's cached server lists."""
-        self._zones = distinct_zones(model.nodes)
+        self.zones = distinct_zones(model.nodes)
         self._cpu = worker_cpu_shares(model)
         places = {node.name: (node.zone, node.region) for node in model.nodes}
         site_places = {site: places[node.name] for node in model.nodes for site in (node.zone, node.site)}
@@ -80,13 +80,13 @@ class ServerLocalities:
         self._places: dict[str, ZoneAndRegion] = {i.name: places[i.node] for group in instances.values() for i in group}
         self._callers: dict[str, np.ndarray] = {}
         for service in model.services:
-            shares = zone_shares(self._zones, [nodes[i.node] for i in service.instances], [1] * len(service.instances))
+            shares = zone_shares(self.zones, [nodes[i.node] for i in service.instances], [1] * len(service.instances))
             self._callers |= {i.name: shares for i in service.all_instances}
         for group, _ in model.client_groups:
             self._places[group.name] = (
                 (None, group.region)
                 if group.region
-                else site_places.get(group._from_site or group.site or "", (None, None))
+                else site_places.get(group.from_site or group.site or "", (None, None))
             )
 
     def viewpoint(self, client: str) -> tuple[ZoneAndRegion, bytes]:
@@ -97,7 +97,7 @@ class ServerLocalities:
         """Return a client's zone number (-1 for none), followed by each zone's share of the workers' CPU (`cpu`) or
         of the instances of the client's service (`callers`; all 0 for a source)."""
         zone, _ = self._places[client]
-        home = self._zones.index(zone) if zone in self._zones else NONE
+        home = self.zones.index(zone) if zone in self.zones else NONE
         shares = self._callers.get(client, np.zeros(ZONES)) if field == "callers" else self._cpu
         return np.append(np.int64(home), shares.view(np.int64))
 
@@ -105,7 +105,7 @@ class ServerLocalities:
         """Return one field for each instance of a service: its locality `level` as the client sees it, its `zone`
         number among the service's zones, or its `cluster_zone` number among all zones."""
         if field == "cluster_zone":
-            return np.array([self._zones.index(node.zone) for node in self._servers[service]])
+            return np.array([self.zones.index(node.zone) for node in self._servers[service]])
         if field == "zone":
             return np.array(
                 [distinct_zones(self._servers[service]).index(node.zone) for node in self._servers[service]]
@@ -185,7 +185,7 @@ def lower_filters(
     """Write the call filters (such as retries) of all call edges into the kernel's tables, and allocate their state.
     `rows` has the service rows by name, and `needed` the state cells that each client's steps already use."""
     first, common = 0, dict[Any, int]()
-    with_canaries = {service.name for service in model.services if service._has_canaries}
+    with_canaries = {service.name for service in model.services if service.has_canaries}
     for row, edge in enumerate(edges):
         templates = needed.setdefault(edge.client, [])
         uses, to = resolve_call_filters(edge.policy, edge.service in with_canaries), S.edge[row]
@@ -193,7 +193,7 @@ def lower_filters(
         check_table_capacity("edge", first + len(uses))
         balancer = POLICIES[edge.policy.balance.policy]
         to["hooks"] |= KEYED if balancer.goes_by_key() else 0
-        to["hooks"] |= KEEPS_SLOT if edge.policy._keeps_slot else 0
+        to["hooks"] |= KEEPS_SLOT if edge.policy.keeps_slot else 0
         if edge.policy.retry:
             server = effective_retry_server(edge.policy.retry.server, edge.policy.balance.policy)
             to["hooks"] |= RETRY_SERVER_BITS[server]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.core.names import BacklogName, CallerName, Endpoint, _FlowName
+from sim.core.names import BacklogName, CallerName, Endpoint, FlowName
 from sim.engine.lowering.lower_state import TableBuilderState
 from sim.engine.tables.devices import check_table_capacity, store_in_arena
 from sim.engine.tables.lowered import CallEdge
@@ -46,7 +46,7 @@ class FlowTableBuilder(TableBuilderState):
         messages of each backlog, and the items of each flow."""
         self._relays = relay_endpoints(self.model.services) if self.effects else []
         self._has_jobs = bool(self.queue_row or self._relays or any(one.workers for one in self.model.services))
-        self._done_edges, self._flow_edges = list[int](), dict[_FlowName, int]()
+        self._done_edges, self._flow_edges = list[int](), dict[FlowName, int]()
         self._job_flows: list[list[int]] = []
         if not self._has_jobs:
             return
@@ -73,7 +73,7 @@ class FlowTableBuilder(TableBuilderState):
         self.edges.append(CallEdge(caller, *to, UNUSED, name, 0, counts=counts, flow=flow))
         return len(self.edges) - 1
 
-    def _flow_edge(self, flow: _FlowName, counts: str, name: str, to: Endpoint) -> int:
+    def _flow_edge(self, flow: FlowName, counts: str, name: str, to: Endpoint) -> int:
         if flow not in self._flow_edges:
             self._flow_edges[flow] = self._counter_edge(counts, name, CallerName(*to), to, str(flow))
         return self._flow_edges[flow]
@@ -100,13 +100,13 @@ class FlowTableBuilder(TableBuilderState):
     def _fill_job_kinds(self) -> None:
         """Give each edge that publishes a named kind of job the ordinal of that kind."""
         kinds = {
-            (one.broker, one.queue): [job for job, _ in one._jobs]
+            (one.broker, one.queue): [job for job, _ in one.jobs]
             for service in self.model.services
             for one in service.consumes
         }
         for row, edge in enumerate(self.edges):
-            if edge.policy._job in kinds.get(edge.callee_endpoint, ()):
-                self.state.edge[row].job = 1 + kinds[edge.callee_endpoint].index(edge.policy._job)
+            if edge.policy.job in kinds.get(edge.callee_endpoint, ()):
+                self.state.edge[row].job = 1 + kinds[edge.callee_endpoint].index(edge.policy.job)
 
     def _fill_delivery_flows(self, service: Service) -> None:
         backlogs = list(self.queue_row) if service.consumes else []
@@ -115,10 +115,10 @@ class FlowTableBuilder(TableBuilderState):
             edges = self.delivery_edges(service, one)
             for edge, flow in dict(zip(edges, job_flows, strict=True)).items():
                 row = annex(self.state)["flow"][edge]
-                row["counted_at"], row["lanes"] = flow, one.how._lanes
+                row["counted_at"], row["lanes"] = flow, one.how.lanes
                 if one.how.batch:
-                    count = one.how._lanes * len(service.all_instances)
-                    row["first_collector"] = self._add_collectors(one.how.batch, count, one.how._most_batches)
+                    count = one.how.lanes * len(service.all_instances)
+                    row["first_collector"] = self._add_collectors(one.how.batch, count, one.how.most_batches)
 
     def _fill_channel_flows(self, service: Service) -> None:
         S = self.state

@@ -113,7 +113,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             brokers,
         )
         lowered.version_entries = self.version_entries
-        lowered._program_steps = self.program._steps
+        lowered.program_steps = self.program._steps
         lowered.default_health = self._default_health
         self._mark_edges_with_windows()
         messages = annex(self.state)["edge_messages"][: len(self.edges)]
@@ -153,7 +153,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
 
     def _fill_handler_programs(self) -> None:
         for service in self.model.services:
-            for version in service._versions:
+            for version in service.versions:
                 endpoints = self._served_endpoints(version)
                 self.version_entries[id(version)] = [self._emit_handler(service, one) for one in endpoints]
             of_workers = [self._emit_handler(service, pool) for pool in service.workers]
@@ -191,13 +191,13 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
 
     def _place_answer_counters(self) -> None:
         """Give counters to each called handler whose answers can be incomplete."""
-        if not self.program._with_optional_replies:
+        if not self.program.with_optional_replies:
             return
         size = answers.COLUMNS * len(self.model.client_groups)
         offsets: dict[str, int] = {}
         for row, edge in enumerate(self.edges):
             handler = str(edge.callee_endpoint)
-            if handler in self.program._with_optional_replies:
+            if handler in self.program.with_optional_replies:
                 offsets.setdefault(handler, size * len(offsets))
             annex(self.state)["edge_answers"][row] = offsets.get(handler, NONE)
         check_table_capacity("answer_counts", size * len(offsets))
@@ -225,7 +225,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             to.entry = self.entries[edge.service, edge.endpoint]
             if cost := cost_key(edge.policy):
                 to.entry = self.costed_entries[edge.service, edge.endpoint, cost]
-            to.hooks = HIDES if service._has_canaries else 0
+            to.hooks = HIDES if service.has_canaries else 0
             to.channel, to.slo = edge.channel, edge.slo_s
             to.request_bytes, to.response_bytes = called.request_bytes, called.response_bytes
             annex(S)["edge_sizing"][row] = _SIZING[called._unsized]
@@ -260,7 +260,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
                 to.max_request_bytes = service.max_request_bytes or 0.0
             if service.when_caller_leaves in WATCHING and not isinstance(edge.policy.transport, Udp):
                 to.is_watched = 1
-                to.recalls |= not edge.policy._leaves_silently
+                to.recalls |= not edge.policy.leaves_silently
 
     def _fill_edge_messages(self, row: int, policy: CallPolicy, endpoint: Endpoint) -> None:
         """Write how large the messages of a call edge can be, and how fast they may travel."""
@@ -279,9 +279,9 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         if not self._can_be_large(row):
             return
         messages["proxy_buffer"] = proxy.proxy_buffer_bytes or 0.0
-        if policy.timeout_s is not None and not policy._timeout_limits_download:
+        if policy.timeout_s is not None and not policy.timeout_limits_download:
             messages["has_first_byte_timeout"] = self.state.read_timeouts = 1
-            self.state.edge[row].read_timeout = policy._attempt_limit_s
+            self.state.edge[row].read_timeout = policy.attempt_limit_s
 
     def _mark_edges_with_windows(self) -> None:
         """Mark the calls of the default transport to services that can have a message beyond the first window. Small
@@ -310,7 +310,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         to.deadline = inf if policy.deadline_s is None else policy.deadline_s
         to.read_timeout, to.total_timeout = policy.read_timeout_s or 0.0, policy.total_timeout_s or 0.0
         to.max_response_bytes = policy.max_response_bytes or 0.0
-        self.state.deadlines |= policy._call_limit_s is not None
+        self.state.deadlines |= policy.call_limit_s is not None
         self.state.read_timeouts |= policy.read_timeout_s is not None
         to.recalls, to.by_connection = policy.recalls, policy.by_connection
         to.in_transaction = policy.in_transaction

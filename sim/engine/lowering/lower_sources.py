@@ -68,7 +68,7 @@ class SourceTableBuilder(TableBuilderState):
         to.zone = NONE if group.site is None else self.zone[group.site]
         to.targets, to.target_count = len(self.program.branches), len(source.targets)
         slo_s = float("inf") if source.slo_latency_s is None else source.slo_latency_s
-        self.program.reserve_branches(source._target_weights(group.region))
+        self.program.reserve_branches(source.target_weights(group.region))
         for place, target in enumerate(source.targets):
             edge = CallEdge(caller, target.service, target.endpoint, source.policy, "", NONE, slo_s, True)
             self.program.set_branch(int(to.targets) + place, self._edge_row(edge, f"source:{source.name}"))
@@ -83,12 +83,12 @@ class SourceTableBuilder(TableBuilderState):
         for name, keys in source._named_keys:
             _check("named_key", self.named_keys + 1)
             row = annex(self.state).named_key[self.named_keys]
-            row["name"], row["is_main"] = name_hash(name), name == source._main_key
+            row["name"], row["is_main"] = name_hash(name), name == source.main_key
             self._fill_key_distribution(row, keys)
             self.named_keys += 1
 
     def _fill_key_distribution(self, to: Any, keys: Keys) -> None:
-        ranges = keys._initial_ranges()
+        ranges = keys.initial_ranges()
         ranges[:, 0] = np.cumsum(ranges[:, 0])
         ranges[-1, 0] = 1.0
         to.key_start, to.key_count = self.distributions.append(ranges.ravel()), len(ranges)

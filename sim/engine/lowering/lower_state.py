@@ -125,8 +125,8 @@ class TableBuilderState:
         by_endpoint = {self.edges[row].endpoint: row for row in rows if self.edges[row].service == service.name}
         return [by_endpoint[endpoint] for endpoint in consumed._endpoints]
 
-    def _instance_regions(self, service: str) -> list[str]:
-        return list(self.model._instance_regions(service).values())
+    def instance_regions(self, service: str) -> list[str]:
+        return list(self.model.instance_regions(service).values())
 
     def go_channel(self, service: str, channel: str) -> int:
         return go_channels_of(self.model.services[self.service_row[service]]).index(channel)

@@ -32,17 +32,17 @@ class SuccessShare(Measure):
         return scope.intended_request_count - scope.unsuccessful_count
 
     def looks_at(self, seen: MeasureInput) -> MeasureInput:
-        return super().looks_at(seen._without_reconnects)
+        return super().looks_at(seen.without_reconnects)
 
     def samples(self, seen: MeasureInput) -> Shares | Averages:
-        if seen._long_lived:
+        if seen.long_lived:
             times = list(map(seen._client_time, seen.runs))
             shares = [1.0 - one.disconnected_share for one in times]
             return Averages(shares, [one.total_s for one in times], unseen=seen._unseen_share)
         return Shares(
             [self.successful_count(scope) for scope in seen.scopes],
             [scope.intended_request_count for scope in seen.scopes],
-            weight=seen._highest_weight,
+            weight=seen.highest_weight,
             unseen=seen._unseen_share,
         )
 
@@ -50,7 +50,7 @@ class SuccessShare(Measure):
         """Measure the bad requests against the error budget: `availability >= 99.9%` allows 0.1 % of the requests to be
         bad."""
         scope, budget = seen.scope(run), limit if self.is_rest else 1.0 - limit
-        if seen._long_lived:
+        if seen.long_lived:
             disconnected_s, total_s = seen._client_time(run)
             return disconnected_s / budget, total_s
         return (scope.intended_request_count - self.successful_count(scope)) / budget, float(

@@ -67,7 +67,7 @@ class ItemShare(ItemCount):
 
     def samples(self, seen: MeasureInput) -> Shares:
         hits, trials = zip(*((round(self._read(one)), one.intended_request_count) for one in seen.scopes), strict=True)
-        return Shares(hits, trials, weight=seen._highest_weight, counts_successes=False)
+        return Shares(hits, trials, weight=seen.highest_weight, counts_successes=False)
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
         return super().of_run(run, seen) / (seen.scope(run).intended_request_count or math.nan)
@@ -77,10 +77,10 @@ class FailedConnects(ItemShare):
     """The share of the attempts of long-lived clients that fail. Their `errors` is their time without a connection."""
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
-        return super().of_run(run, seen) if seen._long_lived else math.nan
+        return super().of_run(run, seen) if seen.long_lived else math.nan
 
     def samples(self, seen: MeasureInput) -> Shares:
-        return super().samples(seen) if seen._long_lived else Shares([0] * len(seen.runs), [0] * len(seen.runs))
+        return super().samples(seen) if seen.long_lived else Shares([0] * len(seen.runs), [0] * len(seen.runs))
 
 
 def _late(scope: Scope) -> float:

@@ -10,7 +10,7 @@ from sim.core.statistics import Estimate
 from sim.engine.measures.availability import SuccessShare
 from sim.engine.measures.latency import QUANTILES, LatencyQuantile, MeanLatency
 from sim.engine.measures.measure import Measure, MeasureInput, Table, register
-from sim.engine.observed.run import Run, Scope, _pool_latencies, _sum_counts
+from sim.engine.observed.run import Run, Scope, pool_latencies, sum_counts
 
 
 def _consumers(seen: MeasureInput) -> list[str]:
@@ -22,7 +22,7 @@ class _Deliveries(MeasureInput):
         """Return the consumers' measurements, which are empty in a variant without queues."""
         if self.names:
             return super().scope(run)
-        return Scope("delivery", "", _sum_counts([]), _sum_counts([]), _pool_latencies([]), 0.0, 0.0)
+        return Scope("delivery", "", sum_counts([]), sum_counts([]), pool_latencies([]), 0.0, 0.0)
 
 
 class DeliveryMeasure(Measure):

@@ -44,7 +44,7 @@ class ShareWithin(Measure):
 
     def samples(self, seen: MeasureInput) -> Shares:
         in_time = [round(count_below(histogram, self.limit_s)) for histogram in seen.histograms]
-        return Shares(in_time, [scope.intended_request_count for scope in seen.scopes], weight=seen._highest_weight)
+        return Shares(in_time, [scope.intended_request_count for scope in seen.scopes], weight=seen.highest_weight)
 
 
 def _percentile(name: str) -> Measure | None:

@@ -48,7 +48,7 @@ def without_counters(merged: Scope) -> Scope:
 class FlowInput(MeasureInput):
     @classmethod
     def of(cls, parts: Sequence[RunPart], outages: Sequence[RandomOutages] = ()) -> FlowInput:
-        return cls(cast(Sequence[Run], parts), [SELECTED], _outages=outages)
+        return cls(cast(Sequence[Run], parts), [SELECTED], outages=outages)
 
     @classmethod
     def of_whole_runs(
@@ -67,10 +67,10 @@ class FlowInput(MeasureInput):
     @cached_property
     def all_work(self) -> MeasureInput:
         parts = cast(Sequence[RunPart], self.runs)
-        return self.of([replace(one, items=one.items_with_all_work or one.items) for one in parts], self._outages)
+        return self.of([replace(one, items=one.items_with_all_work or one.items) for one in parts], self.outages)
 
     @cached_property
-    def _long_lived(self) -> Sequence[str]:
+    def long_lived(self) -> Sequence[str]:
         return self.names if any(ClientTime.of_scope(scope).total_s for scope in self.scopes) else ()
 
     def _client_time(self, run: Run) -> ClientTime:

@@ -56,14 +56,14 @@ class IncidentMeasure(Measure):
         return flow_impacts(outcomes, incidents_of(run, seen.outline))
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
-        impacts = self.impacts(run, seen._without_reconnects)
+        impacts = self.impacts(run, seen.without_reconnects)
         return self.of_impacts(impacts) if impacts else math.nan
 
     def samples(self, seen: MeasureInput) -> Samples:
         if isinstance(seen, ImpactInput):
             by_run = seen.impacts
         else:
-            by_run = [self.impacts(run, seen._without_reconnects) for run in seen.runs]
+            by_run = [self.impacts(run, seen.without_reconnects) for run in seen.runs]
         values = [self.of_impacts(impacts) if impacts else math.nan for impacts in by_run]
         if all(map(math.isnan, values)):
             return _NoValue(values, reason=self.without_value if any(by_run) else NO_INCIDENT)

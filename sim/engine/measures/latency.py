@@ -18,7 +18,7 @@ class _Latency(Measure):
     long-lived clients, which are judged by the time for which they are disconnected."""
 
     def looks_at(self, seen: MeasureInput) -> MeasureInput:
-        return super().looks_at(seen._without_jobs._without_reconnects)
+        return super().looks_at(seen.without_jobs.without_reconnects)
 
 
 @register
@@ -57,7 +57,7 @@ class LatencyQuantile(_Latency):
     def samples(self, seen: MeasureInput) -> Latencies:
         failures = [scope.unsuccessful_count * self.counts_failures for scope in seen.scopes]
         histograms = [shared_histogram(scope.latency) for scope in seen.scopes]
-        return Latencies(histograms, failures, self.q, seen._resolution)
+        return Latencies(histograms, failures, self.q, seen.resolution)
 
     def excess(self, run: Run, seen: MeasureInput, limit: float) -> tuple[float, float]:
         """Measure the slow requests against the error budget: `p99 < 300ms` allows 1 % of the requests to take longer

@@ -10,7 +10,7 @@ from typing import Any, Literal, get_args
 
 import numpy as np
 
-from sim.core.names import _FlowName
+from sim.core.names import FlowName
 from sim.core.numbers import INFINITE, DisplayUnit, Kind, choose_display_unit, format_estimate
 from sim.core.parameters import Parameter
 from sim.core.statistics import Averages, Estimate, Samples
@@ -64,30 +64,30 @@ class MeasureInput:
     billing: Billing = field(default_factory=Billing, hash=False)
     outline: Outline | None = field(default=None, compare=False)
     """The outline of the variant's model; None for the measures of a single service or endpoint."""
-    _outages: Sequence[RandomOutages] = field(default=(), compare=False, kw_only=True)
+    outages: Sequence[RandomOutages] = field(default=(), compare=False, kw_only=True)
     """The variant's random faults."""
 
     @property
     def _unseen_share(self) -> float:
         """The share of the items that random faults may fail, beyond those that these runs have seen."""
-        return unseen_share(self._outages, sum(map(self._length_s, self.runs))) if self._outages else 0.0
+        return unseen_share(self.outages, sum(map(self.length_s, self.runs))) if self.outages else 0.0
 
     @property
     def _flow(self) -> str:
         """The flow or the regional users that a claim names in place of a traffic class, or an empty string."""
-        is_flow = self.kind == "source" and len(self.names) == 1 and _FlowName.is_reference(self.names[0])
+        is_flow = self.kind == "source" and len(self.names) == 1 and FlowName.is_reference(self.names[0])
         return self.names[0] if is_flow else ""
 
     @property
-    def _resolution(self) -> float:
+    def resolution(self) -> float:
         """The relative error of the histograms, if they were merged from periods; otherwise 0."""
         return RESOLUTION if any(scope.latency._is_from_periods for scope in self.scopes) else 0.0
 
     @property
-    def _highest_weight(self) -> int:
+    def highest_weight(self) -> int:
         return max((run.highest_weight for run in self.runs), default=1)
 
-    def _length_s(self, run: Run) -> float:
+    def length_s(self, run: Run) -> float:
         """Return the time that was measured in one run."""
         if self.span is None:
             return max(run.measured_s, 0.0)
@@ -116,30 +116,30 @@ class MeasureInput:
     @cached_property
     def all_work(self) -> MeasureInput:
         """The same requests, measured until all their work is done, including queued messages."""
-        return MeasureInput(self.runs, self.names, self.runs[0].all_work, _outages=self._outages)
+        return MeasureInput(self.runs, self.names, self.runs[0].all_work, outages=self.outages)
 
     @cached_property
-    def _without_jobs(self) -> MeasureInput:
+    def without_jobs(self) -> MeasureInput:
         """These traffic classes without the scheduled jobs, unless there are no others."""
         scheduled = self.outline._scheduled if self.outline and self.kind == "source" else ()
         others = [name for name in self.names if name not in scheduled]
         return replace(self, names=others) if 0 < len(others) < len(self.names) else self
 
     @cached_property
-    def _long_lived(self) -> Sequence[str]:
+    def long_lived(self) -> Sequence[str]:
         """The traffic classes among these whose clients hold long-lived connections."""
         names = self.names if self.kind in ("source", "done") and not self._flow else ()
         return [name for name in names if any(client_time(run, name, self.span).total_s for run in self.runs)]
 
     def _client_time(self, run: Run) -> ClientTime:
-        times = [client_time(run, name, self.span) for name in self._long_lived]
+        times = [client_time(run, name, self.span) for name in self.long_lived]
         return ClientTime(sum(one.disconnected_s for one in times), sum(one.total_s for one in times))
 
     @cached_property
-    def _without_reconnects(self) -> MeasureInput:
+    def without_reconnects(self) -> MeasureInput:
         """These traffic classes without the long-lived ones, unless there are no others. Their requests only open
         connections, and more of those fail if clients notice a dead server sooner."""
-        others = [name for name in self.names if name not in self._long_lived] if self.names[1:] else []
+        others = [name for name in self.names if name not in self.long_lived] if self.names[1:] else []
         return replace(self, names=others) if 0 < len(others) < len(self.names) else self
 
 

@@ -82,7 +82,7 @@ def blocked_drain_reason(run: Run) -> str:
         if line.event == journal.BLOCKED:
             blocked[line.subject] = line
             is_stalled[line.subject] = False
-        elif line.event == journal._STALLED:
+        elif line.event == journal.STALLED:
             is_stalled[line.subject] = True
         elif line.event == journal.UNBLOCKED:
             del blocked[line.subject]

@@ -10,10 +10,10 @@ from sim.engine.observed.run import Run
 
 class _Rate(Measure):
     def looks_at(self, seen: MeasureInput) -> MeasureInput:
-        return super().looks_at(seen._without_reconnects)
+        return super().looks_at(seen.without_reconnects)
 
     def _weight(self, run: Run, seen: MeasureInput) -> float:
-        return seen._length_s(run)
+        return seen.length_s(run)
 
 
 @register
@@ -25,7 +25,7 @@ class OfferedLoad(_Rate):
         scope = seen.scope(run)
         # A span that did not record what was sent has only what ended in it.
         sent = scope.attempts.get("sent", scope.total.offered) if seen.span else scope.cohort.offered
-        return sent / (seen._length_s(run) or math.nan)
+        return sent / (seen.length_s(run) or math.nan)
 
 
 @register

@@ -14,7 +14,7 @@ from sim.core.statistics.estimate import withheld_estimate
 from sim.core.statistics.means import CONFIDENCE
 from sim.core.statistics.paired import sign_test
 from sim.engine.measures.measure import Measure, MeasureInput, register
-from sim.engine.observed.collapse import _is_recovering
+from sim.engine.observed.collapse import is_recovering
 from sim.engine.observed.recovery import Recovery, find_recoveries
 from sim.engine.observed.run import Run
 
@@ -92,7 +92,7 @@ class RecoveryTime(Measure):
     def is_unfinished(self, seen: MeasureInput) -> bool:
         """Return whether some runs have not recovered, and all of those were still recovering at their end."""
         late = [run for run in seen.runs if math.isinf(self.of_run(run, seen))]
-        return bool(late) and all(seen.outline and _is_recovering(run, seen.outline) for run in late)
+        return bool(late) and all(seen.outline and is_recovering(run, seen.outline) for run in late)
 
     def missing_value_sentence(self, of: Estimate) -> str:
         return of.reason

@@ -7,10 +7,10 @@ from collections.abc import Collection
 
 import numpy as np
 
-from sim.core.names import BacklogName, _FlowName
+from sim.core.names import BacklogName, FlowName
 from sim.core.parameters import Parameter
 from sim.engine.measures.measure import MEAN_COUNT, FlowKind, Measure, MeasureInput, register
-from sim.engine.observed.backlog_growth import _outbox_backlogs
+from sim.engine.observed.backlog_growth import outbox_backlogs
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 
@@ -29,7 +29,7 @@ class WaitingJobs(Measure):
         return MEAN_COUNT
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
-        flows = (_FlowName.parse(scope.name) for scope in run.scopes if scope.kind == "flow")
+        flows = (FlowName.parse(scope.name) for scope in run.scopes if scope.kind == "flow")
         flow = next((one for one in flows if str(one) == seen._flow or one.is_meant_by(seen._flow)), None)
         by_window = _waiting_by_window(run, seen.outline, flow) if flow and seen.outline else None
         if by_window is None or not (length_s := self._weight(run, seen)):
@@ -46,13 +46,13 @@ def _spans(run: Run, seen: MeasureInput) -> np.ndarray:
     return np.array(seen._spans(run) or [(run.warmup_s, run.end_s)])
 
 
-def _waiting_by_window(run: Run, outline: Outline, flow: _FlowName) -> np.ndarray | None:
+def _waiting_by_window(run: Run, outline: Outline, flow: FlowName) -> np.ndarray | None:
     handler = flow.handlers[0]
     service = outline.service(handler.service)
     if queues := [name for name in service.consumes if str(BacklogName.parse(name).queue) == flow.origin]:
-        return np.asarray(run.windows._column_rows("queue", queues, "queue").sum(axis=0))
-    if (rows := _outbox_backlogs(run).get(flow)) is not None:
+        return np.asarray(run.windows.column_rows("queue", queues, "queue").sum(axis=0))
+    if (rows := outbox_backlogs(run).get(flow)) is not None:
         return rows
     pools = [f"{instance} {handler.name}" for instance in service.all_instances]
-    queued = run.windows._column_rows("workers", pools, "queue")
+    queued = run.windows.column_rows("workers", pools, "queue")
     return np.asarray(queued.sum(axis=0)) if len(queued) else None

@@ -34,7 +34,7 @@ class CacheOutline:
     """Whether a lock or a background refresh lets only one request refill an expired entry of a shared cache."""
 
     @property
-    def _can_be_stale(self) -> bool:
+    def can_be_stale(self) -> bool:
         """Whether the cache's hits can be found to be stale."""
         return True
 
@@ -58,7 +58,7 @@ class CacheOutline:
 
 
 @dataclass(frozen=True, slots=True)
-class _BlockOutline(CacheOutline):
+class BlockOutline(CacheOutline):
     """A cached block in a handler of the client. `service` is a callee of its steps, or else the client."""
 
     handler: str = ""
@@ -66,7 +66,7 @@ class _BlockOutline(CacheOutline):
     entry_bytes: float = 0.0
 
     @property
-    def _can_be_stale(self) -> bool:
+    def can_be_stale(self) -> bool:
         return not self.has_known_hits
 
     def lookup_and_miss_rates(self, run: Run) -> tuple[float, float]:
@@ -106,14 +106,14 @@ def outline_caches(model: Mapping[str, Any], calls: ClientCalls) -> tuple[CacheO
     return tuple(dict.fromkeys(found))
 
 
-def _block_outlines(service: Mapping[str, Any]) -> Iterator[_BlockOutline]:
+def _block_outlines(service: Mapping[str, Any]) -> Iterator[BlockOutline]:
     for handler in (*service["endpoints"], *service["workers"]):
         for block in _parts_with(handler, "ask", "hits"):
             store, ttl_s = block["ask"]["call"]["service"], block["ttl_s"] or math.inf
             callees = [call["service"] for call in _parts_with(block["steps"], "service", "endpoint", "policy")]
             own = {"store": store, "handler": handler["name"], "has_known_hits": block["hits"] is not None}
             for callee in callees or [service["name"]]:
-                yield _BlockOutline(service["name"], callee, ttl_s, entry_bytes=block["size_bytes"], **own)
+                yield BlockOutline(service["name"], callee, ttl_s, entry_bytes=block["size_bytes"], **own)
 
 
 def _parts_with(part: Any, *keys: str) -> Iterator[Mapping[str, Any]]:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
-from sim.core.names import CallName, _FlowName
+from sim.core.names import CallName, FlowName
 from sim.engine.observed.collapse import split_windows
 from sim.engine.observed.impacts import consumed_backlogs
 from sim.engine.observed.incidents import incidents_of
@@ -24,9 +24,9 @@ _LONG_ENOUGH = 0.25
 """The share of the measured time that shows a trend."""
 
 
-def _outbox_backlogs(run: Run) -> dict[_FlowName, np.ndarray]:
+def outbox_backlogs(run: Run) -> dict[FlowName, np.ndarray]:
     """Return, for the flow of each relay, the committed rows that it has not handled at the end of each window."""
-    flows = (_FlowName.parse(scope.name) for scope in run.scopes if scope.kind == "flow")
+    flows = (FlowName.parse(scope.name) for scope in run.scopes if scope.kind == "flow")
     relays = {flow.handlers[0]: flow for flow in flows if flow.origin == "outbox"}
     found = {flow: np.zeros(len(run.windows)) for flow in relays.values()}
     for name, columns in run.windows.columns_of_kind("call") if relays else ():
@@ -77,7 +77,7 @@ def _work_in_progress(run: Run, outline: Outline) -> Iterator[tuple[str, np.ndar
             yield service.name, np.sum(present, axis=0), outcomes
     for queue, columns in consumed_backlogs(run).items():
         yield queue, columns["in_system"], recorded(run, "queue", [queue])
-    for flow, rows in _outbox_backlogs(run).items():
+    for flow, rows in outbox_backlogs(run).items():
         yield str(flow), rows, []
 
 
@@ -105,17 +105,17 @@ def _grows_steadily(present: np.ndarray) -> bool:
 def backlog_by_window(run: Run, outline: Outline, name: str) -> np.ndarray:
     """Return the messages that waited in each window, at the broker or inside a consumer; shape (windows,)."""
     return np.asarray(
-        dict(run.windows.columns_of_scopes("queue", [name]))[name]["queue"] + _prefetched_messages(run, outline, name)
+        dict(run.windows.columns_of_scopes("queue", [name]))[name]["queue"] + prefetched_messages(run, outline, name)
     )
 
 
-def _prefetched_messages(run: Run, outline: Outline, name: str) -> np.ndarray:
+def prefetched_messages(run: Run, outline: Outline, name: str) -> np.ndarray:
     """Return the number of messages per time window that were delivered to a consumer but waited for a worker. Other
     requests may wait there too, so the result is capped at the number of unacknowledged messages. A batch that is still
     filling is no backlog."""
     columns = dict(run.windows.columns_of_scopes("queue", [name]))[name]
     for_workers = sum(
-        np.maximum(instance["queue"] - service._collected, 0.0)
+        np.maximum(instance["queue"] - service.collected, 0.0)
         for service in outline.consumers_of(name)
         for _, instance in run.windows.columns_of_scopes("instance", service.all_instances)
     )

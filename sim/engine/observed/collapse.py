@@ -137,7 +137,7 @@ def find_collapses(runs: Sequence[Run], outline: Outline) -> Collapses | None:
     return Collapses(list(filter(ends_badly, runs)), first, since_s)
 
 
-class _Aftermath(NamedTuple):
+class Aftermath(NamedTuple):
     """The outcome of the requests that ended in the interval in which all of some runs had collapsed."""
 
     good_share: float
@@ -145,7 +145,7 @@ class _Aftermath(NamedTuple):
     window_s: tuple[float, float]
 
 
-def _aftermath(runs: Sequence[Run], source: str, since_s: float) -> _Aftermath:
+def _aftermath(runs: Sequence[Run], source: str, since_s: float) -> Aftermath:
     """Measure a traffic class, or all for "", from `since_s` on, or from its last success if that follows soon."""
     names, end_s = [source] if source else source_names(runs[0]), max(run.end_s for run in runs)
     series = [scope_outcome_windows(run, "source", name) for run in runs for name in names]
@@ -155,7 +155,7 @@ def _aftermath(runs: Sequence[Run], source: str, since_s: float) -> _Aftermath:
         sum(float(getattr(one, column)[one.start_s >= from_s - one.slack_s].sum()) for one in series)
         for column in ("good", "ok", "ended")
     )
-    return _Aftermath(good / max(ended, 1.0), ok - good > ended - ok, (from_s, end_s))
+    return Aftermath(good / max(ended, 1.0), ok - good > ended - ok, (from_s, end_s))
 
 
 def source_names(run: Run) -> list[str]:
@@ -190,7 +190,7 @@ def _is_improving(run: Run, source: str, since_s: float) -> bool:
     return bool((np.diff(shares) > np.maximum(noise, 0.01)).all() and shares[-1] - shares[0] > LASTING_GAP)
 
 
-def _is_recovering(run: Run, outline: Outline) -> bool:
+def is_recovering(run: Run, outline: Outline) -> bool:
     """Return whether failures or a backlog were still shrinking at the end of a run, after its last incident."""
     calm_s = max((one.to_s for one in incidents_of(run, outline)), default=math.inf)
     if has_collapsed(run, outline):

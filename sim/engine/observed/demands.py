@@ -27,7 +27,7 @@ def cpu_demands(service: Mapping[str, Any], speeds: Mapping[str, float]) -> dict
     }
 
 
-def _costed_endpoints(calls: Iterable[tuple[str, Mapping[str, Any]]]) -> set[str]:
+def costed_endpoints(calls: Iterable[tuple[str, Mapping[str, Any]]]) -> set[str]:
     """Return the endpoints whose CPU time depends on the call (`server_cpu`), given (caller, call) as plain data."""
     found = set()
     for call in (call for _, call in calls if "server_cpu" in call["policy"]):
@@ -37,7 +37,7 @@ def _costed_endpoints(calls: Iterable[tuple[str, Mapping[str, Any]]]) -> set[str
     return found
 
 
-def _cpu_by_call(
+def cpu_by_call(
     services: Iterable[Mapping[str, Any]], calls: Iterable[tuple[str, Mapping[str, Any]]], costed: set[str]
 ) -> dict[tuple[str, str], float]:
     """Return the mean CPU time of the `costed` endpoints by (calling endpoint, endpoint), given (caller, call)."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from sim.core.names import BacklogName, _FlowName
+from sim.core.names import BacklogName, FlowName
 from sim.engine.observed.backlog_growth import backlog_by_window, growing_backlogs
 from sim.engine.observed.flow_scopes import combine_flow, flows_of_run
 from sim.engine.observed.outline import Outline
@@ -17,14 +17,14 @@ NOTABLE_WAIT_RATIO, LONGEST_WAIT_RATIO = 5.0, 30.0
 shorter waits: the mean wait in an M/D/1 queue at 90 % utilization is 4.5 service times."""
 
 
-def job_flows(runs: Sequence[Run]) -> dict[_FlowName, Scope]:
+def job_flows(runs: Sequence[Run]) -> dict[FlowName, Scope]:
     """Return the measurements of each flow of background work, in all runs together."""
     by_run = [flows_of_run(run) for run in runs if run.all_work == "done"]
     names = [name for name, scope in by_run[0].items() if scope.kind == "flow"] if by_run else []
     return {name: combine_flow([flows[name] for flows in by_run]) for name in names}
 
 
-def notable_backlogs(runs: Sequence[Run], outline: Outline) -> dict[_FlowName, float]:
+def notable_backlogs(runs: Sequence[Run], outline: Outline) -> dict[FlowName, float]:
     """Return the longest wait in seconds of each flow for which that is harm."""
     found, flows = {}, job_flows(runs)
     growing = growing_backlogs(runs, outline) if flows else {}
@@ -59,7 +59,7 @@ def _only_collects(runs: Sequence[Run], outline: Outline, queues: Sequence[str])
     return bool(queues) and not any(backlog.max(initial=0.0) >= 1.0 for backlog in backlogs)
 
 
-def feeds(outline: Outline, queue: str, flow: _FlowName) -> bool:
+def feeds(outline: Outline, queue: str, flow: FlowName) -> bool:
     """Return whether a flow takes its items from a queue, or from a consumer group."""
     consumers = {service.name for service in outline.consumers_of(queue)}
     return flow.origin == str(BacklogName.parse(queue).queue) and any(one.service in consumers for one in flow.handlers)

@@ -8,7 +8,7 @@ from itertools import product
 
 import numpy as np
 
-from sim.core.names import _FlowName, _RegionalUsers
+from sim.core.names import FlowName, RegionalUsers
 from sim.engine.observed.period_table import CLIENT_OUTCOMES, COUNTS, UNSENT, FlowPeriods, SeriesKey
 from sim.engine.observed.run import Counts, LatencyStats, Run, Scope, combine_scopes, span_name
 from sim.kernel.state.period_tables import BLOCK_BINS, MERGED_BINS
@@ -76,7 +76,7 @@ def users_scope(table: FlowPeriods, source: str, region: str | None, span: tuple
 
 def regional_scope(run: Run, reference: str, span: tuple[float, float] | None = None) -> Scope | None:
     """Return the requests of `CLASS.REGION`, or None if the run has no complete measurements of its users."""
-    source, region = _RegionalUsers.parse(reference)
+    source, region = RegionalUsers.parse(reference)
     return users_scope(run._flow_periods, source, region, span) if run._flow_periods else None
 
 
@@ -104,7 +104,7 @@ def merged_work(table: FlowPeriods, flows: list[int], periods: np.ndarray) -> di
     return work
 
 
-def job_scopes_by_source(run: Run) -> dict[_FlowName, dict[str, Scope]]:
+def job_scopes_by_source(run: Run) -> dict[FlowName, dict[str, Scope]]:
     """Return the jobs of each flow by the traffic class that has caused them, or "" for none.
 
     The result is empty for a run that has no measurements by period.
@@ -112,7 +112,7 @@ def job_scopes_by_source(run: Run) -> dict[_FlowName, dict[str, Scope]]:
     table = run._flow_periods
     if table is None or not table.has_all_latencies:
         return {}
-    series: dict[_FlowName, dict[str, list[int]]] = {}
+    series: dict[FlowName, dict[str, list[int]]] = {}
     for number, key in enumerate(table.keys):
         if key.kind == "flow" and key.flow:
             series.setdefault(key.flow, {}).setdefault(key.source, []).append(number)

@@ -6,19 +6,19 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 
-from sim.core.names import _FlowName
+from sim.core.names import FlowName
 from sim.engine.observed.flow_periods import no_requests, regional_scope
 from sim.engine.observed.run import Run, Scope, combine_scopes
 
 
-def flows_of_run(run: Run) -> dict[_FlowName, Scope]:
+def flows_of_run(run: Run) -> dict[FlowName, Scope]:
     """Return the measurements of each flow, those of requests first. A traffic class's regions are combined."""
-    parts: dict[_FlowName, list[Scope]] = {}
+    parts: dict[FlowName, list[Scope]] = {}
     for scope in run.scopes:
         if scope.kind == "request":
-            parts.setdefault(_FlowName(scope.call.caller.client, (scope.call.to,)), []).append(scope)
+            parts.setdefault(FlowName(scope.call.caller.client, (scope.call.to,)), []).append(scope)
         elif scope.kind == "flow":
-            parts[_FlowName.parse(scope.name)] = [scope]
+            parts[FlowName.parse(scope.name)] = [scope]
     return {name: combine_flow(scopes) for name, scopes in parts.items()}
 
 

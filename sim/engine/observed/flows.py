@@ -27,13 +27,13 @@ class CallFlow:
     failed: np.ndarray
     tries: float = 0.0
     """Total attempts of these calls, estimated from the mean attempts per call."""
-    _succeeded: np.ndarray | int = field(default=0, kw_only=True)
+    succeeded: np.ndarray | int = field(default=0, kw_only=True)
     """Number of calls that ended with a success in each window."""
-    _attempts: np.ndarray | int = field(default=0, kw_only=True)
+    attempts: np.ndarray | int = field(default=0, kw_only=True)
     """Number of attempts started in each window; 0 for brief runs, which lack this series."""
 
 
-def _process_names(run: Run) -> set[str]:
+def process_names(run: Run) -> set[str]:
     """Return the services with a process. They have a scope for each call that they could make."""
     callers = (scope.call.caller for scope in run.scopes if scope.kind == "call")
     return {caller.client for caller in callers if caller.handler == BACKGROUND}
@@ -53,10 +53,10 @@ def call_flows(run: Run) -> list[CallFlow]:
                 flow = found.setdefault(ends, CallFlow(*ends, *np.zeros((2, len(run.windows)), int)))
                 flow.calls += columns["offered"].astype(int)
                 flow.failed += columns["failed"].astype(int)
-                flow._succeeded += columns["ok"].astype(int)
-                flow._attempts += recorded_total(run, kind, [name], "attempts").astype(int)
+                flow.succeeded += columns["ok"].astype(int)
+                flow.attempts += recorded_total(run, kind, [name], "attempts").astype(int)
                 flow.tries += each.get(name, 1.0) * float(columns["offered"].sum())
-    processes = _process_names(run)
+    processes = process_names(run)
     return [flow for flow in found.values() if flow.by_source or flow.caller not in processes or flow.calls.any()]
 
 

@@ -8,13 +8,13 @@ from collections.abc import Iterable
 
 import numpy as np
 
-from sim.engine.observed.run import _HandlerTime
+from sim.engine.observed.run import HandlerTime
 from sim.engine.observed.traces import Traced
 
 STANDARD_DEVIATIONS = 4.0
 
 
-def handler_times(traced: Traced) -> tuple[_HandlerTime, ...]:
+def handler_times(traced: Traced) -> tuple[HandlerTime, ...]:
     """Return the totals of each endpoint that began to serve a traced request. Unfinished ones count until the end."""
     spans = traced._numbered_spans
     begun_s, ended_s = spans["begun_s"], np.fmin(spans["ended_s"], traced.end_s)
@@ -27,12 +27,12 @@ def handler_times(traced: Traced) -> tuple[_HandlerTime, ...]:
     counts = np.bincount(endpoints, minlength=len(numbers)).tolist()
     totals = (np.bincount(endpoints, each[is_served], len(numbers)).tolist() for each in (self_s, in_calls_s, calls_s))
     uneven = _uneven_calls(traced, is_served)
-    found = map(_HandlerTime, numbers, counts, *totals, (tuple(uneven.get(name, ())) for name in numbers), strict=True)
+    found = map(HandlerTime, numbers, counts, *totals, (tuple(uneven.get(name, ())) for name in numbers), strict=True)
     return tuple(one for one in found if one.requests)
 
 
 def _uneven_calls(traced: Traced, is_served: np.ndarray) -> dict[str, list[tuple[str, str, float]]]:
-    """Return `_HandlerTime.uneven_calls` by endpoint, for the classes that differ by more than chance explains."""
+    """Return `HandlerTime.uneven_calls` by endpoint, for the classes that differ by more than chance explains."""
     spans, found = traced._numbered_spans, defaultdict[str, list[tuple[str, str, float]]](list)
     if len(set(traced.request_columns["source"])) < 2:
         return found

@@ -249,7 +249,7 @@ class _BadItems:
         """Return the bad items beyond the usual number. Where some are usual, a rise within chance counts as 0."""
         if not self._occurs or (self._is_ever_usual and not is_abnormal):
             return 0.0
-        return max(self._excess_in(struck), 0.0)
+        return max(self.excess_in(struck), 0.0)
 
     def above_usual(self, periods: slice) -> np.ndarray:
         return np.asarray(self._bad[periods] - self._usual.expected[periods] * self._items[periods])
@@ -260,7 +260,7 @@ class _BadItems:
     def is_raised(self, periods: slice) -> np.ndarray:
         return np.asarray(self._bad[periods] > self._usual.threshold[periods] * self._items[periods])
 
-    def _excess_in(self, periods: slice) -> float:
+    def excess_in(self, periods: slice) -> float:
         return float(self.above_usual(periods).sum())
 
     def harm(self, number: int) -> Span | None:
@@ -273,7 +273,7 @@ class _BadItems:
         stretches = [
             self._trimmed(one, repair) for one in abnormal_stretches(self._bad, self._items, self._usual, part)
         ]
-        sizes = list(map(self._excess_in, stretches))
+        sizes = list(map(self.excess_in, stretches))
         if self._is_ever_usual:
             stretches = [one for one, size in zip(stretches, sizes, strict=True) if size >= MINOR_STRETCH * max(sizes)]
         strays = [] if self._is_ever_usual else list(self._strays(incident, part, sum(sizes)))
@@ -311,7 +311,7 @@ class _BadItems:
         later_items = self._items[harmed.stop : part.stop].sum()
         if since_repair.start >= since_repair.stop:
             return bool(harmed.stop >= part.stop)
-        expected = later_items * self._excess_in(since_repair) / max(self._items[since_repair].sum(), 1.0)
+        expected = later_items * self.excess_in(since_repair) / max(self._items[since_repair].sum(), 1.0)
         longest_lull = int(np.diff(np.flatnonzero(self.is_raised(since_repair))).max(initial=1)) - 1
         return bool(expected < MISSING_BAD_ITEMS or part.stop - harmed.stop <= longest_lull)
 
@@ -347,7 +347,7 @@ def backlog_impacts(run: Run, queue: str, incidents: Sequence[Incident], fault_f
         return []
 
     def messages(of_run: Run) -> np.ndarray:
-        return np.asarray(of_run.windows._column_rows("queue", [queue], "in_system")[0][measured])
+        return np.asarray(of_run.windows.column_rows("queue", [queue], "in_system")[0][measured])
 
     backlog, edges_s = messages(run), np.append(run.windows.start_s[measured], run.end_s)
     timeline = Timeline(edges_s, incidents, 0.0)

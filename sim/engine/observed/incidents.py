@@ -93,7 +93,7 @@ def _disturbances(run: Run, outline: Outline) -> Iterator[Disturbance]:
             yield Disturbance(from_s, to_s, fault.cause, is_random=True)
         elif not episode.endswith(OUT_OF_MEMORY):
             name = fault.cause if fault else fault_of_episode(episode)
-            rounds, repeat_s = written.setdefault(name, []), fault._repeat_s if fault else math.inf
+            rounds, repeat_s = written.setdefault(name, []), fault.repeat_s if fault else math.inf
             if rounds and from_s - rounds[-1].from_s < repeat_s - ROUNDING_S:
                 earlier = rounds.pop()
                 from_s, to_s = min(earlier.from_s, from_s), max(earlier.to_s, to_s)

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from sim.core.names import Endpoint, _FlowName
+from sim.core.names import Endpoint, FlowName
 from sim.engine.observed.traces import Traced, sampled_request_mask
 
 FIELDS = ("call", "flow", "instance", "window")
@@ -44,7 +44,7 @@ def instance_calls(
 
     def flow_name(code: int) -> str:
         source, edge = divmod(code, len(endpoints))
-        return str(_FlowName(sources[source], (Endpoint.parse(endpoints[edge]),)))
+        return str(FlowName(sources[source], (Endpoint.parse(endpoints[edge]),)))
 
     calls, call = _numbered(spans["edge"][is_kept], edge_names.__getitem__)
     flows, flow = _numbered(flow_of_request[spans["request"][is_kept]], flow_name)

@@ -14,7 +14,7 @@ RESTARTED = "restarted"
 """The event for a restart after failed probes; its detail is the kind of probe."""
 KILLED = "killed"
 """The event for a kill after the grace period; its detail is the number of requests still in flight."""
-_MEMORY_FULL, _CACHE_FULL = "memory_full", "cache_full"
+MEMORY_FULL, CACHE_FULL = "memory_full", "cache_full"
 """The events for the first eviction at a store's server, and for an instance whose local cache was found to be full.
 The detail of the latter is the service whose responses it caches."""
 MOST_OPEN = "most_open"
@@ -28,12 +28,12 @@ EVICTION, BLOCKED, UNBLOCKED, FORCED = "eviction", "blocked", "unblocked", "forc
 """Names of the events that a node drain logs for one instance. The detail of `blocked` is the reason."""
 FOR_EVER = ", which blocks the drain for ever unless more are started"
 """The suffix that is added to the reason for a blocked node drain when waiting cannot help."""
-_STALLED = "stalled"
+STALLED = "stalled"
 """The event that follows such a `blocked`."""
 SCHEDULER, PENDING, SCHEDULED = "scheduler", "pending", "scheduled"
 """Names in the event log for the pod scheduler and its events. The detail of `scheduled` is the instance, or empty if
 the pod is no longer needed."""
-_AUTOSCALER, _DESIRED = "autoscaler", "desired"
+AUTOSCALER, DESIRED = "autoscaler", "desired"
 """The event for a change in the instances that a service's autoscaler asks for, which its detail counts."""
 NODE_SCALER, NODE_ADDED, NODE_REMOVED = "cluster autoscaler", "node_added", "node_removed"
 

@@ -64,12 +64,12 @@ def recorded_rows(run: Run, kind: str, names: Sequence[str], column: str) -> np.
     """Return a column of some objects, with shape (names, windows); zeros where it was not recorded."""
     if run._more_windows is None:
         return np.zeros((len(names), len(run.windows)))
-    return run._more_windows._column_rows(kind, names, column)
+    return run._more_windows.column_rows(kind, names, column)
 
 
 def is_recorded(run: Run, kind: str) -> bool:
     """Return whether a run has any series of one kind."""
-    return bool(run._more_windows and run._more_windows._column_locations.get(kind))
+    return bool(run._more_windows and run._more_windows.column_locations.get(kind))
 
 
 def recorded_names(runs: Iterable[Run], kind: str) -> list[str]:

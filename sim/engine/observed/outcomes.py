@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from sim.core.names import _FlowName, _RegionalUsers
+from sim.core.names import FlowName, RegionalUsers
 from sim.engine.observed.flow_periods import totals_by_period
 from sim.engine.observed.period_table import CLIENT_TIME, DISCONNECTED_TIME, UNSENT, SeriesKey
 from sim.engine.observed.run import Run
@@ -84,12 +84,12 @@ def traffic_outcomes(run: Run, sources: Sequence[str]) -> Outcomes:
 
 def referenced_outcomes(run: Run, reference: str) -> Outcomes:
     """Return the outcomes of the flow, or of the regional users, that a claim names. The run must have periods."""
-    users = _RegionalUsers.parse(reference)
+    users = RegionalUsers.parse(reference)
 
     def is_meant(key: SeriesKey) -> bool:
         is_of_users = key.kind == "request" and (key.source, key.region) == users
         return is_of_users or (
-            key.kind != "done" and isinstance(key.flow, _FlowName) and key.flow.is_meant_by(reference)
+            key.kind != "done" and isinstance(key.flow, FlowName) and key.flow.is_meant_by(reference)
         )
 
     return _matching_outcomes(run, is_meant, has_clients=False)

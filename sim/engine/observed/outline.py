@@ -12,7 +12,7 @@ from itertools import pairwise
 from typing import Any
 
 from sim.core.equality import equal_nan
-from sim.core.names import BacklogName, Endpoint, _ShardName
+from sim.core.names import BacklogName, Endpoint, ShardName
 from sim.engine.observed.amplifiers import (
     CacheOutline,
     RetryOutline,
@@ -20,7 +20,7 @@ from sim.engine.observed.amplifiers import (
     outline_caches,
     outline_retries,
 )
-from sim.engine.observed.demands import _costed_endpoints, _cpu_by_call, cpu_demands
+from sim.engine.observed.demands import costed_endpoints, cpu_by_call, cpu_demands
 from sim.engine.observed.hazards import ConnectionHazard, find_connection_hazards
 from sim.engine.observed.pools import (
     ClientLimit,
@@ -98,14 +98,14 @@ class ServiceOutline:
     """Whether calls go to a primary, and not to all instances."""
     worker_noun: str = field(default="worker", kw_only=True)
     """What one of `workers` is called: `connection` in a database."""
-    _collected: int = field(default=0, kw_only=True)
+    collected: int = field(default=0, kw_only=True)
     """The most messages that an instance collects for its next batches."""
-    _regional_consumers: Mapping[str, frozenset[str]] | None = field(default=None, kw_only=True, hash=False)
+    regional_consumers: Mapping[str, frozenset[str]] | None = field(default=None, kw_only=True, hash=False)
     """The instances that consume each backlog of a broker's copy: those in its region."""
 
-    def _consuming(self, backlog: str) -> ServiceOutline:
+    def consuming(self, backlog: str) -> ServiceOutline:
         """Return the service with only the instances that consume a backlog."""
-        if (names := (self._regional_consumers or {}).get(backlog)) is None:
+        if (names := (self.regional_consumers or {}).get(backlog)) is None:
             return self
 
         def among(places: Sequence[PlacedName]) -> tuple[PlacedName, ...]:
@@ -158,8 +158,8 @@ class SourceOutline:
     """The start and the end of each load spike, in seconds."""
     users: int = 0
     """The number of closed-loop users."""
-    _is_scheduled: bool = field(default=False, kw_only=True)
-    """Whether each request is a job that starts alone, and is judged by its duration (`Source._is_scheduled`)."""
+    is_scheduled: bool = field(default=False, kw_only=True)
+    """Whether each request is a job that starts alone, and is judged by its duration (`Source.is_scheduled`)."""
     slo_period_s: float | None = field(default=None, kw_only=True)
     """The period over which `slo_availability` is judged; None for the measured time."""
     _groups_per_region: int = field(default=RESOLVERS, kw_only=True)
@@ -189,7 +189,7 @@ class FaultOutline:
     at_random: bool
     kind: str = ""
     """Kind of fault, such as `crash` or `slow`."""
-    _repeat_s: float = math.inf
+    repeat_s: float = math.inf
     """The time from one start to the next, if it is planned work that recurs."""
 
 
@@ -218,11 +218,11 @@ class Outline:
     """The location of each node in the network."""
     statements: Mapping[tuple[str, str], float] = field(default_factory=dict, compare=False, kw_only=True)
     """The share of the call steps that are inside a transaction, by (calling endpoint, database endpoint)."""
-    _call_cpu_s: Mapping[tuple[str, str], float] = field(default_factory=dict, compare=False, kw_only=True)
+    call_cpu_s: Mapping[tuple[str, str], float] = field(default_factory=dict, compare=False, kw_only=True)
     """The CPU time of endpoints that some calls replace with `server_cpu`, by (calling endpoint, endpoint)."""
-    _copying_shards: frozenset[str] = field(default=frozenset(), compare=False, kw_only=True)
+    copying_shards: frozenset[str] = field(default=frozenset(), compare=False, kw_only=True)
     """The shards that send their data to others during a resharding."""
-    _outages: tuple[RandomOutages, ...] = field(default=(), compare=False, kw_only=True)
+    outages: tuple[RandomOutages, ...] = field(default=(), compare=False, kw_only=True)
     """The frequency and length of each random fault."""
     _regions: RegionOutline | None = field(default=None, compare=False, kw_only=True)
 
@@ -234,17 +234,17 @@ class Outline:
         return {service.name: service for service in self.services}
 
     @cached_property
-    def _sources_by_name(self) -> dict[str, SourceOutline]:
+    def sources_by_name(self) -> dict[str, SourceOutline]:
         return {source.name: source for source in self.sources}
 
     @cached_property
-    def _has_spikes(self) -> bool:
+    def has_spikes(self) -> bool:
         return any(source.spikes for source in self.sources)
 
     @cached_property
     def _scheduled(self) -> frozenset[str]:
         """The names of the traffic classes that are scheduled jobs."""
-        return frozenset(source.name for source in self.sources if source._is_scheduled)
+        return frozenset(source.name for source in self.sources if source.is_scheduled)
 
     def consumers_of(self, backlog: str) -> list[ServiceOutline]:
         """Return the services that consume a backlog such as `jobs.mail` or `log.orders/billing`, each with only
@@ -256,7 +256,7 @@ class Outline:
         found: dict[str, list[ServiceOutline]] = {}
         for service in self.services:
             for backlog in set(service.consumes):
-                found.setdefault(backlog, []).append(service._consuming(backlog))
+                found.setdefault(backlog, []).append(service.consuming(backlog))
         return found
 
     @property
@@ -280,7 +280,7 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
     services = (replace(service, function_limit=limits.get(service.name)) for service in services)
     churn = reconnecting_services(model, calls)  # their handlers declare only a part of their CPU time
     services = (replace(one, cpu_s={}) if one.name in churn else one for one in services)
-    costed = _costed_endpoints(calls)
+    costed = costed_endpoints(calls)
     services = (
         replace(one, cpu_s={name: math.nan if name in costed else cpu_s for name, cpu_s in one.cpu_s.items()})
         if costed
@@ -308,9 +308,9 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
         outline_retries(client_calls),
         billing,
         statements=_statements(model, {name for name, call in calls if call["policy"].get("in_transaction")}),
-        _call_cpu_s=_cpu_by_call(model["services"], _calls_by_handler(model["services"]), costed) if costed else {},
-        _outages=tuple(_random_outages(model["faults"])),
-        _copying_shards=_resharded_services(model),
+        call_cpu_s=cpu_by_call(model["services"], _calls_by_handler(model["services"]), costed) if costed else {},
+        outages=tuple(_random_outages(model["faults"])),
+        copying_shards=_resharded_services(model),
         _regions=outline_regions(model),
         sites={node["name"]: node.get("site", "") for node in model["nodes"]},
     )
@@ -333,7 +333,7 @@ def _statements(model: Mapping[str, Any], clients: set[str]) -> dict[tuple[str, 
 def _resharded_services(model: Mapping[str, Any]) -> frozenset[str]:
     maps = [component["resharding"]["shard_map"] for component in model["components"] if "resharding" in component]
     return frozenset(
-        str(_ShardName(one["name"], number + 1))
+        str(ShardName(one["name"], number + 1))
         for one in maps
         for number in range(sum(max(stage[key] for stage in one["stages"]) for key in ("count", "dedicated")))
     )
@@ -360,7 +360,7 @@ def _source_outline(fields: Mapping[str, Any]) -> SourceOutline:
         max(map(hottest_key_share, [fields.get("keys"), *dict(fields.get("named_keys", ())).values()])),
         tuple(_load_spikes(kind, arrivals)),
         arrivals["users"] if kind == "closed" else 0,
-        _is_scheduled=kind == "once" or (kind == "cron" and arrivals["requests"] == 1),
+        is_scheduled=kind == "once" or (kind == "cron" and arrivals["requests"] == 1),
         slo_period_s=fields.get("slo_period_s"),
         _groups_per_region=fields.get("groups_per_region", RESOLVERS),
     )
@@ -431,8 +431,8 @@ def _service_outline(fields: Mapping[str, Any], speeds: Mapping[str, float], res
         _prefetch_by_backlog(fields),
         rate_limit_burst=min((limit["params"]["burst"] for limit in buckets), default=None),
         cpu_s=cpu_demands(fields, speeds),
-        _collected=_collected_messages(fields),
-        _regional_consumers=_regional_consumers(fields),
+        collected=_collected_messages(fields),
+        regional_consumers=_regional_consumers(fields),
         is_rescheduled=fields.get("is_rescheduled", standby is not None),
         request_cores=fields.get("request_cores", 0.0),
         usable_cpu={

@@ -9,7 +9,7 @@ from typing import Literal
 
 import numpy as np
 
-from sim.core.names import Endpoint, _FlowName
+from sim.core.names import Endpoint, FlowName
 from sim.kernel.state.codes import OUTCOMES
 
 CLIENT_OUTCOMES = OUTCOMES[: OUTCOMES.index("killed")]
@@ -25,14 +25,14 @@ class SeriesKey:
     """The requests of a flow, its jobs, or all work (`done`), for the users of one traffic class in one region."""
 
     kind: Literal["request", "flow", "done"]
-    flow: _FlowName | None
+    flow: FlowName | None
     source: str = ""
     region: str = ""
 
     def __post_init__(self) -> None:
         if self.flow is not None:  # JSON turns the named tuples into lists
             origin, handlers = self.flow
-            object.__setattr__(self, "flow", _FlowName(origin, tuple(Endpoint(*one) for one in handlers)))
+            object.__setattr__(self, "flow", FlowName(origin, tuple(Endpoint(*one) for one in handlers)))
 
 
 @dataclass(frozen=True)
@@ -65,12 +65,12 @@ class FlowPeriods:
         return np.diff(self.edges_s)
 
     @cached_property
-    def series_of(self) -> dict[_FlowName | str | None, list[int]]:
+    def series_of(self) -> dict[FlowName | str | None, list[int]]:
         """The positions in `keys`, by the name of their flow and by that of their traffic class."""
         return _positions_by_subject(self.keys)
 
     @cached_property
-    def work_of(self) -> dict[_FlowName | str | None, list[int]]:
+    def work_of(self) -> dict[FlowName | str | None, list[int]]:
         """The positions in `work_keys`, by the name of their flow and by that of their traffic class."""
         return _positions_by_subject(self.work_keys)
 
@@ -101,8 +101,8 @@ class FlowPeriods:
         )
 
 
-def _positions_by_subject(keys: Sequence[SeriesKey]) -> dict[_FlowName | str | None, list[int]]:
-    found: dict[_FlowName | str | None, list[int]] = {}
+def _positions_by_subject(keys: Sequence[SeriesKey]) -> dict[FlowName | str | None, list[int]]:
+    found: dict[FlowName | str | None, list[int]] = {}
     for position, key in enumerate(keys):
         found.setdefault(key.flow, []).append(position)
         found.setdefault(key.source, []).append(position)

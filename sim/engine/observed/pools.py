@@ -28,14 +28,14 @@ class ClientLimit:
 
     @property
     def name(self) -> str:
-        return _limit_name(self.client, self.service)
+        return limit_name(self.client, self.service)
 
     @property
     def kind(self) -> str:
         return "rate limit" if self.bound.is_rate else "pool"
 
 
-def _limit_name(client: str, service: str) -> str:
+def limit_name(client: str, service: str) -> str:
     return f"{client} → {service}"
 
 

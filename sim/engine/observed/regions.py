@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
-from sim.core.station_kinds import _lock_label
+from sim.core.station_kinds import lock_label
 from sim.model.regional_copies import stores_by_copy
 
 PlainData = Mapping[str, Any]
@@ -24,7 +24,7 @@ class RegionOutline(NamedTuple):
 
     def users_of(self, store: str, lock: str = "") -> dict[str, str]:
         """Return the handlers that use a store, or one of its locks, as their own copy; each with its region."""
-        wanted = _lock_label(lock, store) if lock else store
+        wanted = lock_label(lock, store) if lock else store
         return {handler: region for (handler, callee), region in self.of_callers.items() if callee == wanted}
 
     def common_region(self, instances: Iterable[str]) -> str:
@@ -64,5 +64,5 @@ def _callees(part: object, region: str) -> Iterator[tuple[str, str]]:
     elif isinstance(part, dict):
         yield from ((part[key], region) for key in ("service", "store") if isinstance(part.get(key), str))
         if "store" in part and "key" in part:
-            yield _lock_label(part["key"], part["store"]), region
+            yield lock_label(part["key"], part["store"]), region
         yield from _callees(list(part.values()), region)

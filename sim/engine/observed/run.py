@@ -236,7 +236,7 @@ class SampledPeriod(NamedTuple):
     weight: int
 
 
-class _HandlerTime(NamedTuple):
+class HandlerTime(NamedTuple):
     """The total time of the traced requests that an endpoint served, without their waits for a worker."""
 
     endpoint: str
@@ -300,7 +300,7 @@ class Run:
     """The reasons for which the attempts of each call failed."""
     _timed_events: Sequence[TimedEvent] = field(default=(), compare=False, repr=False, kw_only=True)
     """The timers and limits that made the events of the journal happen."""
-    _handler_times: Sequence[_HandlerTime] = field(default=(), compare=False, repr=False, kw_only=True)
+    _handler_times: Sequence[HandlerTime] = field(default=(), compare=False, repr=False, kw_only=True)
     """How the traced requests spent their time in each endpoint; only in the runs of experiments."""
     _flow_periods: FlowPeriods | None = field(default=None, compare=False, repr=False, kw_only=True)
     """The flows by period, traffic class and region; None in brief runs."""
@@ -400,7 +400,7 @@ class Run:
         return frozenset(str(scope.call.caller) for scope in self.scopes if scope.kind == "call")
 
     @cached_property
-    def _handler_time_of(self) -> dict[str, _HandlerTime]:
+    def _handler_time_of(self) -> dict[str, HandlerTime]:
         return {one.endpoint: one for one in self._handler_times}
 
     @cached_property
@@ -453,9 +453,9 @@ def combine_scopes(scopes: Sequence[Scope]) -> Scope:
     return Scope(
         scopes[0].kind if scopes else "source",
         "all traffic",
-        _sum_counts([scope.cohort for scope in scopes]),
-        _sum_counts([scope.total for scope in scopes]),
-        _pool_latencies([scope.latency for scope in scopes if scope.latency.count]),
+        sum_counts([scope.cohort for scope in scopes]),
+        sum_counts([scope.total for scope in scopes]),
+        pool_latencies([scope.latency for scope in scopes if scope.latency.count]),
         sum(scope.throughput_per_s for scope in scopes),
         sum(scope.goodput_per_s for scope in scopes),
         _sum_counters(scope.attempts for scope in scopes),
@@ -464,12 +464,12 @@ def combine_scopes(scopes: Sequence[Scope]) -> Scope:
     )
 
 
-def _sum_counts(parts: Sequence[Counts]) -> Counts:
+def sum_counts(parts: Sequence[Counts]) -> Counts:
     offered, unfinished, good = (sum(getattr(p, name) for p in parts) for name in ("offered", "unfinished", "good"))
     return Counts(offered, _sum_counters(part.outcomes for part in parts), unfinished, good)
 
 
-def _pool_latencies(parts: Sequence[LatencyStats]) -> LatencyStats:
+def pool_latencies(parts: Sequence[LatencyStats]) -> LatencyStats:
     """Merge latency statistics: combine their moments (Chan, Golub & LeVeque 1983) and the non-empty bins of their
     histograms."""
     if not parts:

@@ -44,14 +44,14 @@ class Series:
 
     def columns_of_scopes(self, kind: str, names: Iterable[str]) -> Iterator[tuple[str, dict[str, np.ndarray]]]:
         """Yield the name and the time series columns of each named object of one kind, such as `service`."""
-        places = self._column_locations.get(kind, {})
+        places = self.column_locations.get(kind, {})
         for block, index in sorted(places[name] for name in set(names) if name in places):
             found = self.blocks[block]
             yield found.names[index], {column: values[:, index] for column, values in found.columns.items()}
 
-    def _column_rows(self, kind: str, names: Sequence[str], column: str) -> np.ndarray:
+    def column_rows(self, kind: str, names: Sequence[str], column: str) -> np.ndarray:
         """Return a column of some objects, with shape (names, windows). Missing series and values are zeros."""
-        places, rows = self._column_locations.get(kind, {}), np.zeros((len(names), len(self)))
+        places, rows = self.column_locations.get(kind, {}), np.zeros((len(names), len(self)))
         for row, name in enumerate(names):
             if name in places and column in (columns := self.blocks[places[name][0]].columns):
                 rows[row] = columns[column][:, places[name][1]]
@@ -59,7 +59,7 @@ class Series:
         return rows
 
     @cached_property
-    def _column_locations(self) -> dict[str, dict[str, tuple[int, int]]]:
+    def column_locations(self) -> dict[str, dict[str, tuple[int, int]]]:
         """The block and the column index at which each measured object's time series is stored, by kind and name."""
         places: dict[str, dict[str, tuple[int, int]]] = {}
         for number, block in enumerate(self.blocks):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import ClassVar
 
-from sim.core.names import BacklogName, CallName, _FlowName
+from sim.core.names import BacklogName, CallName, FlowName
 
 
 @dataclass(frozen=True)
@@ -22,7 +22,7 @@ class TrafficClass:
 class Flow:
     """The requests of a traffic class to one endpoint, or one kind of job."""
 
-    name: _FlowName
+    name: FlowName
     is_job: bool
     keyword: ClassVar[str] = "flow"
 

@@ -151,7 +151,7 @@ class Traced:
     @cached_property
     def span_columns(self) -> dict[str, np.ndarray]:
         columns = {name: values for name, values in self._all_span_columns.items() if name not in ("mark", "edge")}
-        queued = self._trace_records.records_of_kind(traces._QUEUED)
+        queued = self._trace_records.records_of_kind(traces.QUEUED)
         called_s = self._traced_calls.begun["time"]
         queued_s = np.zeros(len(called_s))
         queued_s[queued["mark"] - 1] = called_s[queued["mark"] - 1] - queued["time"]

@@ -84,7 +84,7 @@ def before_finalizers(owner: Any, action: Callable[[Any], None]) -> weakref.fina
     `__del__` methods run in no fixed order, but all after the callbacks of weak references (PEP 442). The cycle
     ensures that only the collector frees the owner, which is therefore still intact at its address.
     """
-    owner._cycle, address = owner, id(owner)
+    owner.cycle, address = owner, id(owner)
     return weakref.finalize(owner, lambda: action(ctypes.cast(address, ctypes.py_object).value))
 
 

@@ -169,7 +169,7 @@ class Delivery:
         if hasattr(self, "on_appended"):
             network.commands.writing[self._row] = self
         reply = network.keep_response(self._message, self.host, value, error)
-        network.act(kernel._RETURN, self._row, self._generation, error is None, reply, network.size_of(value))
+        network.act(kernel.RETURN, self._row, self._generation, error is None, reply, network.size_of(value))
 
 
 class StoreData(Protocol):
@@ -219,14 +219,14 @@ class StoreCommands:
         """The clients for plain calls, by destination and endpoint."""
         self.writing: dict[int, Delivery] = {}
         """The commands that wait for their server's log, by their task's row."""
-        self.call_hook, self._network = KERNEL.callable(kernel._call_hook), network
+        self.call_hook, self._network = KERNEL.callable(kernel.call_hook), network
         self.on_served: Callable[[str, Hashable], object] | None = None
         """Gets the store and the subject of each command."""
         self.expiries: KeyExpiries | None = None
         """Only set during a search for counterexamples."""
         self.log: CommandLog | None = None
         """Only set while an event log is recorded. Test it before you compute anything for the log."""
-        self.ids, self._has_entry = count(1), KERNEL.callable(kernel._has_cache_entry)
+        self.ids, self._has_entry = count(1), KERNEL.callable(kernel.has_cache_entry)
         model = network.env.tables.model
         self._servers = [(service.name, one.name) for service in model.services for one in service.all_instances]
 
@@ -281,7 +281,7 @@ class StoreCommands:
         message = network.messages.get(network.columns.task_message[row])
         store, host = self._servers[network.columns.task_instance[row]]
         if message is None or message.command is None:
-            network.act(kernel._RETURN, row, generation, True, 0, 0.0)
+            network.act(kernel.RETURN, row, generation, True, 0, 0.0)
             return
         message.served += 1
         if message.operation:

@@ -89,14 +89,14 @@ def _message_of_task(life: Any, activity: Any, task: int, key: int) -> QueueMess
     found = found or QueueMessage(None, key, int(record["kept"]))
     broker = list(tables.broker_tables)[state["queue"]["broker"][record["queue"]]]
     rules, own = tables.broker_rules_and_tables(broker)
-    if rules._assigns_ids:  # each attempt of a send has its own random key
+    if rules.assigns_ids:  # each attempt of a send has its own random key
         attempt_key = int(record["fresh"])
         found.id = (number // 2 << 32) + attempt_key % 2**32 if number else attempt_key
     if not is_consumer:
         return found
 
     async def respond() -> None:
-        life._respond(activity, None, None)
+        life.respond(activity, None, None)
 
     found.attempt, found._settle = int(record["deliveries"]), respond
     if hasattr(rules, "_position"):
@@ -130,7 +130,7 @@ class _ChannelDelivery:
         respond: Callable[[], Awaitable[None]],
         channel_error: Callable[[int], tuple[float, ...]],
     ) -> None:
-        self._network, self._row, self._respond, self._channel_error = network, row, respond, channel_error
+        self._network, self._row, self.respond, self._channel_error = network, row, respond, channel_error
         state, self._is_acknowledged = network.env.tables.state, False
         call = int(state["task"]["call"][network.root_of(task)])
         self._consumer = int(annex(state)["delivery_call"]["consumer"][call])
@@ -148,7 +148,7 @@ class _ChannelDelivery:
 
     async def ack(self) -> None:
         is_repeated, self._is_acknowledged = self._is_acknowledged, True
-        await self._respond()
+        await self.respond()
         if self._channel("epoch") != self._epoch and not self._channel("silent"):  # if cut off, it cannot know yet
             raise CallError("the channel is closed, so the broker has taken its messages back")
         if is_repeated:

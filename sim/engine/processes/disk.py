@@ -25,10 +25,10 @@ class Disk(MutableMapping[Any, Any]):
     def __init__(self, loop: ProcessLoop, durable: dict[Any, Any], flush: Callable[[float, Any], None]) -> None:
         self._loop, self._durable, self._flush = loop, durable, flush
         self._cached = {key: thaw(frozen) for key, frozen in durable.items()}
-        self._mutations, self._unsynced = Mutations(self._cached), list[tuple[Any, Any]]()
+        self._mutations, self.unsynced = Mutations(self._cached), list[tuple[Any, Any]]()
         self._synced = self._submitted = 0
         """The numbers of writes that are durable, and that the device has been given."""
-        self._step_ends: dict[int, int] = {}
+        self.step_ends: dict[int, int] = {}
         """For each turn with unsynced writes: the number of writes by its end."""
 
     def __getitem__(self, key: Any) -> Any:
@@ -71,7 +71,7 @@ class Disk(MutableMapping[Any, Any]):
     async def sync(self) -> None:
         """Wait until all earlier writes are durable. This takes the time of the node's `disk`, and none without one."""
         self._write_mutations()
-        done, end = self._loop.create_future(), self._synced + len(self._unsynced)
+        done, end = self._loop.create_future(), self._synced + len(self.unsynced)
 
         def written() -> None:
             self._persist(end)
@@ -80,36 +80,36 @@ class Disk(MutableMapping[Any, Any]):
 
         if self._loop.is_closed():
             await done  # for ever
-        elif self._unsynced:
-            new, self._submitted = self._unsynced[self._submitted - self._synced :], end
+        elif self.unsynced:
+            new, self._submitted = self.unsynced[self._submitted - self._synced :], end
             self._flush(sum(len(frozen) if type(frozen) is bytes else UNKNOWN_BYTES for _, frozen in new) or 1, written)
             with charged_to(self._loop, Wait(IO, "disk")):
                 await done
 
     def _write(self, key: Any, frozen: Any) -> None:
-        self._unsynced.append((key, frozen))
-        self._step_ends[self._loop.scheduler.turns] = self._synced + len(self._unsynced)
+        self.unsynced.append((key, frozen))
+        self.step_ends[self._loop.scheduler.turns] = self._synced + len(self.unsynced)
 
     def _write_mutations(self) -> None:
         """Add the changes in place. Their time is unknown, so all writes since the last sync become one step."""
         if keys := self._mutations.changed_keys():
-            self._step_ends = {turn: end for turn, end in self._step_ends.items() if end <= self._submitted}
+            self.step_ends = {turn: end for turn, end in self.step_ends.items() if end <= self._submitted}
             for key in keys:
                 self._write(key, freeze(self._cached[key]))
 
     def _persist(self, end: int) -> None:
         count = max(end - self._synced, 0)
-        for key, frozen in self._unsynced[:count]:
+        for key, frozen in self.unsynced[:count]:
             if frozen is None:
                 del self._durable[key]
             else:
                 self._durable[key] = frozen
-        del self._unsynced[:count]
+        del self.unsynced[:count]
         self._synced += count
-        self._step_ends = {turn: later for turn, later in self._step_ends.items() if later > end}
+        self.step_ends = {turn: later for turn, later in self.step_ends.items() if later > end}
 
-    def _keep_unsynced(self, share: float) -> None:
+    def keep_unsynced(self, share: float) -> None:
         """Make the oldest steps durable, just before a crash."""
         self._write_mutations()
-        if ends := list(self._step_ends.values()):
+        if ends := list(self.step_ends.values()):
             self._persist(ends[ceil(share * len(ends)) - 1])

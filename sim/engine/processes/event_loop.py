@@ -93,7 +93,7 @@ class Scheduler:
         loop = ProcessLoop(self, last.host, "a finalizer", Random(self.turns))
         with running(loop):
             gc.collect(0 if self.turns % FULL_TURNS else 2)
-        if not (loop.tasks or loop._handles):
+        if not (loop.tasks or loop.handles):
             loop.kill()
 
     def _check_progress(self, loop: ProcessLoop) -> None:
@@ -113,7 +113,7 @@ class _Future(asyncio.Future[Any]):
         return self.number
 
 
-class _Task(asyncio.Task[Any]):
+class Task(asyncio.Task[Any]):
     __slots__ = ("number",)
 
     def __init__(self, coroutine: Any, loop: ProcessLoop, **options: Any) -> None:
@@ -162,7 +162,7 @@ class ProcessLoop(asyncio.BaseEventLoop):
     turn_context: Callable[[], AbstractContextManager[None]] | None = None
 
     def __init__(self, scheduler: Scheduler, host: Host, subject: str, random: Random) -> None:
-        self._is_dead = True  # the base class must not see a running loop
+        self.is_dead = True  # the base class must not see a running loop
         super().__init__()
         self._debug = False
         self.scheduler, self.host, self.subject, self.random = scheduler, host, subject, random
@@ -170,8 +170,8 @@ class ProcessLoop(asyncio.BaseEventLoop):
         self.numbers = count(hash((host.number, host.incarnation)) >> 8)
         self.tasks: dict[asyncio.Task[Any], Any] = {}
         """The unfinished tasks, each with the activity whose code has created it, if any."""
-        self._env, self._incarnation, self._is_dead = scheduler.env, host.incarnation, False
-        self._handles, self._due = deque[Any](), list[_Timer]()
+        self._env, self._incarnation, self.is_dead = scheduler.env, host.incarnation, False
+        self.handles, self._due = deque[Any](), list[_Timer]()
         self._is_runnable = self._is_polling = False
         self._poll_s = 0.0
         self._failed: list[tuple[Any, float]] = []
@@ -202,10 +202,10 @@ class ProcessLoop(asyncio.BaseEventLoop):
         return Random(f"{self._seed}{key}{self.library_state[key]}").getrandbits(128)
 
     def is_running(self) -> bool:
-        return not self._is_dead
+        return not self.is_dead
 
     def is_closed(self) -> bool:
-        return self._is_dead
+        return self.is_dead
 
     def __del__(self) -> None:  # type: ignore[override]
         """There is nothing to close."""
@@ -218,7 +218,7 @@ class ProcessLoop(asyncio.BaseEventLoop):
     def create_task(self, coro: Any, **options: Any) -> asyncio.Task[Any]:
         name, factory = options.pop("name", None), self.get_task_factory()
         name = f"Task-{next(self._task_numbers)}" if name is None else name
-        task = cast(_Task, factory(self, coro, **options)) if factory else _Task(coro, self, name=name, **options)
+        task = cast(Task, factory(self, coro, **options)) if factory else Task(coro, self, name=name, **options)
         if factory:
             task.set_name(name)
             task.remove_done_callback(self._on_task_done)  # `call_soon` may have adopted it
@@ -231,16 +231,16 @@ class ProcessLoop(asyncio.BaseEventLoop):
 
     def start_task(self, coroutine: Any, context: Context) -> asyncio.Task[Any]:
         """Start a coroutine that reports its own errors, and removes its task from `tasks`."""
-        task = _Task.__new__(_Task)
+        task = Task.__new__(Task)
         task.number = next(self._task_numbers)
         asyncio.Task.__init__(task, coroutine, loop=self, context=context, name=f"Task-{task.number}")
         self.tasks[task] = None
         return task
 
     def call_soon(self, callback: Any, *args: Any, context: Context | None = None) -> asyncio.Handle:  # type: ignore[override]
-        self._handles.append(handle := _Handle(callback, args, context))
+        self.handles.append(handle := _Handle(callback, args, context))
         if type(owner := getattr(callback, "__self__", None)) is asyncio.Task and not (
-            self._is_dead or owner in self.tasks
+            self.is_dead or owner in self.tasks
         ):
             self._adopt(owner)  # it was made without `create_task`
         if not self._is_runnable:
@@ -268,7 +268,7 @@ class ProcessLoop(asyncio.BaseEventLoop):
         if is_due:
             self._due.append(timer)
             self.call_soon(bool)  # ensures another round
-        elif not self._is_dead and timer.when() != inf:
+        elif not self.is_dead and timer.when() != inf:
             time_s = max(self._env._now + MIN_DELAY_S, self.clock.time_s(timer.due_s))
             timer.event = self._env.call_at(time_s, host.rank, self._fire, timer)
             if self.scheduler.delays_s is not None:
@@ -278,7 +278,7 @@ class ProcessLoop(asyncio.BaseEventLoop):
     def restart_timers(self) -> None:
         """Schedule the pending timers again, after the clock's rate has changed."""
         for *_, event, function, arguments in sorted(self._env._agenda):
-            if function == self._fire and event not in self._env._called_off:
+            if function == self._fire and event not in self._env.called_off:
                 self._env.cancel_call(event)
                 self._start_timer(arguments[0], False)
 
@@ -288,7 +288,7 @@ class ProcessLoop(asyncio.BaseEventLoop):
 
     def _fire(self, timer: _Timer) -> None:
         timer.event = None
-        self._handles.append(timer)
+        self.handles.append(timer)
         self._wake()
 
     def _wake(self) -> None:
@@ -304,28 +304,28 @@ class ProcessLoop(asyncio.BaseEventLoop):
 
     def run_turn(self) -> None:
         """Run the callbacks that are ready, and those that they make ready."""
-        handles, rounds = self._handles, 1 if self._poll_s else FREE_ROUNDS
+        handles, rounds = self.handles, 1 if self._poll_s else FREE_ROUNDS
         if self.host.paused:
             self.host.call_when_running(self._wake, self._incarnation)
             rounds = 0
-        while handles and rounds and not self._is_dead:
+        while handles and rounds and not self.is_dead:
             rounds -= 1
             if self._due:
                 handles += sorted(self._due)
                 self._due.clear()
             for _ in range(len(handles)):
                 handle = handles.popleft()
-                if not (handle._cancelled or self._is_dead or self.scheduler.error):
+                if not (handle._cancelled or self.is_dead or self.scheduler.error):
                     try:
                         handle._context.run(handle._callback, *handle._args)
                     except KeyboardInterrupt:
                         raise
                     except BaseException as error:
                         self._on_callback_error(handle, error)
-        self._is_runnable = self._is_dead
+        self._is_runnable = self.is_dead
         if not handles:
             self._poll_s = 0.0
-        elif not (self._is_polling or self._is_dead or self.host.paused):
+        elif not (self._is_polling or self.is_dead or self.host.paused):
             self._is_polling, self._poll_s = True, min(2.0 * self._poll_s or MIN_DELAY_S, MAX_POLL_S)
             self.call_later(self._poll_s, setattr, self, "_is_polling", False)
 
@@ -362,7 +362,7 @@ class ProcessLoop(asyncio.BaseEventLoop):
 
     def fail(self, error: BaseException, time_s: float | None = None) -> None:
         """End the run with an exception of the user's code."""
-        if not self._is_dead and self.scheduler.error is None:
+        if not self.is_dead and self.scheduler.error is None:
             time_s = self._env.now if time_s is None else time_s
             subject = f"{self.subject} at {time_s:.6g} s" if isinstance(error, DsimError) else self.subject
             self.scheduler.error = user_error(subject, error, time_s)
@@ -394,7 +394,7 @@ class ProcessLoop(asyncio.BaseEventLoop):
 
     def call_exception_handler(self, context: dict[str, Any]) -> None:
         """Pass a report to the process's own handler. Without one, `kill` reports the tasks that have failed."""
-        if self.get_exception_handler() and not self._is_dead:
+        if self.get_exception_handler() and not self.is_dead:
             super().call_exception_handler(context)
 
     def _on_task_done(self, task: Any) -> None:
@@ -411,7 +411,7 @@ class ProcessLoop(asyncio.BaseEventLoop):
         for task, time_s in self._failed:
             if task._log_traceback:
                 self.fail(task.exception(), time_s)
-        self._is_dead = self._is_runnable = True
+        self.is_dead = self._is_runnable = True
         self._on_abandoned.detach()
         outer, self.scheduler.current = self.scheduler.current, self  # for the watchdog
         try:

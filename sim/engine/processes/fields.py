@@ -66,7 +66,7 @@ class RequestFields:
 def _lookups(source: Source, seed: int, replication: int) -> dict[str, Lookup]:
     found: dict[str, Lookup] = {}
     if isinstance(trace := source.arrivals, Trace) and trace._field_values is not None:
-        for name, values in zip(trace._field_names, trace._field_values.T, strict=True):
+        for name, values in zip(trace.field_names, trace._field_values.T, strict=True):
             found[name] = partial(_recorded_value, values)
     for name, field in source._fields:
         key = stream_key(seed, replication, f"field:{source.name}:{name}")

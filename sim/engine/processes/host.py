@@ -125,9 +125,7 @@ class Life:
             activity.record.arrived_s, self.last_request = self.network.env.now, activity.record
         if log := self.network.commands.log:
             log.on_request(self, activity)
-        activity.task = self.spawn(
-            partial(self._invoke, endpoint, activity), partial(self._respond, activity), activity
-        )
+        activity.task = self.spawn(partial(self._invoke, endpoint, activity), partial(self.respond, activity), activity)
 
     def _invoke(self, endpoint: str, activity: Activity) -> Any:
         if endpoint == BACKGROUND:
@@ -156,7 +154,7 @@ class Life:
         fields = self.network.fields.arguments(activity.origin, parameters)
         return {name: value for name, value in fields.items() if name not in taken}
 
-    def _respond(self, activity: Activity, result: Any, error: CallError | None) -> None:
+    def respond(self, activity: Activity, result: Any, error: CallError | None) -> None:
         network, row, message, step = self.network, activity.row, activity.message, activity.routes.step
         activity.row, activity.task, activity.message = codes.NONE, None, None
         if log := network.commands.log:
@@ -187,7 +185,7 @@ class Life:
             message.trace_interception(caught.fate, reply)
             caught.catch(partial(network.respond_late, *response), partial(network.reset, message, *response[:2]))
         else:
-            network.act(kernel._RETURN, *response)
+            network.act(kernel.RETURN, *response)
 
     def _plain_arguments(self, method: Any, activity: Activity) -> dict[str, Any]:
         parameters = self._signature(method)
@@ -251,7 +249,7 @@ class Life:
         if work_s >= self._slice_s and self._step:
             self.network.env.tables.state["scheduler"]["tick"][self._row], self._slice_s = self._step.tick_s, inf
         self.loop.used_cpu_s += work_s
-        return self._run_locally(kernel._WORK, 0, work_s, is_apart)
+        return self._run_locally(kernel.WORK, 0, work_s, is_apart)
 
     def message_work(self, is_apart: bool = False) -> asyncio.Future[None] | None:
         """Start the CPU work for one message or reply, if there is any."""
@@ -269,7 +267,7 @@ class Life:
         if activity.request is None and not self.loop.is_closed():
             advice = "record it in an endpoint that traffic reaches, or in a task that such an endpoint starts"
             raise DsimError(f"the effect {name} belongs to no request; {advice}")
-        return self._run_locally(kernel._STEPS, activity.routes.effects[name][is_undo], 0.0)
+        return self._run_locally(kernel.STEPS, activity.routes.effects[name][is_undo], 0.0)
 
     async def call(
         self, to: str, endpoint: str | None, arguments: Any, timeout: float | None, command: Command | None = None
@@ -299,7 +297,7 @@ class Life:
         self, to: str, endpoint: str | None, arguments: Any, then: Then | None, command: Command | None = None
     ) -> int:
         """Send a message, and return its number. Without `then` it is one-way, and no part of the current request."""
-        if self.loop._is_dead:
+        if self.loop.is_dead:
             return 0
         activity, network = ACTIVITY.get(self.background), self.network
         if self._copies and isinstance(to, str):
@@ -318,10 +316,10 @@ class Life:
         edge = network.columns.step_a[step]
         if (broker := network.broker_edges.get(edge)) and (content := value_and_key(*arguments)):
             value, own_key = content
-            if problem := broker._message_problem(endpoint, value, stored_bytes(value), stored_bytes(own_key)):
+            if problem := broker.message_problem(endpoint, value, stored_bytes(value), stored_bytes(own_key)):
                 self._refuse_message(problem, then)
                 return 0
-            if own_key is None and broker._spreads_keyless_messages:
+            if own_key is None and broker.spreads_keyless_messages:
                 key = key_number(self._uniform())
         message = network.new_message(self.name, arguments, then)
         number, message.origin = network.add(message), activity.origin
@@ -399,7 +397,7 @@ class Life:
             transmit(number)
 
     def _transmit(self, activity: Activity, step: int, pinned: int, key: int | None, item: int, number: int) -> None:
-        self._start(activity, kernel._MESSAGE, step, number, pinned, bool(number & 1))
+        self._start(activity, kernel.MESSAGE, step, number, pinned, bool(number & 1))
         self.network.give(number, key)
         self.network.columns.given_item[1] = item
 
@@ -439,7 +437,7 @@ class ProcessHost(Daemon):
         self.background = Activity(routes)
 
     def scale_clock_rate(self, factor: float) -> None:
-        self.process_clock._scale_rate(factor)
+        self.process_clock.scale_rate(factor)
         if self.life:
             self.life.loop.restart_timers()
 

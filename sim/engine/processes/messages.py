@@ -152,7 +152,7 @@ class Message:
     def trace_interception(self, fate: str, reply: int = 0) -> None:
         """Note the fate of a reply, or else of the request, if messages are traced."""
         if record := self.responses[abs(reply) - 1][3] if reply else self.record:
-            record._interception = fate
+            record.interception = fate
 
     def end(self, outcome: str, reply: int, attempts: int, now_s: float) -> None:
         """Tell the sender how the call has ended. For `reply`, see `sim.kernel.state.payloads`."""
@@ -169,7 +169,7 @@ class Message:
         if self.is_dropped and outcome == "error" and not reply:
             outcome = "reset"
         if self.record:
-            self.record._outcome, self.record._ended_s = outcome, now_s
+            self.record.outcome, self.record.ended_s = outcome, now_s
         if outcome == "ok":
             then(value, None)
             return

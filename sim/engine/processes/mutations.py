@@ -27,7 +27,7 @@ class Mutations:
         self._recent: dict[Any, None] = {}
         self._batches: list[tuple[list[Any], bytes | None]] = []
         """Older keys, and the joint image of their values, which is faster to compare."""
-        self._most_batches = 2
+        self.most_batches = 2
 
     def watch(self, key: Any) -> None:
         if key not in self._images and not _is_constant(self._values[key]):
@@ -39,7 +39,7 @@ class Mutations:
     def changed_keys(self) -> list[Any]:
         """Return the keys whose values have changed since they were last returned or first watched."""
         batches, self._batches = self._batches, []
-        is_review_due = len(batches) > self._most_batches
+        is_review_due = len(batches) > self.most_batches
         for keys, image in batches:
             if is_review_due or image is None or image != self._joint_image(keys):
                 self._recent.update(dict.fromkeys(keys))
@@ -51,7 +51,7 @@ class Mutations:
         if len(self._recent) > BATCH:
             self._retire(list(images), set(changed))
         if is_review_due:
-            self._most_batches = 2 * len(self._batches) + 2
+            self.most_batches = 2 * len(self._batches) + 2
         return changed
 
     def _retire(self, keys: list[Any], changed: set[Any]) -> None:

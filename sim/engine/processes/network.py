@@ -89,7 +89,7 @@ class Routes:
     def timeout_s(self, service: str, endpoint: str) -> float | None:
         """Return the shortest time limit of a call, or None."""
         policy: CallPolicy = self._tables.edges[self._tables._columns.step_a[self.find(service, endpoint)[0]]].policy
-        return policy._shortest_limit_s
+        return policy.shortest_limit_s
 
     def caches(self, service: str) -> bool:
         edges = (
@@ -181,9 +181,9 @@ class MessageNetwork:
 
     def act(self, *action: Any) -> None:
         """Apply a control action before anything else happens."""
-        if self.env._deferred:
-            in_kernel(self.env._apply_deferred)
-        self.env._deferred = action
+        if self.env.deferred:
+            in_kernel(self.env.apply_deferred)
+        self.env.deferred = action
 
     def new_message(self, sender: str, arguments: tuple[Any, Any], then: Then | None) -> Message:
         message = Message(sender, freeze(arguments), then)
@@ -220,7 +220,7 @@ class MessageNetwork:
 
     def _collect(self) -> None:
         """Drop the messages that nobody awaits, and that no attempt can still deliver."""
-        in_kernel(self.env._apply_deferred)
+        in_kernel(self.env.apply_deferred)
         state = self.env.tables.state
         tasks, calls = state["task"][: state["tasks"]["length"]], state["call"][: state["calls"]["length"]]
         of_tasks, of_calls = (annex(state)[f"{table}_payload"]["message"] for table in ("task", "call"))
@@ -235,14 +235,14 @@ class MessageNetwork:
 
     def _expire(self) -> None:
         """Stop retransmitting old one-way messages, as a broken connection does."""
-        self.act(kernel._GIVE_UP, 0, 0, codes.TIMEOUT, codes.NONE, self.env.now - BROKEN_AFTER_S)
+        self.act(kernel.GIVE_UP, 0, 0, codes.TIMEOUT, codes.NONE, self.env.now - BROKEN_AFTER_S)
         self.env.call_later(1.0, self._expire)
 
     def give_up(self, number: int, outcome: str) -> None:
         """End a call at its sender. Its request may still be served."""
         if (message := self.messages.get(number)) and message.then:
             message.end(outcome, 0, 1, self.env.now)
-            self.act(kernel._GIVE_UP, 0, 0, codes.OUTCOMES.index(outcome), number, 0.0)
+            self.act(kernel.GIVE_UP, 0, 0, codes.OUTCOMES.index(outcome), number, 0.0)
 
     def is_serving(self, row: int, generation: int) -> bool:
         """Return whether a server still works on a request."""
@@ -250,9 +250,9 @@ class MessageNetwork:
         return bool(self.columns.task_generation[row] == generation and not is_over)
 
     def respond_late(self, row: int, generation: int, is_ok: bool, reply: int, size_bytes: float) -> None:
-        self.env._apply_deferred()
+        self.env.apply_deferred()
         if self.is_serving(row, generation):
-            self.act(kernel._RETURN, row, generation, is_ok, reply, size_bytes)
+            self.act(kernel.RETURN, row, generation, is_ok, reply, size_bytes)
 
     def reset(self, message: Message, row: int, generation: int) -> None:
         """Fail the attempt whose request or reply has been dropped."""
@@ -283,10 +283,10 @@ class MessageNetwork:
     def attempt_record(self, message: Message, instance: str, fate: str = "") -> MessageRecord | None:
         """Return the trace record of an attempt that has reached an instance. A retry or a duplicate gets its own."""
         if record := message.record:
-            if record.arrived_s is not None or fate == "repeat" or (record._interception and not message.envelope):
-                record = replace(record, arrived_s=None, _interception="")
+            if record.arrived_s is not None or fate == "repeat" or (record.interception and not message.envelope):
+                record = replace(record, arrived_s=None, interception="")
                 self._control.trace.append(record)  # type: ignore[union-attr]
-            record.receiver, record._interception = instance, fate or record._interception
+            record.receiver, record.interception = instance, fate or record.interception
         return record
 
     def keep_response(self, message: Message, server: str, result: Any, error: CallError | None) -> int:

@@ -91,17 +91,17 @@ class ProcessRuntime:
             try:
                 yield
             except BaseException:
-                self._kill()
+                self.kill()
                 raise
 
     def close(self) -> None:
         """Discard all tasks. Raises: PluginError for an exception that nobody has awaited."""
         with self.advancing():
-            self._kill()
+            self.kill()
         if self.scheduler.error:
             raise self.scheduler.error
 
-    def _kill(self) -> None:
+    def kill(self) -> None:
         for host in self.hosts.values():
             if host.life:
                 host.life.loop.kill()
@@ -112,7 +112,7 @@ class ProcessRuntime:
     def take(self, kind: int, row: int, generation: int, number: int, outcome: int) -> bool:
         """Handle a signal if it is for a process, and return whether it was. Call `scheduler.run` next."""
         network = self.network
-        if kind == codes._SIGNAL_MESSAGE:
+        if kind == codes.SIGNAL_MESSAGE:
             if message := network.messages.get(number):
                 self._end_call(message, codes.OUTCOMES[outcome], row, generation)
         elif kind == codes.SIGNAL_START and (
@@ -125,9 +125,9 @@ class ProcessRuntime:
             activity.task.add_done_callback(activity.task.get_loop()._on_task_done)  # it may never start
             for work in activity.work:
                 network.give_up(work, "cancelled")
-        elif kind == codes._SIGNAL_STORE:
+        elif kind == codes.SIGNAL_STORE:
             network.commands.take_signal(row, generation, number, outcome)
-        elif kind == codes._SIGNAL_DUE:
+        elif kind == codes.SIGNAL_DUE:
             self._on_due[row](number, generation)
         else:
             return False
@@ -171,7 +171,7 @@ class ProcessRuntime:
         late.record, late.origin = network.attempt_record(message, host.host, caught.fate), activity.origin
 
         def deliver() -> None:
-            self.env._apply_deferred()
+            self.env.apply_deferred()
             if caught.fate == "repeat" or not network.is_serving(row, generation):
                 late.row = codes.NONE  # its reply goes nowhere
             if host.life:
@@ -245,7 +245,7 @@ class ProcessRuntime:
         message.command = command
         if log := self.network.commands.log:
             log.on_sent(message)
-        self.network.act(kernel._ISSUE, source, user, index << 32 | target, number := self.network.add(message), server)
+        self.network.act(kernel.ISSUE, source, user, index << 32 | target, number := self.network.add(message), server)
         self.network.give(number, key)
         return message
 

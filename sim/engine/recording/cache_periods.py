@@ -11,7 +11,7 @@ import numpy as np
 
 from sim.core.timer_names import timer_names
 from sim.engine.observed.cache_periods import COMPONENT, HITS_BY_PERIOD, PERIODS, CachePeriods
-from sim.engine.observed.journal import _CACHE_FULL
+from sim.engine.observed.journal import CACHE_FULL
 from sim.engine.tables.lowered import CallEdge
 from sim.kernel.state.codes import COHORT, NONE
 
@@ -53,7 +53,7 @@ class CachePeriodRecorder:
             size = tables.state["edge"][self._edge_of[row]]["response_bytes"] if cache["weighs"] else 1.0
             if cache["held"] + size > cache["limit"]:
                 timed_by = timer_names(instance, "cache.memory" if cache["weighs"] else "cache.entries", callee=callee)
-                self._cluster.record(COMPONENT, _CACHE_FULL, instance, callee, timed_by=timed_by)
+                self._cluster.record(COMPONENT, CACHE_FULL, instance, callee, timed_by=timed_by)
                 del self._filling[row]
 
     def _local_caches(self) -> Iterator[tuple[int, tuple[str, str]]]:

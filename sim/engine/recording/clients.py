@@ -50,7 +50,7 @@ class ClientRecorder:
             if (over := self._classes[row]["over"]) != NONE:
                 share, users = dict(model.sources[over].regions).get(group.region), state["source"]["users"][over]
                 self._classes[row]["sender_draws"] = SENDER_DRAWS * min(1.0 / share, users) if share else 1
-                if model.sources[number]._is_keyed_by_connection:
+                if model.sources[number].is_keyed_by_connection:
                     self._classes[row]["sender_draws"] = 0
         self._spans = list(dict.fromkeys([(model.run.warmup_s, model.run.duration_s), *model.run.spans]))
         self._snapshots: dict[float, tuple[np.ndarray, np.ndarray]] = {}
@@ -137,7 +137,7 @@ class ClientRecorder:
         row = self._classes[number]
         return {
             "backend": self._tables.model.services[row["services"][row["hops"] - 1]].name,
-            **({"is_backend_named": True} if self._tables.model.sources[number]._names_backend else {}),
+            **({"is_backend_named": True} if self._tables.model.sources[number].names_backend else {}),
             "clients": int(self._tables.state["source"]["users"][number]),
             "disconnected": float(after - before) / (span[1] - span[0]),
             **{key: int(row[key]) for key in ("most_disconnected", "broken")},

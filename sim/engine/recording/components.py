@@ -18,7 +18,7 @@ from sim.engine.observed.more_windows import (
     SESSIONS,
     client_limit_series,
 )
-from sim.engine.observed.pools import _limit_name
+from sim.engine.observed.pools import limit_name
 from sim.engine.observed.run import CALLS
 from sim.engine.observed.series import SeriesBlock
 from sim.engine.recording.scopes import ScopeGrouping
@@ -108,7 +108,7 @@ class ComponentRecorder:
 
     def _add_edge(self, kind: str, column: str, row: int, pool: tuple[int, Bound]) -> None:
         edge = self._tables.edges[row]
-        meter = self._meters[kind, _limit_name(edge.caller.client, edge.service)]
+        meter = self._meters[kind, limit_name(edge.caller.client, edge.service)]
         meter.users.append((annex(self._tables.state)["flow"][column], row))
         meter.pools.setdefault(pool, []).append(edge)
 

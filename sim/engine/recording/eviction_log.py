@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from sim.core.timer_names import timer_names
 from sim.engine.cluster import Cluster
-from sim.engine.observed.journal import _MEMORY_FULL
-from sim.engine.recording.filter_log import _records
+from sim.engine.observed.journal import MEMORY_FULL
+from sim.engine.recording.filter_log import records
 from sim.model.steps.hooked import STEPS, Hooked
 from sim.model.steps.step import walk_steps
 
@@ -27,11 +27,11 @@ def record_evictions(cluster: Cluster) -> None:
             continue
         for server in service.all_instances:
             cell = state["cell"][state["instance"][tables.instance_row[server.name]]["cells"]]  # commands share it
-            (memory,) = _records(state, cell["client"], 1, command.client_type())
+            (memory,) = records(state, cell["client"], 1, command.client_type())
             if time_s := float(memory[FIELD]):
                 cluster.record(
                     service.name,
-                    _MEMORY_FULL,
+                    MEMORY_FULL,
                     server.name,
                     at_s=time_s,
                     timed_by=timer_names(service.name, "memory", "evict"),

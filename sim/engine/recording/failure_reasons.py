@@ -44,7 +44,7 @@ class FailureReasons:
 
     def __init__(self, cluster: Cluster, scopes: Sequence[Scope], gauges: Sequence[Gauge]) -> None:
         self._cluster, self._notes, self._tables = cluster, cluster._failure_notes, cluster.env.tables
-        self._scopes, self._gauges = scopes, gauges
+        self._scopes, self.gauges = scopes, gauges
         self._possible: dict[tuple[int, str], Reasons] = {}
 
     def origins(self) -> tuple[FailureOrigin, ...]:
@@ -113,7 +113,7 @@ class FailureReasons:
         return {(caller, call.service) for caller, call in calls} - required
 
     def _of_steps(self, call: CallEdge, service: Service) -> Iterator[Reason]:
-        endpoints = (one for version in service._versions for one in version.endpoints if one.name == call.endpoint)
+        endpoints = (one for version in service.versions for one in version.endpoints if one.name == call.endpoint)
         found = (reason for one in endpoints for step in walk_steps(one.steps) for reason in step._own_reasons())
         yield from (reason for reason in found if reason.kind != "barrier" or reason.subject in self._barriers)
         if service.name in self._cluster._services_with_errors:
@@ -126,7 +126,7 @@ class FailureReasons:
         return {step.name for step in steps if isinstance(step, Undo) and step.has_barrier}
 
     def _of_limits(self, call: CallEdge, service: Service) -> Iterator[Reason]:
-        for version in service._versions:
+        for version in service.versions:
             own = [reason for use in version.limits for reason in LIMITS[use.name]._reasons(use.params)]
             yield from own
             workers = version.concurrency
@@ -138,10 +138,10 @@ class FailureReasons:
 
     def _has_queued(self, service: Service) -> bool:
         names = {one.name for one in service.all_instances}
-        return any(one.queue_mean > 0.0 for one in self._gauges if one.kind == "instance" and one.name in names)
+        return any(one.queue_mean > 0.0 for one in self.gauges if one.kind == "instance" and one.name in names)
 
     def _of_filters(self, call: CallEdge, service: Service) -> Iterator[Reason]:
-        filters = resolve_call_filters(call.policy, service._has_canaries)
+        filters = resolve_call_filters(call.policy, service.has_canaries)
         found = [reason for kind, params in filters for reason in kind._reasons(params)]
         row = list(self._tables.services).index(service.name)
         found += [Reason("function_limit")] if self._tables.state["service"][row]["function_slots"] else []

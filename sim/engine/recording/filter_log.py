@@ -41,24 +41,24 @@ def _noted_times(cluster: Cluster) -> Iterator[tuple[tuple[str, str, str], float
         if not _notes_times(edge):
             continue
         callee = services[edge.service]
-        for number, (kind, _) in enumerate(resolve_call_filters(edge.policy, callee._has_canaries)):
+        for number, (kind, _) in enumerate(resolve_call_filters(edge.policy, callee.has_canaries)):
             ordinal = state["filter"][state["edge"][row]["filters"] + number]["cell"]
             client_type, server_type = kind.client_type(), kind.server_type()
             for cell in (state["cell"][host["cells"] + ordinal] for host in tables.caller_rows[edge.client].values()):
                 if "first_panic" in kind.client_state:
-                    (client,) = _records(state, cell["client"], 1, client_type)
+                    (client,) = records(state, cell["client"], 1, client_type)
                     yield ("panic", callee.name, edge.client), client["first_panic"]
                 if issubclass(kind, CircuitBreaker) and "first_rejection" in kind.client_state:
-                    (client,) = _records(state, cell["client"], 1, client_type)
+                    (client,) = records(state, cell["client"], 1, client_type)
                     yield ("breaker_open", callee.name, edge.client), client["first_rejection"]
                     yield ("breaker_last", callee.name, edge.client), client["last_rejection"]
                 elif issubclass(kind, EjectionFilter) and "first_ejection" in kind.server_state:
-                    servers = _records(state, cell["servers"], cell["server_count"], server_type)
+                    servers = records(state, cell["servers"], cell["server_count"], server_type)
                     for instance, time_s in zip(callee.all_instances, servers["first_ejection"], strict=True):
                         yield ("ejected", instance.name, edge.client), time_s
 
 
-def _records(state: Any, word: int, count: int, dtype: Any) -> Any:
+def records(state: Any, word: int, count: int, dtype: Any) -> Any:
     return state["arena"][word : word + count * dtype.itemsize // 8].view(dtype)
 
 

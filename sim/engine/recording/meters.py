@@ -11,8 +11,8 @@ import numpy as np
 from sim.core.compiled.histogram import BINS, quantile
 from sim.core.compiled.jit import KERNEL
 from sim.engine.cluster import Cluster
-from sim.engine.control.monitor import _requests_received
-from sim.kernel.metrics.measure import _flush_histograms
+from sim.engine.control.monitor import requests_received
+from sim.kernel.metrics.measure import flush_histograms
 from sim.kernel.state.codes import ALL, OK, OUTCOMES
 
 
@@ -72,7 +72,7 @@ class ServiceMeter:
         env = self._cluster.env
         rows, hosts = env.tables.state["instance"][self._rows], list(map(self._cluster.hosts.find_host, self._names))
         busy_s = rows["busy_area"] + rows["share"] * (env.now - rows["settled"])
-        arrived, length_s = sum(_requests_received(env, name) for name in self._names), env.now - self._read_s or nan
+        arrived, length_s = sum(requests_received(env, name) for name in self._names), env.now - self._read_s or nan
         cores = float(rows["own_cores"][np.array([host.up for host in hosts], bool) | (busy_s > self._busy_s)].sum())
         metrics = ServiceMetrics(
             sum(host.is_wanted for host in hosts),
@@ -96,7 +96,7 @@ class WindowMeter:
 
     def read(self) -> Window:
         tables, totals = self._env.tables, np.zeros_like(self._totals)
-        KERNEL.callable(_flush_histograms)(tables.entry)
+        KERNEL.callable(flush_histograms)(tables.entry)
         for source, *rows in self._roots:
             stat, histogram = tables.state["stat"][rows[0]], totals[source, -BINS:]
             totals[source, :-BINS] += [stat["offered"][ALL], stat["flow_total"], *stat["outcome"][:, ALL]]

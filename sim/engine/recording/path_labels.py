@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
-from sim.core.names import _FlowName
+from sim.core.names import FlowName
 from sim.engine.observed.failure_origins import BARRED
 from sim.engine.observed.path_totals import ENDINGS
 from sim.engine.recording.failure_reasons import SERVER_OUTCOMES, FailureReasons
@@ -110,7 +110,7 @@ class Labels:
 
     def _wait(self, label: Label) -> Wait:
         if label.kind == kinds.STEP:
-            step = self._tables._program_steps.get(label.subject)
+            step = self._tables.program_steps.get(label.subject)
             wait = step._waits_for() if step else waits.UNNAMED
         elif label.kind == kinds.NAMED and isinstance(named := self._named[label.subject], Wait):
             wait = named
@@ -119,7 +119,7 @@ class Labels:
             caller = f"from {self._tables.edges[label.subject].caller.client}"
             wait = Wait(activity, f"{detail}, {caller}" if detail else caller)
         elif label.kind in (kinds.QUEUE, kinds.RETRY_DELAY) and (name := self._tables.edges[label.subject].flow):
-            flow = _FlowName.parse(name)
+            flow = FlowName.parse(name)
             consumers = ", ".join(dict.fromkeys(handler.service for handler in flow.handlers))
             wait = Wait(WAITS[label.kind].activity, flow.origin, consumers)
         elif label.kind == kinds.WORKER and label.service in self._notes.queue_reasons:
@@ -147,7 +147,7 @@ class Labels:
         if label.kind == kinds.NAMED and isinstance(named := self._named[label.subject], Reason):
             return (self._notes.with_texts(named),)
         if (label.kind, label.ending) == (kinds.STEP, "error"):
-            step = self._tables._program_steps.get(label.subject)
+            step = self._tables.program_steps.get(label.subject)
             return step._own_reasons() if step else ()
         if label.kind == kinds.COALESCED and label.ending not in INTERRUPTIONS:
             return (Reason("merged"),)

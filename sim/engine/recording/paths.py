@@ -76,7 +76,7 @@ class PathRecorder:
         """Tell the kernel which steps of a service have the same row."""
         first_steps: dict[Wait, int] = {}
         same_step = self._record["same_step"]
-        for position, step in self._tables._program_steps.items():
+        for position, step in self._tables.program_steps.items():
             same_step[position] = first_steps.setdefault(step._waits_for(), position) if step else 0
 
     def _set_focus(self, focus: PathFocus) -> None:

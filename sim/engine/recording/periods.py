@@ -9,7 +9,7 @@ from itertools import islice, takewhile
 
 import numpy as np
 
-from sim.core.names import _FlowName
+from sim.core.names import FlowName
 from sim.engine.clock import Environment
 from sim.engine.lifecycle.episodes import fault_episodes
 from sim.engine.observed.period_table import (
@@ -285,7 +285,7 @@ def users_of_groups(tables: KernelTables) -> list[tuple[str, str]]:
 
 def series_key(edge: CallEdge, region: str) -> SeriesKey:
     if edge.is_root:
-        return SeriesKey("request", _FlowName(edge.caller.client, (edge.callee_endpoint,)), edge.caller.client, region)
+        return SeriesKey("request", FlowName(edge.caller.client, (edge.callee_endpoint,)), edge.caller.client, region)
     if edge.counts == "done":
         return SeriesKey("done", None, edge.caller.client)
-    return SeriesKey("flow", _FlowName.parse(edge.flow) if edge.flow else None)  # a queue without consumers has none
+    return SeriesKey("flow", FlowName.parse(edge.flow) if edge.flow else None)  # a queue without consumers has none

@@ -85,7 +85,7 @@ class RequestLogWriter:
         a size is null unless it comes from a trace."""
         import pyarrow as pa
 
-        no_key = np.array([not self.tables.model.sources[number]._has_keys for _, number in self.tables.client_groups])[
+        no_key = np.array([not self.tables.model.sources[number].has_keys for _, number in self.tables.client_groups])[
             rows["source"]
         ]
         sizes, no_size = np.zeros(len(rows)), np.ones(len(rows), bool)

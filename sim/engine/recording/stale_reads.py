@@ -73,5 +73,5 @@ class StaleReadLog:
         is_given = processes is not None and (
             processes.network.keys.has_found_any or self._store in processes.network.commands.stores
         )
-        keyed = self._counts[[is_given or model.sources[number]._has_keys for _, number in model.client_groups]]
+        keyed = self._counts[[is_given or model.sources[number].has_keys for _, number in model.client_groups]]
         return bool(keyed[:, READS].any() and keyed[:, WRITES].any())

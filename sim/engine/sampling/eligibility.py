@@ -26,7 +26,7 @@ def wants_sampling(model: Model) -> bool:
         return plan.sampling == "always"
     if plan.duration_s < AUTO_DURATION_S:
         return False
-    return sum(_mean_rate_per_s(source, plan.duration_s) for source in model.sources) >= AUTO_RATE_PER_S
+    return sum(mean_rate_per_s(source, plan.duration_s) for source in model.sources) >= AUTO_RATE_PER_S
 
 
 def sampling_obstacle(model: Model) -> str:
@@ -49,12 +49,12 @@ def sampling_obstacle(model: Model) -> str:
             return f"a sample could miss the bursts of {source.name} ({source.arrivals.name} arrivals)"
         if source.keys is not None and source.keys.moves()[0]:
             return f"the popular keys of {source.name} change over time"
-        if _mean_rate_per_s(source, model.run.duration_s) < LEAST_RATE_PER_S:
+        if mean_rate_per_s(source, model.run.duration_s) < LEAST_RATE_PER_S:
             return f"a sample could miss the rare requests of {source.name}"
     return ""
 
 
-def _mean_rate_per_s(source: Source, duration_s: float) -> float:
+def mean_rate_per_s(source: Source, duration_s: float) -> float:
     """Return a source's mean rate; for closed-loop users, as if each response took a second."""
     arrivals = source.arrivals
     if isinstance(arrivals, Closed):

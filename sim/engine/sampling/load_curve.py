@@ -98,7 +98,7 @@ def retime_arrivals(env: Environment, weight: int) -> None:
         env.apply_control_action(loop.START, row)
 
 
-def _replace_arrivals(env: Environment, rows: list[int], load: float) -> None:
+def replace_arrivals(env: Environment, rows: list[int], load: float) -> None:
     """From now on, let some traffic classes arrive at `load` times their rate in the model."""
     tables = env.tables
     for source in (tables.model.sources[row] for row in rows):
@@ -115,7 +115,7 @@ def _replace_arrivals(env: Environment, rows: list[int], load: float) -> None:
             tables.update_distributions()
             # The index is a position in time for regular arrivals, and selects fresh draws for the others.
             arrival["index"] = 0 if arrivals.code in (CONSTANT, EVERY) else index
-            KERNEL.callable(loop._resume_arrivals)(tables.entry, row, env.now)
+            KERNEL.callable(loop.resume_arrivals)(tables.entry, row, env.now)
 
 
 def _cancel_next_arrival(env: Environment, source_row: int) -> None:

@@ -55,7 +55,7 @@ class PeriodSampler:
         """Call `read` at a time of the scenario, while the kernel's tables hold the weighted counters."""
         heappush(self._readings, (time_s, self._env.next_sequence_number(), read))
 
-    def _weighted_counters(self) -> AbstractContextManager[None]:
+    def weighted_counters(self) -> AbstractContextManager[None]:
         """Let the kernel's tables hold the weighted counters during a block."""
         return self._counters.applied()
 

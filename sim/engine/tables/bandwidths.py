@@ -10,7 +10,7 @@ from sim.engine.tables.devices import add_device, add_node, check_table_capacity
 from sim.kernel.state.codes import EVENT_LOOP, NONE
 from sim.kernel.state.tables import annex
 from sim.model import Model
-from sim.model.network.links import _default_buffer_bytes, _interface_ends
+from sim.model.network.links import default_buffer_bytes, interface_ends
 
 LinkEnds = tuple[str, str]
 
@@ -39,7 +39,7 @@ class Bandwidths:
         resource["station"], resource["is_first_come"] = self.stations[ends], sharing == "first_come"
         resource["first"] = resource["last"] = NONE
         resource["capacity"], resource["level"] = bandwidth_bps / 8.0, inf
-        resource["buffer"] = buffer_bytes or _default_buffer_bytes(bandwidth_bps)
+        resource["buffer"] = buffer_bytes or default_buffer_bytes(bandwidth_bps)
         if (opposite := self.resources.get((ends[1], ends[0]), row)) != row:
             resource["opposite"], annex(S)["resource"]["opposite"][opposite] = 1 + opposite, 1 + row
         S["network"]["fixed_resources"] = S["resources"]["length"] = S["resources"]["used"] = row + 1
@@ -63,5 +63,5 @@ class Bandwidths:
     def _add_interfaces(self, kind: str, bandwidths_bps: Mapping[str, float | None]) -> None:
         for row, (name, bandwidth_bps) in enumerate(bandwidths_bps.items()):
             if bandwidth_bps is not None:
-                outbound, _ = (self.add(ends, bandwidth_bps) for ends in _interface_ends(kind, name))
+                outbound, _ = (self.add(ends, bandwidth_bps) for ends in interface_ends(kind, name))
                 annex(self._state)[f"{kind}_interface"][row] = 1 + outbound

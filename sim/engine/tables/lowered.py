@@ -115,7 +115,7 @@ class KernelTables:
     """The services whose instances have one more statistics row than endpoints, for default probes."""
     version_entries: dict[int, list[int]] = field(default_factory=dict)
     """The program row of each endpoint in a version of a service, by the `id` of that version."""
-    _program_steps: dict[int, Step | None] = field(default_factory=dict)
+    program_steps: dict[int, Step | None] = field(default_factory=dict)
     """The step to which each program row belongs."""
 
     def __post_init__(self) -> None:
@@ -168,7 +168,7 @@ class KernelTables:
             for call in calls_in(service.steps):
                 calling.setdefault(call.service, set()).add(call.policy._from_region)
             regional = {callee: regions for callee, regions in calling.items() if "" not in regions}
-            for name, region in self.model._instance_regions(service.name).items() if regional else ():
+            for name, region in self.model.instance_regions(service.name).items() if regional else ():
                 yield from ((name, callee) for callee, regions in regional.items() if region not in regions)
 
     @cached_property
@@ -260,13 +260,13 @@ class KernelTables:
         return rules, self.broker_tables[name]
 
     @cached_property
-    def _on_release(self) -> list[Callable[[], None]]:
+    def on_release(self) -> list[Callable[[], None]]:
         """The functions that drop components' views of the tables, which would keep the memory in use."""
         return []
 
-    def _release_working_memory(self) -> None:
+    def release_working_memory(self) -> None:
         """Free the arrays that hold no measurements, such as the entries of caches. No event may follow."""
-        for drop_views in self._on_release:
+        for drop_views in self.on_release:
             drop_views()
         release_addresses(*self.kept)
         self.kept = ()
@@ -274,7 +274,7 @@ class KernelTables:
     def release_memory(self) -> None:
         """Free the tables' memory now. A run's other objects form reference cycles, and stay until the next garbage
         collection."""
-        self._release_working_memory()
+        self.release_working_memory()
         if "_columns" in vars(self):
             self._columns.release()
         self.state = self.entry = self.wires = self.now = self.recalled = self.signals = None

@@ -15,7 +15,7 @@ from sim.kernel.state.codes import IDEAL, NONE, TCP, UDP
 from sim.kernel.state.tables import annex
 from sim.kernel.transport.routes import AT_ONCE, EQUAL_ROUTES, NO_ROUTE
 from sim.model import Ideal, Link, Model, Network, Tcp, Transport, Udp
-from sim.model.network.routes import _ShortestRoutes
+from sim.model.network.routes import ShortestRoutes
 from sim.model.policies.clients import LOCAL_PORTS
 
 UNBOUNDED = 2**31 - 1
@@ -26,7 +26,7 @@ def has_only_latency(link: Link) -> bool:
     return link.jitter is None and link.loss == 0.0 and link.bandwidth_bps is None
 
 
-def _has_random_delays(network: Network) -> bool:
+def has_random_delays(network: Network) -> bool:
     """Return whether, without faults, the same message can take different times on an idle network."""
     links = network.links.values()
     latencies = [network.same_node, *(link.latency for link in links)]
@@ -84,7 +84,7 @@ def add_transport(S: Any, row: int, transport: Transport) -> None:
             to.most_age, to.user_timeout = transport.max_connection_age_s or 0.0, transport.unacknowledged_s or 0.0
             to.connect_cpu, to.time_wait = transport.connect_cpu_s, transport.time_wait_s
             to.instance_ports, to.source_ports = transport.local_ports or LOCAL_PORTS, transport.local_ports or 0
-            to.own_dial = transport._dials_per_request
+            to.own_dial = transport.dials_per_request
             to.processes = transport._processes if transport.streams == 1 else 1
             if transport.reconnect_backoff_s and not to.own_dial:
                 to.backoff, to.max_backoff = transport.reconnect_backoff_s, transport.max_reconnect_backoff_s
@@ -155,7 +155,7 @@ class LinkTables:
         self.cuts = np.zeros((S.sites + 1, S.sites + 1), np.int32)
         """For each pair of sites, the count of network changes at the time when a route between them was last cut. The
         last row and column stand for hosts without a site."""
-        self._routes: _ShortestRoutes | None = None
+        self._routes: ShortestRoutes | None = None
         self.compute_routes()
 
     def compute_routes(self) -> None:
@@ -169,7 +169,7 @@ class LinkTables:
                 for row, (pair, link) in enumerate(self.model.network.links.items())
                 if not down[row]
             }
-            self._routes = _ShortestRoutes(list(self.sites), up)
+            self._routes = ShortestRoutes(list(self.sites), up)
             self._fill_shortest_routes(routes, self._routes)
             np.fill_diagonal(routes, AT_ONCE)
             if (outside := self.sites.get(self.model.network._outside_site)) is not None:
@@ -179,7 +179,7 @@ class LinkTables:
                 routes[self.sites[sender], self.sites[receiver]] = row
         annex(S).route[: count * count] = routes.ravel()
 
-    def _fill_shortest_routes(self, table: np.ndarray, routes: _ShortestRoutes) -> None:
+    def _fill_shortest_routes(self, table: np.ndarray, routes: ShortestRoutes) -> None:
         """Enter the next link of each route, or the position of a list of equally good ones."""
         rows = np.array([self.rows[pair] for pair in routes.links], np.int32)
         lists: list[int] = []

@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal, NamedTuple
 
-from sim.core.names import _FlowName, _RegionalUsers
+from sim.core.names import FlowName, RegionalUsers
 from sim.core.statistics import Estimate
 from sim.core.stored_names import StoredRecord, stored_names
 from sim.core.words import listed
@@ -40,9 +40,9 @@ class Subject(NamedTuple):
 
 def subject_named(kind: SubjectKind, reference: str, known: Collection[Subject]) -> Subject | None:
     """Return the subject that a claim names: a traffic class, `CLASS.REGION`, a flow, or with "" all traffic."""
-    flows = (one for one in known if one.kind == "flow" and not one.region and _FlowName.is_reference(reference))
-    meant = (one for one in flows if _FlowName.parse(one.name).is_meant_by(reference))
-    subject = _with_known_kind(next(meant, None) or Subject(kind, *_RegionalUsers.parse(reference)), known)
+    flows = (one for one in known if one.kind == "flow" and not one.region and FlowName.is_reference(reference))
+    meant = (one for one in flows if FlowName.parse(one.name).is_meant_by(reference))
+    subject = _with_known_kind(next(meant, None) or Subject(kind, *RegionalUsers.parse(reference)), known)
     return subject if subject in known else None
 
 

@@ -58,7 +58,7 @@ class Excerpts:
         self.warmup_s, self._reaction = reaction.warmup_s, reaction
         normal = self._kept(fault for fault in model.faults if is_normal_state(fault, model))
         self._healthy = replace(without_disturbances(model), faults=tuple(normal), chaos=None)
-        self._preferred_leaders = most_exposed_first(model)
+        self.preferred_leaders = most_exposed_first(model)
 
     def _kept(self, normal: Iterable[Fault]) -> Iterator[Fault]:
         """Yield the faults that belong to the normal state, fitted into the warm-up of an excerpt."""
@@ -106,14 +106,14 @@ class Excerpts:
         shifted = Timeline(timeline.tracks, [own + onset_s for own in spans_s])
         origin_s, clock_s, duration_s = start_s - onset_s, load_at_s - onset_s, onset_s + (last_s - start_s) - skipped_s
         model = self._model(shifted, origin_s, clock_s, duration_s, lengths.drain_s, number)
-        model = replace(model, faults=(*model.faults, *moves), _preferred_leaders=self._preferred_leaders)
+        model = replace(model, faults=(*model.faults, *moves), preferred_leaders=self.preferred_leaders)
         return Excerpt(model, origin_s, clock_s, onset_s, skipped_s, weight)
 
     def of_outage(self, timeline: Timeline, drain_s: float) -> Excerpt:
         """Return the excerpt of a timeline that has one outage, and whose time 0 is the end of the warm-up."""
         start_s, end_s = timeline.spans_s[0][0].tolist()
         excerpt = self.window(timeline, 0.0, end_s, drain_s, 0)
-        model = replace(excerpt.model, _preferred_leaders=self._preferred_leaders)
+        model = replace(excerpt.model, preferred_leaders=self.preferred_leaders)
         return replace(excerpt, model=model, onset_s=self.warmup_s + start_s)
 
     def with_steady_load(self, excerpt: Excerpt, at_s: float, thinned_s: tuple[float, float], share: float) -> Excerpt:

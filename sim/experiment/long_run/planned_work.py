@@ -37,7 +37,7 @@ class Change(Fault):
 
     def start(self, cluster: Cluster) -> Undo:
         for step in self.steps:
-            step._moved_by(cluster.env.now - self.first_s).start(cluster)
+            step.moved_by(cluster.env.now - self.first_s).start(cluster)
         return lambda: None
 
 
@@ -55,9 +55,9 @@ def changes_of(model: Model) -> Iterator[Change]:
 def _rollout_chains(model: Model) -> list[list[Rollout]]:
     """Return the first release of each entry. One that undoes or follows another within the run stays with that."""
     chains: list[list[Rollout]] = []
-    firsts = (one for one in model.components if isinstance(one, Rollout) and not one._is_repetition)
+    firsts = (one for one in model.components if isinstance(one, Rollout) and not one.is_repetition)
     for rollout in sorted(firsts, key=lambda one: one.at_s):
-        is_close = bool(rollout._equal_versions) or rollout.at_s < model.run.duration_s
+        is_close = bool(rollout.equal_versions) or rollout.at_s < model.run.duration_s
         alike = [one for one in chains if (one[0].service, one[0].repeat_s) == (rollout.service, rollout.repeat_s)]
         if alike and is_close:
             alike[-1].append(rollout)

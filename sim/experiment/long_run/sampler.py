@@ -55,11 +55,11 @@ class Sampler:
 
     def sample(self, chosen: Sequence[Stratum], subjects: Sequence[int | None] = ()) -> None:
         """Simulate one more excerpt for each stratum, for the sake of these subjects. Raises: PhaseTooShortError."""
-        jobs = list(map(self._job, chosen, subjects or [None] * len(chosen), strict=True))
+        jobs = list(map(self.job, chosen, subjects or [None] * len(chosen), strict=True))
         for (excerpt, read), run in zip(jobs, self._simulate([excerpt.model for excerpt, _ in jobs]), strict=True):
             read(PeriodCounts.of(self.plan, excerpt, run))
 
-    def _job(self, stratum: Stratum, subject: int | None) -> tuple[Excerpt, Reader]:
+    def job(self, stratum: Stratum, subject: int | None) -> tuple[Excerpt, Reader]:
         quiet = quiet_class(self.plan, subject) if subject is not None and self._windows else None
         if quiet and quiet.has_rounds and self._is_calm_round(stratum, quiet) and stratum.samples:
             return self._rounds(stratum, quiet)
@@ -76,7 +76,7 @@ class Sampler:
     def _is_calm_round(self, stratum: Stratum, job: QuietClass) -> bool:
         """Return whether a stratum has the rounds of a rare job that meet nothing else."""
         kinds = {track.kind for track in self._tracks_around(stratum)}
-        return kinds == {job_kind(job.name)} and not stratum.is_pool and not self._cause(stratum.members)[1]
+        return kinds == {job_kind(job.name)} and not stratum.is_pool and not self.cause(stratum.members)[1]
 
     # Windows
 
@@ -109,7 +109,7 @@ class Sampler:
                 if stratum.kind in ("calm", "routine") and (load[parts].any() or index == 0):
                     measured = counts[parts], load[parts], periods.latencies.regrouped(groups, parts)
                     stratum.samples.append(
-                        Sample(position, np.ones(len(PARTS)), *measured, *self._cause(stratum.members))
+                        Sample(position, np.ones(len(PARTS)), *measured, *self.cause(stratum.members))
                     )
 
         edges_s = np.concatenate([times_s for _, *ends_s in pieces for times_s in ends_s])
@@ -128,7 +128,7 @@ class Sampler:
 
         return job.sped_up(excerpt), read
 
-    def _cause(self, segments: Segments | None) -> tuple[Cause, tuple[str, ...]]:
+    def cause(self, segments: Segments | None) -> tuple[Cause, tuple[str, ...]]:
         """Return `Sample.cause` and `kinds` for the first segment, or for the time without any."""
         if segments is None:
             frequent = {track.fault.cause for track in self.plan.excerpts.background if track.fault}
@@ -136,7 +136,7 @@ class Sampler:
         # A job that runs without any fault may be harmed by the next one.
         faults = self.timeline.faults_at(segments.start_s[0]) or self.timeline.faults_at(segments.end_s[0])
         if not faults:
-            return self._cause(None)
+            return self.cause(None)
         names = tuple(sorted({fault.cause for fault in faults}))
         # Targets of one entry that fail at the same instant, or on one schedule, have one outage.
         has_earlier = bool(self.timeline.faults_at(np.nextafter(segments.start_s[0], -np.inf)))
@@ -162,7 +162,7 @@ class Sampler:
             stratum.work_per_s = max(stratum.work_per_s, run_work(periods.run) / max(periods.run.end_s, 1.0))
             measured = counts, load, periods.latencies.regrouped(planned.parts_of(periods), PARTS)
             doubts = drift, waiting, lasting
-            sample = Sample(choice.position, weights, *measured, *self._cause(choice.segment), *doubts)
+            sample = Sample(choice.position, weights, *measured, *self.cause(choice.segment), *doubts)
             stratum.samples.append(sample._replace(phase=phase_of(number), age_weight=planned.excerpt.weight))
 
         return planned.excerpt, read

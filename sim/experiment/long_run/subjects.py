@@ -177,5 +177,5 @@ def _is_closed(source: Source) -> bool:
 
 def _asked_about(senders: list[Source], question: Question) -> list[Source]:
     """Return the traffic classes of a question. As in the runs, the latency of all traffic has no scheduled jobs."""
-    without_jobs = [source for source in senders if not source._is_scheduled]
+    without_jobs = [source for source in senders if not source.is_scheduled]
     return without_jobs if question.is_about_latency and without_jobs else senders

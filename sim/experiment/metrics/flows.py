@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass
 from typing import TYPE_CHECKING, Literal
 
 from sim.core.equality import equal_nan
-from sim.core.names import _FlowName
+from sim.core.names import FlowName
 from sim.engine.measures import MEASURES
 from sim.engine.measures.counts import REPEATS
 from sim.engine.measures.estimator import value_of
@@ -71,14 +71,14 @@ class FlowSummary:
 
 def summarize_flows(runs: Sequence[Run], outline: Outline) -> tuple[FlowSummary, ...]:
     by_run = [flows_of_run(run) for run in runs]
-    scheduled = {source.name for source in outline.sources if source._is_scheduled}
+    scheduled = {source.name for source in outline.sources if source.is_scheduled}
     inputs = {
-        name: FlowInput.of_whole_runs(runs, [flows[name] for flows in by_run], outline._outages) for name in by_run[0]
+        name: FlowInput.of_whole_runs(runs, [flows[name] for flows in by_run], outline.outages) for name in by_run[0]
     }
     return tuple(_summary(name, seen, name.origin in scheduled) for name, seen in inputs.items())
 
 
-def _summary(name: _FlowName, seen: FlowInput, is_scheduled: bool) -> FlowSummary:
+def _summary(name: FlowName, seen: FlowInput, is_scheduled: bool) -> FlowSummary:
     first = seen.scopes[0]
     values = dict.fromkeys(MEASURE_OF_WORK_COLUMN, math.nan)
     for column, measure in (MEASURE_OF_COLUMN | (MEASURE_OF_WORK_COLUMN if first.work else {})).items():

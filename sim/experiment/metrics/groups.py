@@ -48,8 +48,8 @@ class RequestGroup:
         """Return the estimated metrics, such as latency and availability, of this group's requests in one variant."""
         if not self.endpoint:
             return results._measured(variant, self.source)
-        outages = results.models[variant]._outages
-        return Estimates(MeasureInput(results.of(variant), self.scopes, "request", _outages=outages), results.caveat)
+        outages = results.models[variant].outages
+        return Estimates(MeasureInput(results.of(variant), self.scopes, "request", outages=outages), results.caveat)
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,7 +135,7 @@ def _is_outlier(source: SourceOutline, own: Scope, rest: _Totals, others: Iterab
         return True
     if (
         source.slo_latency_s is None
-        and not source._is_scheduled
+        and not source.is_scheduled
         and traffic_share < 0.5
         and own.latency.count >= LEAST_REQUESTS
         and own.latency.max_s >= LEAST_SLOW_S

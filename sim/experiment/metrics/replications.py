@@ -11,7 +11,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from sim.core.errors import DsimError
-from sim.core.names import _FlowName
+from sim.core.names import FlowName
 from sim.core.statistics import Estimate, Samples
 from sim.engine.measures import MEASURES, Measure, MeasureInput, measures_of
 from sim.engine.measures.measure import WINDOW_TARGET
@@ -134,7 +134,7 @@ class Replications:
 
     def variants_with(self, source: str) -> list[str]:
         """Return the names of the variants that have this traffic class."""
-        return [v for v, model in self.models.items() if source in model._sources_by_name]
+        return [v for v, model in self.models.items() if source in model.sources_by_name]
 
     def of(self, variant: str) -> list[Run]:
         """Return the runs of a variant, one per replication. Raises: DsimError if the variant was not run."""
@@ -194,10 +194,10 @@ class Replications:
                 raise DsimError(f"span: got {span}, which no claim names; use select(time={span}).table()")
             span = None
         names = sources or [source.name for source in model.sources]
-        is_class = bool(names) and not _FlowName.is_reference(names[0])
+        is_class = bool(names) and not FlowName.is_reference(names[0])
         target = self.window_target(variant, names[0]) if is_class else MeasureInput.window_target
         seen = MeasureInput(
-            runs, names, "source", model.services, span, target, model.billing, model, _outages=model._outages
+            runs, names, "source", model.services, span, target, model.billing, model, outages=model.outages
         )
         return Estimates(seen, self.caveat)
 
@@ -239,7 +239,7 @@ class Replications:
 
     def window_target(self, variant: str, source: str) -> float:
         """Return the share of good requests that a window needs to meet its objective: the declared one, or 99.9 %."""
-        outline = self.models[variant]._sources_by_name.get(source)
+        outline = self.models[variant].sources_by_name.get(source)
         return WINDOW_TARGET if outline is None or outline.slo_availability is None else outline.slo_availability
 
     def fates(self) -> tuple[BimodalOutcome, ...]:
@@ -247,7 +247,7 @@ class Replications:
         groups."""
         found: list[BimodalOutcome] = []
         for variant, model in self.models.items():
-            sources = [source for source in self.sources if source in model._sources_by_name]
+            sources = [source for source in self.sources if source in model.sources_by_name]
             found += find_bimodal_outcomes(variant, sources, self.of(variant), model)
         return tuple(found)
 

@@ -44,15 +44,15 @@ class EventLog(NotebookDisplay):
     events: Sequence[Event]
     title: str
     _violation: CheckOutcome | None = None
-    _is_shrunk: bool = False
+    is_shrunk: bool = False
     """Whether the operations are a short script."""
     _causes: Mapping[int, int] = field(default_factory=dict)
-    _fates: Mapping[int, Fate] = field(default_factory=dict)
-    _fault_labels: Mapping[str, str] = field(default_factory=dict)
+    fates: Mapping[int, Fate] = field(default_factory=dict)
+    fault_labels: Mapping[str, str] = field(default_factory=dict)
     """The text of each network fault in terms of instances, by its text in the log."""
     _uses: Mapping[int, DataUse] = field(default_factory=dict)
-    _store_kinds: Mapping[str, str] = field(default_factory=dict)
-    _is_minimal: bool = False
+    store_kinds: Mapping[str, str] = field(default_factory=dict)
+    is_minimal: bool = False
     """Whether a search has found every operation to be needed for the violation."""
 
     def __repr__(self) -> str:
@@ -90,7 +90,7 @@ def window_log(model: Model, run: Run, from_s: float | None, until_s: float | No
         allowed = f"must be a window that begins between 0 and {run.stopped_at_s:g} s"
         raise DsimError(f"events: got from_s={from_s:g} and until_s={until_s:g}; {allowed}")
     events = record_events(model, run.replication, [(from_s, until_s)], detailed=detailed)
-    return EventLog(events, f"Events from {from_s:g} s to {until_s:g} s", _fault_labels=dict(_fault_labels(model)))
+    return EventLog(events, f"Events from {from_s:g} s to {until_s:g} s", fault_labels=dict(_fault_labels(model)))
 
 
 def violation_log(model: Model, run: Run, violation: CheckOutcome, detailed: bool = False) -> EventLog:

@@ -65,7 +65,7 @@ def run_experiments(
         first: the first replication to run; earlier ones have been run already.
     """
     watch = _progress_callback([model for models in groups for model in models], progress or (lambda reached: None))
-    warmups, watch = _find_warmups(groups, workers, watch)
+    warmups, watch = find_warmups(groups, workers, watch)
     settled = [
         [replace(model, run=final_plan(model.run, warmups[number])) for model in models]
         if number in warmups
@@ -79,7 +79,7 @@ def run_experiments(
     return run_groups(settled, finish_group, workers, watch, folder, first)
 
 
-def _find_warmups(groups: Sequence[Sequence[Model]], workers: Workers, watch: Watch) -> tuple[dict[int, Warmup], Watch]:
+def find_warmups(groups: Sequence[Sequence[Model]], workers: Workers, watch: Watch) -> tuple[dict[int, Warmup], Watch]:
     """Detect the warm-up of the groups that have `warmup: auto`, with a pilot pass that counts as progress."""
     asking = [number for number, models in enumerate(groups) if any(model.run.warmup_auto for model in models)]
     found: dict[int, Warmup] = {}
@@ -104,14 +104,14 @@ def check_plan(replications: int | None, seed: int | None) -> tuple[int | None, 
     from sim.model.forms.fields import LARGEST_SEED  # workers need no language
     from sim.scenario.sections.document import MAX_REPLICATIONS
 
-    _check_number("replications", replications, 1, MAX_REPLICATIONS)
-    _check_number("seed", seed, 0, LARGEST_SEED)
+    check_number("replications", replications, 1, MAX_REPLICATIONS)
+    check_number("seed", seed, 0, LARGEST_SEED)
     return None if replications is None else int(replications), None if seed is None else int(seed)
 
 
 def check_workers(workers: int | None, executor: Executor | None, *, records: bool = False) -> Workers:
     """Return the worker count or the executor to use. Raises: DsimError for an invalid combination."""
-    _check_number("workers", workers, 1)
+    check_number("workers", workers, 1)
     if executor is None:
         return None if workers is None else int(workers)
     if workers is not None:
@@ -124,7 +124,7 @@ def check_workers(workers: int | None, executor: Executor | None, *, records: bo
     return executor
 
 
-def _check_number(name: str, given: int | None, least: int, most: int | None = None) -> None:
+def check_number(name: str, given: int | None, least: int, most: int | None = None) -> None:
     if given is not None and (not hasattr(given, "__float__") or given % 1 != 0 or given < least):
         raise DsimError(f"{name}: got {given}; must be an integer of at least {least}")
     if given is not None and most is not None and given > most:

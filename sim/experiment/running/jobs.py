@@ -14,7 +14,7 @@ from threading import Lock
 from sim.core.address_space.limits import threads_that_fit
 from sim.core.compiled.jit import KERNEL
 from sim.core.paths import distinct_stems
-from sim.core.plugins import Plugin, _reload_changed_plugins, load_plugin, loaded_plugins
+from sim.core.plugins import Plugin, load_plugin, loaded_plugins, reload_changed_plugins
 from sim.core.project.libraries import library_versions
 from sim.engine.fault_free import FaultFreeRun
 from sim.engine.observed.run import Run
@@ -90,7 +90,7 @@ def _replication_jobs(models: Sequence[Model], folder: Path | None, first: int) 
 
 def _load_or_simulate_jobs(jobs: Sequence[ReplicationJob], take: Take[Run], workers: Workers, watch: Watch) -> int:
     store = open_store() if jobs else None
-    _reload_changed_plugins()
+    reload_changed_plugins()
     code = code_used_by({id(job.model): job.model for job in jobs}.values())
     keys = _store_keys(jobs) if store and not code else {}
     left, done, simulated_s, events = [], 0, 0.0, 0

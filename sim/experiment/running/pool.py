@@ -21,7 +21,7 @@ import numpy as np
 
 from sim.core.address_space.limits import memory_advice, process_limits
 from sim.core.errors import DsimError
-from sim.core.plugins import Plugin, _plugin_inputs, load_plugin, loaded_plugins
+from sim.core.plugins import Plugin, load_plugin, loaded_plugins, plugin_inputs
 from sim.core.startup import enable_garbage_collector
 from sim.core.unfinished_folders import ScratchFolder
 
@@ -181,7 +181,7 @@ def _reusable_processes(workers: int) -> Iterator[Executor]:
     """Yield a process pool that stays alive for the next call, unless an exception occurs."""
     from loky import get_reusable_executor
 
-    given = loaded_plugins(), os.getpid(), _plugin_inputs()  # loky starts new workers if these change
+    given = loaded_plugins(), os.getpid(), plugin_inputs()  # loky starts new workers if these change
     executor = get_reusable_executor(workers, timeout=IDLE_S, initializer=_init_worker, initargs=given)
     try:
         yield executor

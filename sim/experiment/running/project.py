@@ -18,7 +18,7 @@ from threading import Condition
 from typing import NamedTuple
 
 from sim.core.errors import DsimError, PluginError
-from sim.core.plugins import Plugin, _forget_plugins, _imports, _plugin_inputs, load_plugin, loaded_plugins
+from sim.core.plugins import Plugin, _imports, forget_plugins, load_plugin, loaded_plugins, plugin_inputs
 from sim.core.project.files import FileReads, file_digest, observing
 from sim.core.project.libraries import library_versions
 from sim.core.project.modules import PROJECT, SourceFile, locate, location_of
@@ -47,7 +47,7 @@ class Project(NamedTuple):
         plugins, packages = loaded_plugins(), packages_used_by(models)
         modules = {name: file for plugin in plugins for name, file in _imports[plugin.path].items()}
         versions = library_versions(packages)
-        return cls(this_process(), engine_digest(), plugins, modules, _plugin_inputs(), packages, versions)
+        return cls(this_process(), engine_digest(), plugins, modules, plugin_inputs(), packages, versions)
 
     def run_jobs[Job, Result](
         self, work: Work[Job, Result], jobs: Sequence[Job], take: Take[Result], executor: Executor, watch: Watch
@@ -108,7 +108,7 @@ class _Worker:
         check_engine(project.engine)
         self._project, self._reads = None, FileReads()
         importlib.invalidate_caches()
-        _forget_plugins(project.modules.keys() | {plugin.path.stem for plugin in project.plugins})
+        forget_plugins(project.modules.keys() | {plugin.path.stem for plugin in project.plugins})
         PROJECT.sent = project.modules
         PROJECT.install()
         try:

@@ -18,7 +18,7 @@ from sim.engine.observed.instance_calls import InstanceCalls
 from sim.engine.observed.journal import JournalEntry
 from sim.engine.observed.path_totals import FollowedItems, PathTotals
 from sim.engine.observed.period_table import FlowPeriods, SeriesKey
-from sim.engine.observed.run import Blame, Counts, Gauge, LatencyStats, Run, SampledPeriod, Scope, _HandlerTime
+from sim.engine.observed.run import Blame, Counts, Gauge, HandlerTime, LatencyStats, Run, SampledPeriod, Scope
 from sim.engine.observed.series import Series, SeriesBlock
 
 KINDS: dict[str, type[Any]] = {
@@ -56,7 +56,7 @@ def pack_run(run: Run) -> bytes:
 
     def plain(value: Any) -> Any:
         if isinstance(value, np.ndarray) and value.dtype.kind in "biuf":
-            narrow = _to_smallest_dtype(value)
+            narrow = to_smallest_dtype(value)
             arrays.append(narrow.tobytes())
             return {ARRAY: [value.dtype.str, narrow.dtype.str, value.shape]}
         if isinstance(value, np.generic):
@@ -95,7 +95,7 @@ def unpack_run(content: bytes | memoryview) -> Run:
         run.sampled = tuple(SampledPeriod(*period) for period in run.sampled)
         run._packages = tuple(run._packages)
         run.failure_origins = tuple(run.failure_origins)
-        run._handler_times = tuple(_HandlerTime(*times) for times in run._handler_times)
+        run._handler_times = tuple(HandlerTime(*times) for times in run._handler_times)
         run._timed_events = restored_timed_events(run._timed_events)
         run.journal = [JournalEntry(*line) for line in run.journal]
     except (AttributeError, KeyError, MemoryError, OverflowError, RecursionError, TypeError) as error:
@@ -103,7 +103,7 @@ def unpack_run(content: bytes | memoryview) -> Run:
     return run
 
 
-def _to_smallest_dtype(values: np.ndarray) -> np.ndarray:
+def to_smallest_dtype(values: np.ndarray) -> np.ndarray:
     """Return non-negative integers in the smallest dtype that holds them, which shrinks a run to a third."""
     if values.dtype.kind == "i" and values.size > FEW_ITEMS and values.min() >= 0:
         return values.astype(np.min_scalar_type(values.max()))

@@ -13,7 +13,7 @@ from uuid import uuid4
 
 from sim.core import user_code
 from sim.core.errors import DsimError
-from sim.core.plugins import Plugin, _imports, _plugin_inputs, _reload_changed_plugins, loaded_plugins
+from sim.core.plugins import Plugin, _imports, loaded_plugins, plugin_inputs, reload_changed_plugins
 from sim.core.project.libraries import with_requirements
 from sim.core.project.modules import Imports
 from sim.core.project.references import References, module_of
@@ -41,7 +41,7 @@ def code_used_by(models: Iterable[Model]) -> UserCode:
     found: UserCode = {
         (None, name): user_code.latest(name)
         for name, known in user_code.definitions.items()
-        if name in user_code._passed or known.__module__ not in plugins
+        if name in user_code.passed or known.__module__ not in plugins
     }
     found |= {
         (number, name): kind
@@ -68,15 +68,15 @@ def plugins_used_by(scenario: Scenario) -> list[Plugin]:
 
 def code_version(models: Iterable[Model]) -> object:
     """Return a value that changes if a plugin or a hosted application is edited, or if code is defined again."""
-    _reload_changed_plugins()
+    reload_changed_plugins()
     models = list(models)
     definitions = {key: id(code) for key, code in code_used_by(models).items()}
     modules = {id(body) for kind in _process_classes(models) for body in kind._prepare_hosted_code()}
-    return loaded_plugins(), _plugin_inputs(), definitions, modules
+    return loaded_plugins(), plugin_inputs(), definitions, modules
 
 
 def _process_classes(models: Iterable[Model]) -> set[type[Process]]:
-    versions = (version for model in models for service in model.services for version in service._versions)
+    versions = (version for model in models for service in model.services for version in service.versions)
     steps = (step for version in versions for step in walk_steps(version.steps))
     return {PROCESSES[step.process.name].user_class for step in steps if isinstance(step, RunProcess)}
 

@@ -13,7 +13,7 @@ from functools import cached_property
 
 import numpy as np
 
-from sim.core.names import CallName, Endpoint, _FlowName
+from sim.core.names import CallName, Endpoint, FlowName
 from sim.engine.observed.link_usage import LinkUser, link_users
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.pools import ClientLimit
@@ -129,7 +129,7 @@ class Activity:
 
     def gauge(self, kind: str, names: Sequence[str], column: str) -> np.ndarray:
         """Return a column of some gauges, with shape (names, windows)."""
-        return self.run.windows._column_rows(kind, names, column)
+        return self.run.windows.column_rows(kind, names, column)
 
     def capacities(self, kind: str, names: Sequence[str], peers: Iterable[str] = ()) -> np.ndarray:
         """Return the units of some gauges, with shape (names, 1). One whose capacity is unknown is as large as the
@@ -179,12 +179,12 @@ class Activity:
         return link_users(self.run)
 
     @cached_property
-    def job_flows(self) -> dict[_FlowName, Scope]:
-        return {_FlowName.parse(scope.name): scope for scope in self.run.scopes if scope.kind == "flow"}
+    def job_flows(self) -> dict[FlowName, Scope]:
+        return {FlowName.parse(scope.name): scope for scope in self.run.scopes if scope.kind == "flow"}
 
     @cached_property
-    def _job_flows_by_handler(self) -> dict[Endpoint, list[_FlowName]]:
-        found: dict[Endpoint, list[_FlowName]] = {}
+    def _job_flows_by_handler(self) -> dict[Endpoint, list[FlowName]]:
+        found: dict[Endpoint, list[FlowName]] = {}
         for flow in self.job_flows:
             for handler in flow.handlers:
                 found.setdefault(handler, []).append(flow)
@@ -228,7 +228,7 @@ class Activity:
             if mix := self._mix_of(dict.fromkeys(requests, 1.0), region):
                 return mix
         if caller.probe or calls.scope.kind == "request":
-            return {str(_FlowName(PROBES if caller.probe else caller.client, (to,))): 1.0}
+            return {str(FlowName(PROBES if caller.probe else caller.client, (to,))): 1.0}
         for flow in self._job_flows_by_handler.get(to, ()):
             if flow.origin in (str(caller), "outbox"):
                 return {str(flow): 1.0}
@@ -241,7 +241,7 @@ class Activity:
             return mix
         # The factors of the calls to a copy already reflect its region, so they apply to the mix of all regions.
         measured = self.flows_of_handler(str(caller)) if self.callers_region(str(caller), to.service) else mix
-        origins = {flow: _FlowName.origin_of(flow) for flow in measured}
+        origins = {flow: FlowName.origin_of(flow) for flow in measured}
         uneven = {flow: share * factors[origins[flow]] for flow, share in measured.items() if origins[flow] in factors}
         return _shares(mix | uneven) or mix
 

@@ -86,7 +86,7 @@ def budget_from_runs(reader: FlowReader) -> ErrorBudget | None:
     availability = replace(availability, reason="; ".join(filter(None, [FROM_RUNS, availability.reason])))
     outline = reader.results.models[reader.variant]
     origin = subject.name if isinstance(subject, TrafficClass) else "" if subject.is_job else subject.name.origin
-    source = outline._sources_by_name.get(origin)
+    source = outline.sources_by_name.get(origin)
     objective, per_s = (source.slo_availability, source.slo_period_s) if source else (None, None)
     period_s = judged_period_s(reader.runs, per_s)
     periods = period_availabilities(reader.runs, subject, reader.users, period_s)

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 import numpy as np
 
-from sim.core.station_kinds import _lock_label
+from sim.core.station_kinds import lock_label
 from sim.engine.observed.outline import Outline
 from sim.experiment.metrics.replications import Replications
 from sim.experiment.selection.family import Family
@@ -53,7 +53,7 @@ def analysed_names(family: Family) -> list[str]:
     if not family.lock_name.startswith(ROWS):
         return [family.key.owner]
     key, owner = family.lock_name.removeprefix(ROWS), family.key.owner.removeprefix(f"{family.lock_name} at ")
-    return [_lock_label(key, owner, is_row=True), _lock_label(key, owner)]
+    return [lock_label(key, owner, is_row=True), lock_label(key, owner)]
 
 
 def is_used(usage: Usage) -> bool:

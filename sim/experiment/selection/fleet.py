@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from sim.engine.observed.journal import _AUTOSCALER, _DESIRED
+from sim.engine.observed.journal import AUTOSCALER, DESIRED
 from sim.engine.observed.more_windows import CONNECTION_LIMIT, CONNECTIONS, recorded
 from sim.engine.observed.outline import ServiceOutline
 from sim.experiment.selection.activity import Activity
@@ -17,7 +17,7 @@ from sim.experiment.selection.windowed import Measures, time_average
 def desired_instances(service: ServiceOutline, activity: Activity) -> Measures:
     """Return what the service's autoscaler asked for, if it has one that decides on a number."""
     run = activity.run
-    if not (lines := [line for line in run.logged(_DESIRED, _AUTOSCALER) if line.subject == service.name]):
+    if not (lines := [line for line in run.logged(DESIRED, AUTOSCALER) if line.subject == service.name]):
         return {}
     times_s = np.minimum([0.0, *(line.time_s for line in lines), run.end_s], run.end_s)
     counts = np.array([len(service.instances), *(line.number for line in lines)])

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from sim.core.names import _FlowName
+from sim.core.names import FlowName
 from sim.core.recent import RecentValues
 from sim.engine.measures.flow_input import RunPart, without_counters
 from sim.engine.observed.clients import client_time
@@ -96,7 +96,7 @@ class FlowInRun:
         self.regions = list(dict.fromkeys(keys[number].region for number in self.series if keys[number].region))
 
     def _positions(
-        self, keys: Sequence[SeriesKey], by_subject: Mapping[_FlowName | str | None, list[int]], users: Users
+        self, keys: Sequence[SeriesKey], by_subject: Mapping[FlowName | str | None, list[int]], users: Users
     ) -> list[int]:
         candidates = by_subject.get(self._subject.name, [])
         return [number for number in candidates if self.has(keys[number]) and users.have(keys[number])]

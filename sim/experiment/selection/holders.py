@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from sim.core.names import _FlowName
+from sim.core.names import FlowName
 from sim.core.station_kinds import resource_kind
 from sim.experiment.selection.activity import PROBES, activities
 from sim.experiment.selection.division import Basis, Chosen, Division, Part
@@ -152,9 +152,9 @@ class Holdings:
         flows = _summed((flow, share, part) for part in own for flow, share in part.flows.items())
         flow, noun = majority({name: share.held for name, share in flows.items()}), f"requests to {endpoint}"
         if self.is_probe(flow):
-            probed = _FlowName.parse(flow).handlers[0]
+            probed = FlowName.parse(flow).handlers[0]
             noun = f"health checks of {probed.service}" if self._is_health_check(probed.service) else noun
-        elif self.is_job(flow) and endpoint in map(str, _FlowName.parse(flow).handlers):
+        elif self.is_job(flow) and endpoint in map(str, FlowName.parse(flow).handlers):
             noun = f"jobs of {endpoint}"
         held = self.by_endpoint[endpoint].held
         return Holder(endpoint, held, noun, self.awaited(endpoint))
@@ -162,7 +162,7 @@ class Holdings:
     def _is_health_check(self, service: str) -> bool:
         """Return whether the probes of a service come from outside it, unlike the copies between its shards."""
         probes = (one.name.caller for one in self.activities[0].calls_to(service) if one.name.caller.probe)
-        shards = self.activities[0].outline._copying_shards
+        shards = self.activities[0].outline.copying_shards
         return not any(caller.client == service or caller.client in shards for caller in probes)
 
     def awaited(self, endpoint: str) -> str:

@@ -30,31 +30,31 @@ def instance_names(run: Run) -> list[str]:
 
 def unfinished_messages(run: Run, queue: str) -> np.ndarray:
     """Return the mean number of a queue's messages that wait or are being handled."""
-    return np.asarray(run.windows._column_rows("queue", [queue], "in_system")[0])
+    return np.asarray(run.windows.column_rows("queue", [queue], "in_system")[0])
 
 
 def waiting_messages(run: Run, queue: str) -> np.ndarray:
-    return np.asarray(run.windows._column_rows("queue", [queue], "queue")[0])
+    return np.asarray(run.windows.column_rows("queue", [queue], "queue")[0])
 
 
 def oldest_message_s(run: Run, queue: str) -> np.ndarray:
-    return np.asarray(run.windows._column_rows("queue", [queue], "oldest_s")[0])
+    return np.asarray(run.windows.column_rows("queue", [queue], "oldest_s")[0])
 
 
 def requests_in_flight(run: Run, instances: Sequence[str]) -> np.ndarray:
     """Return the mean number of requests that wait or are served, with shape (instances, windows)."""
-    return run.windows._column_rows("instance", instances, "in_system")
+    return run.windows.column_rows("instance", instances, "in_system")
 
 
 def queued_requests(run: Run, instances: Sequence[str]) -> np.ndarray:
     """Return the mean number of requests that wait for a worker, with shape (instances, windows)."""
-    return run.windows._column_rows("instance", instances, "queue")
+    return run.windows.column_rows("instance", instances, "queue")
 
 
 def waiting_tasks(run: Run, resource: NamedResource, instances: Sequence[str]) -> np.ndarray:
     """Return the mean number of tasks in a wait, or in the queue of a resource, that processes have named."""
     return np.asarray(
-        run.windows._column_rows(resource.kind, list(map(resource.gauge_name, instances)), "queue").sum(axis=0)
+        run.windows.column_rows(resource.kind, list(map(resource.gauge_name, instances)), "queue").sum(axis=0)
     )
 
 
@@ -66,7 +66,7 @@ def busy_shares(run: Run, instances: Sequence[str], outline: Outline | None) -> 
     services = outline.services if outline else ()
     usable = {name: share for service in services for name, share in service.usable_cpu.items()}
     usable_shares = np.array([usable.get(name, 1.0) for name in instances])[:, None]
-    return np.asarray(run.windows._column_rows("instance", instances, "utilization") / usable_shares)
+    return np.asarray(run.windows.column_rows("instance", instances, "utilization") / usable_shares)
 
 
 def highest_cpu_share(run: Run, kind: str) -> tuple[str, float]:

@@ -7,7 +7,7 @@ from functools import cached_property
 
 import numpy as np
 
-from sim.core.station_kinds import _PROCESS_RESOURCE
+from sim.core.station_kinds import PROCESS_RESOURCE
 from sim.engine.observed.more_windows import Columns
 from sim.experiment.selection.activity import Activity, ratio
 from sim.experiment.selection.family import Family
@@ -16,7 +16,7 @@ from sim.experiment.selection.use import Use
 
 THREADS = "threads"
 """The kind of the workers of an instance, which have no gauge of their own."""
-GAUGE_KINDS = ("instance", "node", "disk", "link", "queue", "workers", _PROCESS_RESOURCE)
+GAUGE_KINDS = ("instance", "node", "disk", "link", "queue", "workers", PROCESS_RESOURCE)
 
 
 class Machines:
@@ -82,7 +82,7 @@ def _gauge_kind(family: Family) -> Iterator[tuple[str, str]]:
         yield "instance", ""
     elif family.kind == "workers":
         yield "workers" if family.channel_pool else THREADS, family.channel_pool
-    elif family.kind == _PROCESS_RESOURCE:
+    elif family.kind == PROCESS_RESOURCE:
         yield family.kind, family.key.kind
     elif family.kind in GAUGE_KINDS and not family.is_computed:
         yield family.kind, ""

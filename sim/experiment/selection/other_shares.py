@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 import numpy as np
 
-from sim.core.names import BacklogName, Endpoint, _FlowName
+from sim.core.names import BacklogName, Endpoint, FlowName
 from sim.engine.observed.more_windows import is_recorded, lock_user_series, recorded_names, recorded_rows
 from sim.engine.observed.pools import ClientLimit
 from sim.experiment.selection.activity import TINY, Activity, latest_arrivals, proportions
@@ -49,7 +49,7 @@ def by_deliveries_to_all(backlog: str, activity: Activity, chosen: Chosen) -> Di
     return guessed(by_deliveries(backlog, activity, chosen))
 
 
-def by_relayed_rows(flow: _FlowName, activity: Activity, chosen: Chosen) -> Division:
+def by_relayed_rows(flow: FlowName, activity: Activity, chosen: Chosen) -> Division:
     return _of_jobs(activity, {str(flow): activity.mean(chosen.held)}, chosen)
 
 

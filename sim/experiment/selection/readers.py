@@ -237,7 +237,7 @@ class FlowReader(SubjectReader):
                 check_histograms(self.runs)
         with_all_work = any(measure.of_all_work for measure in measures)
         parts = [self._flows[at].part(mask, with_all_work=with_all_work) for at, mask in masks.items()]
-        return [FlowInput.of(parts, self.results.models[self.variant]._outages)] * len(measures)
+        return [FlowInput.of(parts, self.results.models[self.variant].outages)] * len(measures)
 
 
 class SystemReader(SubjectReader):
@@ -259,7 +259,7 @@ class SystemReader(SubjectReader):
 
 
 def _may_have_incidents(runs: Sequence[Run], outline: Outline) -> bool:
-    return any(run.faults for run in runs) or outline._has_spikes
+    return any(run.faults for run in runs) or outline.has_spikes
 
 
 def _flow_kind(subject: TrafficClass | Flow, is_split: bool) -> FlowKind:

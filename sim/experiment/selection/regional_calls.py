@@ -27,7 +27,7 @@ def shares_by_region(
         served[regions.of_instances.get(name, "")] += scope.total.offered if scope else 0
     of_queues = {
         str(BacklogName.parse(backlog).queue): regions.common_region(instances)
-        for backlog, instances in (service._regional_consumers or {}).items()
+        for backlog, instances in (service.regional_consumers or {}).items()
     }
     attempts = np.array([one.attempts.get("started", 0) for one in calls], float)
     tied_to = np.array([of_queues.get(str(one.call.caller), "") for one in calls], str)

@@ -8,7 +8,7 @@ from typing import NamedTuple
 import numpy as np
 
 from sim.core.names import Endpoint
-from sim.engine.observed.backlog_growth import _outbox_backlogs
+from sim.engine.observed.backlog_growth import outbox_backlogs
 from sim.experiment.selection.activity import Activity, between_ends
 
 
@@ -27,7 +27,7 @@ class RelayLoad(NamedTuple):
 
 def relay_loads(activity: Activity) -> Iterator[RelayLoad]:
     """Yield each relay that has handled rows."""
-    for flow, backlog in _outbox_backlogs(activity.run).items():
+    for flow, backlog in outbox_backlogs(activity.run).items():
         (endpoint,), run = flow.handlers, activity.run
         rows = [one for one in activity.calls_to(endpoint.service) if one.name.to == endpoint]
         handled = sum((one.ended for one in rows), np.zeros(len(backlog)))

@@ -9,8 +9,8 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from sim.core.names import _FlowName
-from sim.engine.observed.backlog_growth import _outbox_backlogs
+from sim.core.names import FlowName
+from sim.engine.observed.backlog_growth import outbox_backlogs
 from sim.engine.observed.more_windows import CORES, is_recorded, recorded_rows
 from sim.engine.observed.outline import ServiceOutline
 from sim.engine.observed.resources import NamedResource
@@ -189,10 +189,10 @@ def link_use(name: str, activity: Activity) -> Measures:
     return use_measures(activity, "links", busy, queued, 1.0, "messages", link_messages(activity, name))
 
 
-def relay_use(flow: _FlowName, activity: Activity) -> Measures:
+def relay_use(flow: FlowName, activity: Activity) -> Measures:
     idle = np.zeros_like(activity.lengths_s)
     load = next((load for load in relay_loads(activity) if load.flow == str(flow)), None)
-    backlog = _outbox_backlogs(activity.run).get(flow, idle)
+    backlog = outbox_backlogs(activity.run).get(flow, idle)
     busy, handled = (load.utilization, load.handled) if load else (idle, idle)
     arrivals = np.maximum(handled + np.diff(backlog, prepend=0.0), 0.0)
     return use_measures(activity, "relays", busy, between_ends(backlog) - busy, 1.0, "rows", arrivals)

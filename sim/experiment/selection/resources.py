@@ -9,9 +9,9 @@ from weakref import WeakKeyDictionary
 
 from sim.core.names import BacklogName, Endpoint, NumberedName
 from sim.core.recent import RecentValues
-from sim.core.station_kinds import _PROCESS_RESOURCE, ComputedLimit, resource_kind
+from sim.core.station_kinds import PROCESS_RESOURCE, ComputedLimit, resource_kind
 from sim.engine.observed import more_windows as series
-from sim.engine.observed.backlog_growth import _outbox_backlogs
+from sim.engine.observed.backlog_growth import outbox_backlogs
 from sim.engine.observed.outline import Outline, ServiceOutline
 from sim.engine.observed.resources import named_resources
 from sim.engine.observed.run import Run
@@ -228,7 +228,7 @@ def _of_links_and_queues(run: Run, outline: Outline) -> Iterator[Family]:
             yield replace(_single(key, "link", partial(use.link_use, gauge.name), divide=divide), cache_key=key)
         elif gauge.kind == "queue":
             yield from consumer_families(run, outline, gauge.name)
-    for flow in _outbox_backlogs(run):
+    for flow in outbox_backlogs(run):
         key, relay = Resource("concurrency limit", f"the relay {flow.handlers[0]}"), flow.handlers[0].service
         divide = partial(other_shares.by_relayed_rows, flow)
         yield _single(key, "concurrency limit", partial(use.relay_use, flow), relay, divide=divide)
@@ -249,9 +249,9 @@ def consumer_families(run: Run, outline: Outline, backlog: str) -> Iterator[Fami
 
 def _of_processes(runs: Sequence[Run], outline: Outline) -> Iterator[Family]:
     for resource in named_resources(runs):
-        if resource.kind == _PROCESS_RESOURCE:
+        if resource.kind == PROCESS_RESOURCE:
             read = partial(use.process_resource_use, resource)
-            yield _per_instance(resource.name, _PROCESS_RESOURCE, outline.service(resource.service), read)
+            yield _per_instance(resource.name, PROCESS_RESOURCE, outline.service(resource.service), read)
 
 
 def _of_locks(runs: Sequence[Run], outline: Outline) -> Iterator[Family]:

@@ -12,7 +12,7 @@ import numpy as np
 
 from sim.core import renderers
 from sim.core.errors import DsimError
-from sim.core.names import _RegionalUsers
+from sim.core.names import RegionalUsers
 from sim.core.statistics import Averages, Estimate, Latencies, Samples, Shares
 from sim.core.statistics.means import CONFIDENCE, ONE_REPLICATION
 from sim.core.words import listed
@@ -284,7 +284,7 @@ class Selection(NotebookDisplay):
     def _about(self, subject: str, measure: str) -> Selection:
         """Return the same runs and times of a subject of any kind that has this measure. Raises: DsimError."""
         candidates: list[Mapping[str, object]] = [{keyword: subject} for keyword in SUBJECT_KEYWORDS]
-        source, region = _RegionalUsers.parse(subject)
+        source, region = RegionalUsers.parse(subject)
         if source in self._results.sources and region:
             candidates.append({"source": source, "region": region})
         if any(subject == service.name for model in self._results.models.values() for service in model.services):

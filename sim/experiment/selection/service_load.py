@@ -136,7 +136,7 @@ class ServiceLoad:
             return 0.0
         caller, endpoint = calls.name.caller, str(calls.name.to)
         usual_s = self._service.cpu_s.get(endpoint, DEFAULT_PROBE_S if caller.probe else np.nan)
-        return self._activity.outline._call_cpu_s.get((str(caller), endpoint), usual_s)
+        return self._activity.outline.call_cpu_s.get((str(caller), endpoint), usual_s)
 
     @cached_property
     def busy_cores(self) -> np.ndarray:

@@ -8,7 +8,7 @@ from operator import getitem
 from typing import TYPE_CHECKING, Literal, Unpack
 
 from sim.core.errors import DsimError
-from sim.core.names import _FlowName
+from sim.core.names import FlowName
 from sim.core.statistics import Estimate
 from sim.core.statistics.means import CONFIDENCE
 from sim.engine.measures import Measure
@@ -93,7 +93,7 @@ class SweepSelection:
 
     def _measured(self, metric: str | None) -> tuple[Sweep, Measure]:
         """Return the sweep with only one measure, such as `p99` or `api.utilization`, of the selected subjects."""
-        subject, name = _FlowName.split_measure(metric or "")
+        subject, name = FlowName.split_measure(metric or "")
         estimates: dict[tuple[str, Values], dict[str, dict[str, Estimate]]] = {}
         error, shown = None, None
         for values, selection in self._selections():

@@ -18,7 +18,7 @@ from sim.engine.observed.path_totals import ENDINGS, PathTotals
 from sim.engine.observed.period_table import COUNTS, FlowPeriods
 from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
-from sim.experiment.running.serialization import _to_smallest_dtype
+from sim.experiment.running.serialization import to_smallest_dtype
 from sim.experiment.storage import records
 from sim.kernel.paths.tables import LATENCY_CLASSES
 
@@ -69,7 +69,7 @@ def _encode(run: Run) -> tuple[str, bytes]:
     def plain(value: np.ndarray | np.generic) -> object:
         if isinstance(value, np.generic):
             return value.item()
-        narrow, offset = _to_smallest_dtype(value), len(arrays)
+        narrow, offset = to_smallest_dtype(value), len(arrays)
         arrays.extend(narrow.tobytes())
         return {ARRAY: value.dtype.str, "stored_as": narrow.dtype.str, "shape": value.shape, "offset": offset}
 

@@ -17,7 +17,7 @@ from typing import Any
 from sim.core.errors import DsimError
 from sim.model.forms.named_files import restrict_files
 from sim.scenario.editing.pairing import BEFORE, NOW, ScenarioPair, pair_scenarios
-from sim.scenario.loader import Scenario, ScenarioSource, _build_scenario
+from sim.scenario.loader import Scenario, ScenarioSource, build_scenario
 from sim.scenario.variants.includes import read_document
 from sim.scenario.variants.patch import read_variants
 from sim.scenario.yaml.files import read_scenario
@@ -119,7 +119,7 @@ def build_from_recipe(recipe: Mapping[str, Any], folder: Path, overrides: Sequen
         variants = recipe["variants"]
         has_all = variants is None or set(read_variants(source.document.tree)[0]) <= set(variants)
         changes = (*recipe["overrides"], *overrides)
-        scenario = _build_scenario(source, changes, None if has_all else variants, tries_play=False)
+        scenario = build_scenario(source, changes, None if has_all else variants, tries_play=False)
         return scenario.beside(**recipe["beside"]) if "beside" in recipe else scenario
 
 
@@ -132,4 +132,4 @@ def _read_source(recipe: Mapping[str, Any], folder: Path, readable: frozenset[st
     else:
         name, text, home = recipe["name"], recipe["text"], None
     document = read_document(text, name, home, is_foreign=True, readable=readable)
-    return ScenarioSource(document, name, home, is_foreign=True, _readable=readable)
+    return ScenarioSource(document, name, home, is_foreign=True, readable=readable)

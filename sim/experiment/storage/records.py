@@ -5,7 +5,7 @@ from sim.engine.observed.failure_origins import FailureOrigin
 from sim.engine.observed.instance_calls import InstanceCalls
 from sim.engine.observed.path_totals import FollowedItems, PathTotals
 from sim.engine.observed.period_table import FlowPeriods, SeriesKey
-from sim.engine.observed.run import Blame, Run, SampledPeriod, _HandlerTime
+from sim.engine.observed.run import Blame, HandlerTime, Run, SampledPeriod
 from sim.engine.observed.series import Series, SeriesBlock
 from sim.experiment.running.origin import ResultProvenance
 from sim.experiment.running.warmup import Warmup
@@ -31,7 +31,7 @@ BLAME = StoredRecord(
     ),
 )
 FAILURE_ORIGIN = StoredRecord(FailureOrigin, stored_names("call outcome reasons count"))
-HANDLER_TIME = StoredRecord(_HandlerTime, stored_names("endpoint requests self_s in_calls_s calls_s uneven_calls"))
+HANDLER_TIME = StoredRecord(HandlerTime, stored_names("endpoint requests self_s in_calls_s calls_s uneven_calls"))
 SAMPLED_PERIOD = StoredRecord(SampledPeriod, stored_names("start_s end_s weight"))
 RUN = StoredRecord(
     Run,

@@ -10,7 +10,7 @@ from typing import Any
 
 from sim.core.distributions import Exponential
 from sim.core.errors import DsimError
-from sim.core.plugins import PLUGIN_OPTION, Plugin, _imports, _reload_changed_plugins, loaded_plugins
+from sim.core.plugins import PLUGIN_OPTION, Plugin, _imports, loaded_plugins, reload_changed_plugins
 from sim.core.words import listed
 from sim.experiment.running.user_code import plugins_used_by
 from sim.model import Model, RunPlan
@@ -96,7 +96,7 @@ class SavedScenario:
 
     def _check_plugins(self) -> None:
         if self.plugins:
-            _reload_changed_plugins()
+            reload_changed_plugins()
         for name, digest in _digests(loaded_plugins()).items():
             if self.plugins.get(name, digest) != digest:
                 raise DsimError(

@@ -38,7 +38,7 @@ ObjectKey = tuple[str, str]
 """The kind and name of a measured object."""
 
 
-def _arrow_tables(runs: Sequence[Run]) -> dict[str, pa.Table]:
+def arrow_tables(runs: Sequence[Run]) -> dict[str, pa.Table]:
     from sim.experiment.storage import arrow
 
     journal = [(run.variant, run.replication, *entry) for run in runs for entry in run.journal]

@@ -17,9 +17,9 @@ from sim.experiment.store import (
     FORMAT,
     REPAIR,
     SWEEP_MANIFEST,
-    _read_versioned,
-    _with_finite_numbers,
     is_results_folder,
+    read_versioned,
+    with_finite_numbers,
 )
 from sim.scenario.variants.ranges import KeyRange
 
@@ -54,7 +54,7 @@ def point_folder(folder: Path, number: int) -> Path:
 def write_sweep_manifest(manifest: SweepManifest, folder: Path) -> None:
     facts = {"format": FORMAT, "versions": software_versions(), **_SWEEP.write(manifest)}
     facts["points"] = [dict(zip(("variant", "values", "invalid"), point, strict=True)) for point in manifest.points]
-    text = json.dumps(_with_finite_numbers(facts), indent=2, ensure_ascii=False)
+    text = json.dumps(with_finite_numbers(facts), indent=2, ensure_ascii=False)
     (folder / SWEEP_MANIFEST).write_text(text + "\n", encoding="utf-8")
 
 
@@ -63,7 +63,7 @@ def read_sweep_manifest(folder: Path) -> SweepManifest:
     path = folder / SWEEP_MANIFEST
     if not path.is_file():
         raise DsimError(f"{folder}: {_why_no_sweep(folder)}")
-    facts = _read_versioned(path)
+    facts = read_versioned(path)
     try:
         return _from_facts(facts)
     except (AttributeError, KeyError, TypeError, ValueError) as error:

@@ -50,7 +50,7 @@ class SweepRuns:
 
 def _known_fault_free_windows(run: Run) -> Series | None:
     """Return the time series of a run without its faults, unless that takes another simulation."""
-    twin = run.fault_free._known_run if isinstance(run.fault_free, FaultFreeRun) else run.fault_free
+    twin = run.fault_free.known_run if isinstance(run.fault_free, FaultFreeRun) else run.fault_free
     return None if twin is None else twin.windows
 
 

@@ -42,7 +42,7 @@ from sim.experiment.selection.sweeps import SweepSelection
 from sim.experiment.selection.swept_values import shown_values, with_numeric_keys
 from sim.experiment.storage.folder import atomic_output_folder
 from sim.experiment.storage.tables import estimate_columns, make_data_frame
-from sim.experiment.store import REPAIR, _load_plugins, load_results, save_results
+from sim.experiment.store import REPAIR, load_plugins, load_results, save_results
 from sim.experiment.sweeps.folder import SweepManifest, point_folder, read_sweep_manifest, write_sweep_manifest
 from sim.experiment.sweeps.long_runs import (
     asks_about_long_run,
@@ -312,7 +312,7 @@ def load_sweep(directory: str | Path, *, plugins: Iterable[str | Path] = ()) -> 
     Raises: DsimError if the folder holds no sweep, is incomplete or damaged, or is from a newer version.
     """
     manifest = read_sweep_manifest(Path(directory))
-    _load_plugins(plugins)
+    load_plugins(plugins)
     points = [SweepPoint(variant, values, {}, invalid) for variant, values, invalid in manifest.points]
     builder = _SweepBuilder(points)
     for index, point in enumerate(points):

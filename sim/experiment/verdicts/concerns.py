@@ -8,7 +8,7 @@ from functools import lru_cache, partial
 from statistics import fmean
 from typing import Literal
 
-from sim.core.names import _RegionalUsers
+from sim.core.names import RegionalUsers
 from sim.core.numbers import Kind, format_quantity
 from sim.engine.measures import CLAIMED, MEASURES, MeasureInput
 from sim.engine.measures.estimator import value_of
@@ -60,11 +60,11 @@ class Concern:
 
 def _bad_share(seen: MeasureInput) -> float:
     """Return the share of failed or late requests. Long-lived clients have the concern `disconnected_share` instead."""
-    return 0.0 if seen._without_reconnects._long_lived else 1.0 - value_of(MEASURES["availability"], seen)
+    return 0.0 if seen.without_reconnects.long_lived else 1.0 - value_of(MEASURES["availability"], seen)
 
 
 def _unfinished_share(seen: MeasureInput) -> float:
-    names = [name for name in seen.names if name not in seen._long_lived]  # an attempt to connect is no queued work
+    names = [name for name in seen.names if name not in seen.long_lived]  # an attempt to connect is no queued work
     scopes = [run.scope("done", name) for run in seen.runs if run.all_work == "done" for name in names]
     return sum(one.cohort.unfinished for one in scopes) / max(sum(one.cohort.offered for one in scopes), 1)
 
@@ -158,7 +158,7 @@ def objectives(results: Replications, variant: str, expectations: Iterable[Expec
         if claim.op[0] == {"more": ">", "less": "<"}.get(CLAIMED[claim.metric].better)
         if outline.run.span(claim.after_s, claim.before_s) in (None, *outline.run.spans)
         if claim.source in (None, *(part.name for part in outline.services))
-        or _RegionalUsers.parse(str(claim.source)).source in classes  # a traffic class, or its users in one region
+        or RegionalUsers.parse(str(claim.source)).source in classes  # a traffic class, or its users in one region
     ]
     claims += filter(None, map(objective_claim, outline.sources))
     return list({(claim.text, claim.after_s, claim.before_s): claim for claim in claims}.values())

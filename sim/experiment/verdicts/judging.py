@@ -143,7 +143,7 @@ def long_run_estimate(results: Replications, claim: Claim, variant: str) -> Esti
         return None
     measure, reference = CLAIMED[claim.metric].name, claim.source or ""
     if measure == DISCONNECTED:
-        clients = _claim_estimates(results, claim, variant).seen._long_lived
+        clients = _claim_estimates(results, claim, variant).seen.long_lived
         return long_run.estimate_of(measure, clients[0]) if len(clients) == 1 else None
     return long_run.estimate_of(measure, reference)
 

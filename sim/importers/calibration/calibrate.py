@@ -21,7 +21,7 @@ from sim.importers.calibration.evidence import (
     measured_statistics,
     typical_latency_s,
 )
-from sim.importers.calibration.narrowing import _measured_cpu_conflicts, _narrow_with_measured_cpu
+from sim.importers.calibration.narrowing import measured_cpu_conflicts, narrow_with_measured_cpu
 from sim.importers.calibration.parameters import CalibrationParameter, nearest_scale_position
 from sim.importers.calibration.result import Calibration, ChangedValue, StageResult
 from sim.importers.calibration.search import CalibrationSolution, search_best_parameters, undetermined_key_groups
@@ -59,7 +59,7 @@ def calibrate(
     """
     if not stages:
         raise DsimError(f"{name}: there is no stage of a load test to calibrate it against")
-    _require_success(stages)
+    require_success(stages)
     stages = list(map(admitted_load, stages))
     scenario = load_text(text, name, folder=folder, tries_play=False)
     saturation_before = saturation_range(scenario)
@@ -68,7 +68,7 @@ def calibrate(
     candidates = CandidateParameters(scenario, evaluator)
     solution = best_solution(evaluator, candidates)
     best = _widen_scales_at_range_ends(candidates, solution.point) if evidence.is_near_saturation else solution.point
-    ends = _narrow_with_measured_cpu(candidates, best, _capacity_scales(evaluator, candidates, best))
+    ends = narrow_with_measured_cpu(candidates, best, _capacity_scales(evaluator, candidates, best))
     calibrated, warnings = write_calibration(scenario, best, ends, evaluator.load_per_s, evidence.is_near_saturation)
     results = _stage_results(evaluator, best)
     return Calibration(
@@ -86,14 +86,14 @@ def calibrate(
         is_near_saturation=evidence.is_near_saturation,
         warnings=(
             *_calibration_warnings(evaluator, best, results),
-            *_measured_cpu_conflicts(candidates, best),
+            *measured_cpu_conflicts(candidates, best),
             *warnings,
         ),
         notes=_calibration_notes(evidence, stages),
     )
 
 
-def _require_success(stages: Sequence[Stage]) -> None:
+def require_success(stages: Sequence[Stage]) -> None:
     if stages and all(stage.error_share == 1.0 for stage in stages):
         raise DsimError(
             f"{stages[0].source}: every request failed, so latency and capacity are unknown; check the URL and the "

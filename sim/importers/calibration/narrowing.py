@@ -79,7 +79,7 @@ def narrow_unknown_ranges(
     )
 
 
-def _narrow_with_measured_cpu(
+def narrow_with_measured_cpu(
     candidates: CandidateParameters, best: Point, spare: Sequence[CalibrationParameter]
 ) -> ParameterExtremes:
     """Narrow the ranges, but keep the pessimistic end of each measured CPU time unless the test came near saturation.
@@ -97,7 +97,7 @@ def _narrow_with_measured_cpu(
     return ends
 
 
-def _measured_cpu_conflicts(candidates: CandidateParameters, best: Point) -> Iterator[str]:
+def measured_cpu_conflicts(candidates: CandidateParameters, best: Point) -> Iterator[str]:
     """Warn of each measured CPU time that had to leave its declared range to explain the throughput."""
     for parameter, position in best.items():
         if candidates.is_measured(parameter) and parameter.is_open_ended and abs(parameter.deviations[position]) > 0.35:

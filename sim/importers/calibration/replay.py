@@ -138,7 +138,7 @@ def _with_load_generator(
     def as_tester(source: Source) -> Source:
         if stage.endpoints or source.name not in users:  # these were the real clients
             return source
-        timeout_s = stage.timeout_s or (source.policy._attempt_limit_s if (stage.error_share or 0.0) > 0.02 else None)
+        timeout_s = stage.timeout_s or (source.policy.attempt_limit_s if (stage.error_share or 0.0) > 0.02 else None)
         unlimited = replace(source.policy, read_timeout_s=None, total_timeout_s=None, deadline_s=None)
         return replace(source, policy=replace(unlimited, timeout_s=timeout_s, retry=None))
 

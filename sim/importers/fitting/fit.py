@@ -21,7 +21,7 @@ from sim.core.errors import DsimError
 from sim.core.units import UnitError, parse_duration, parse_rate, parse_share
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.storage.folder import write_atomically
-from sim.importers.calibration.calibrate import _require_success, calibrate
+from sim.importers.calibration.calibrate import calibrate, require_success
 from sim.importers.calibration.files import calibrate_without_scenario
 from sim.importers.calibration.result import Calibration
 from sim.importers.fitting.agreement import RecordedVersusSimulated, compare_with_recording
@@ -235,7 +235,7 @@ def _drop_failed_load_tests(sources: Sources) -> None:
     if sources.traces:
         return
     try:
-        _require_success(sources.stages)
+        require_success(sources.stages)
     except DsimError as error:
         if not sources.known:
             raise

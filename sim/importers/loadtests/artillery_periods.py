@@ -14,7 +14,7 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.importers.loadtests.rate_limits import mark_rate_limited
-from sim.importers.loadtests.requests import MIN_REQUESTS, _bias_notes, _drop_recovery_stages, _mean_or_median_s
+from sim.importers.loadtests.requests import MIN_REQUESTS, bias_notes, drop_recovery_stages, mean_or_median_s
 from sim.importers.loadtests.rows import with_notes
 from sim.importers.loadtests.segments import SAME_LOAD
 from sim.importers.loadtests.stage import Stage, drop_latencies_if_many_failed, think_time_s
@@ -201,7 +201,7 @@ def _steady_stages(periods: Sequence[Period], total: Period, source: str) -> lis
         duration_s = groups[0].duration_s * total.sent / groups[0].sent
         total = total._replace(duration_s=duration_s, closed_users=groups[0].closed_users)
         return [_build_stage(total, unanswered, source)]
-    stages = _drop_recovery_stages(
+    stages = drop_recovery_stages(
         [_build_stage(group, unanswered, f"{source}, stage {number}") for number, group in enumerate(groups, 1)]
     )
     whole = _build_stage(total, unanswered, source)
@@ -210,7 +210,7 @@ def _steady_stages(periods: Sequence[Period], total: Period, source: str) -> lis
         stages,
         f"Left out: {unused:,.0f} of {total.sent:,.0f} requests of {source} (outside steady load).",
         f"The percentiles of {source} are averages over periods of 10 s.",
-        *_bias_notes(stages, whole.mean_s or 0.0, whole.error_share or 0.0, source),
+        *bias_notes(stages, whole.mean_s or 0.0, whole.error_share or 0.0, source),
     )
 
 
@@ -228,7 +228,7 @@ def _build_stage(period: Period, unanswered: float, source: str) -> Stage:
         error_share=1.0 - period.good / ended if ended else 1.0,
     )
     if period.closed_users:
-        users, latency_s = max(round(period.closed_users), 1), _mean_or_median_s(stage)
+        users, latency_s = max(round(period.closed_users), 1), mean_or_median_s(stage)
         think_s = think_time_s(users, period.sent / period.duration_s, latency_s)
         stage = replace(stage, rate_per_s=None, users=users, think_s=think_s)
     return drop_latencies_if_many_failed(stage) if period.mixes_failures else stage

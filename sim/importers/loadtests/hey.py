@@ -20,7 +20,7 @@ from sim.importers.loadtests.rate_limits import mark_rate_limited
 from sim.importers.loadtests.requests import MIN_REQUESTS, LoadTestRequests, cut_into_stages
 from sim.importers.loadtests.rows import DroppedRows, NoRowsError, Text, read_runs, with_notes
 from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed, think_time_s
-from sim.importers.loadtests.table import _read_batches, find_header
+from sim.importers.loadtests.table import find_header, read_batches
 
 MAX_KEPT = 1_000_000
 _ROUNDING_S = 0.00015
@@ -61,7 +61,7 @@ def read_csv(text: Text, source: str) -> list[Stage]:
 
 def _read_columns(text: Text, dropped: DroppedRows) -> np.ndarray:
     """Return the start, the latency and the status code of each response, with shape (3, rows)."""
-    keys, tables = ("offset", "response_time", "status_code"), _read_batches(text, _is_header, dropped)
+    keys, tables = ("offset", "response_time", "status_code"), read_batches(text, _is_header, dropped)
     try:
         return np.hstack([[table.numeric_column(key, is_required=True) for key in keys] for table in tables])
     except NoRowsError:

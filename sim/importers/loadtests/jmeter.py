@@ -23,7 +23,7 @@ from sim.importers.loadtests.rate_limits import mark_rate_limited
 from sim.importers.loadtests.requests import LoadTestRequests, cut_into_stages
 from sim.importers.loadtests.rows import DroppedRows, Text, text_chunks, with_notes
 from sim.importers.loadtests.stage import Stage
-from sim.importers.loadtests.table import CsvTable, _read_batches, find_header
+from sim.importers.loadtests.table import CsvTable, find_header, read_batches
 
 _SUMS = "transactions that sum up other rows"
 _ONLY_TRANSACTIONS = "{} has only transactions, so each counts as one request, with any pauses that its time includes."
@@ -95,7 +95,7 @@ def read_csv(text: Text, source: str) -> list[Stage]:
     chunks = text_chunks(text)
     first = next(chunks, "")
     text = chain([_missing_header(first) + first], chunks)
-    batches = (_csv_columns(table, labels, threads) for table in _read_batches(text, _is_header, dropped))
+    batches = (_csv_columns(table, labels, threads) for table in read_batches(text, _is_header, dropped))
     rows = _CsvRows(*map(np.concatenate, zip(*batches, strict=True)))
     is_request = _select_requests(rows, labels, dropped)
     notes = list(_ambiguity_notes(rows, is_request, any(labels), source))

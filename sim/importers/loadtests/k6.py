@@ -19,7 +19,7 @@ from sim.importers.loadtests.rate_limits import mark_rate_limited
 from sim.importers.loadtests.requests import LoadTestRequests, cut_into_stages
 from sim.importers.loadtests.rows import DroppedRows, Text, parse_lines
 from sim.importers.loadtests.stage import Stage
-from sim.importers.loadtests.table import CsvTable, _read_batches, find_header
+from sim.importers.loadtests.table import CsvTable, find_header, read_batches
 
 NO_REQUESTS = "has no http_req_duration; must be the result of a test that sends HTTP requests"
 _METRICS = ("http_req_duration", "vus", "vus_max", "iterations", "dropped_iterations")
@@ -87,7 +87,7 @@ def read_json(text: Text, source: str) -> list[Stage]:
 def read_csv(text: Text, source: str) -> list[Stage]:
     """Return the stages (periods of steady load) in the output of `k6 run --out csv`."""
     dropped = DroppedRows()
-    samples = _by_metric(np.concatenate([_csv_rows(table) for table in _read_batches(text, _is_header, dropped)]))
+    samples = _by_metric(np.concatenate([_csv_rows(table) for table in read_batches(text, _is_header, dropped)]))
     return dropped.report(_read_stages(samples, source), source)
 
 

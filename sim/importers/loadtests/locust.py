@@ -18,11 +18,11 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.importers.loadtests.locust_events import EndpointHistory, EventCounts, StageWithoutTimers, row_types
-from sim.importers.loadtests.requests import _FEWEST_REQUESTS, MIN_REQUESTS
+from sim.importers.loadtests.requests import FEWEST_REQUESTS, MIN_REQUESTS
 from sim.importers.loadtests.rows import DroppedRows, Text
 from sim.importers.loadtests.segments import MIN_BINS, steady_user_count_periods
 from sim.importers.loadtests.stage import QUANTILES, Stage, drop_latencies_if_many_failed, think_time_s
-from sim.importers.loadtests.table import CsvTable, _read_batches, find_header, read_table
+from sim.importers.loadtests.table import CsvTable, find_header, read_batches, read_table
 
 _HISTORY_BATCH_ROWS = 1000
 """The rows are wide, and larger batches do not fit the processor's cache."""
@@ -143,7 +143,7 @@ def read_history(text: Text, source: str) -> list[Stage]:
         first += int(np.argmin(count[first:end]))  # --reset-stats starts the totals again after the ramp-up
         requests, duration_s = count[last] - count[first], float(time_s[last] - time_s[first])
         is_short = (
-            requests < _FEWEST_REQUESTS
+            requests < FEWEST_REQUESTS
             if is_ramp
             else last - first < MIN_BINS or requests < MIN_REQUESTS or not users[last]
         )
@@ -177,7 +177,7 @@ def read_history(text: Text, source: str) -> list[Stage]:
 def _history_totals(text: Text, dropped: DroppedRows) -> tuple[CsvTable, bool, EndpointHistory]:
     """Return the rows named Aggregated, whether there are also rows for single endpoints, and those rows."""
     rows, lines, has_endpoints, endpoints = list[list[str]](), list[int](), False, EndpointHistory()
-    for table in _read_batches(text, _is_history_header, dropped, _HISTORY_BATCH_ROWS):
+    for table in read_batches(text, _is_history_header, dropped, _HISTORY_BATCH_ROWS):
         names = table.column_text("name")
         totals = table.filter_rows([name.lower() == "aggregated" for name in names])
         dropped["unreadable"] += names.count("")

@@ -19,7 +19,7 @@ from sim.importers.loadtests.rate_limits import mark_rate_limited
 from sim.importers.loadtests.requests import LoadTestRequests, cut_into_stages
 from sim.importers.loadtests.rows import DroppedRows, Text, with_notes
 from sim.importers.loadtests.stage import Stage
-from sim.importers.loadtests.table import CsvTable, _read_batches, find_header
+from sim.importers.loadtests.table import CsvTable, find_header, read_batches
 
 _START = r"t|ts|at|time|time_?stamp|date_?time|offset|(start|started|sent|send)(_at|_time)?"
 _END = r"(end|ended|finished|completed)(_at|_time)?"
@@ -43,7 +43,7 @@ def read_csv(text: Text, source: str) -> list[Stage]:
     """Return the stages (periods of steady load) of a CSV file with one row per request."""
     dropped = DroppedRows()
     batches, notes = zip(
-        *(_request_columns(table, source) for table in _read_batches(text, _is_header, dropped)), strict=True
+        *(_request_columns(table, source) for table in read_batches(text, _is_header, dropped)), strict=True
     )
     start_s, latency_s, is_ok, users, rejected = map(np.concatenate, zip(*batches, strict=True))
     del batches

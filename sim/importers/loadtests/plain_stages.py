@@ -19,7 +19,7 @@ from sim.importers.loadtests.columns import (
 )
 from sim.importers.loadtests.rows import DroppedRows, with_notes
 from sim.importers.loadtests.stage import Stage, think_time_s
-from sim.importers.loadtests.table import CsvTable, _read_batches, find_header
+from sim.importers.loadtests.table import CsvTable, find_header, read_batches
 
 USERS = r"((concurrent|virtual|active|num)_)?(users|vus|clients|connections|conns)|concurrency|user_count"
 _PER_TIME = r"(?:(?:req|reqs|requests?|r|1)_)?per_(?:s|sec|second|min|minute)|[rqt]ps|rpm|req_s|hz"
@@ -67,7 +67,7 @@ def read_csv(text: str, source: str) -> list[Stage]:
     """Return one load-test stage for each row of a CSV file. A row with a number of users is closed-loop, and its rate
     is the throughput that they achieved."""
     dropped = DroppedRows()
-    columns = _StageColumns(next(_read_batches(text, is_header_of_stages, dropped, None)))
+    columns = _StageColumns(next(read_batches(text, is_header_of_stages, dropped, None)))
     stages = [columns.stage_from_row(row, f"{source}, line {line}") for row, line in enumerate(columns.table.lines)]
     notes = (
         *(f"{source}: {note}" for note in columns.notes),

@@ -17,7 +17,7 @@ from sim.importers.loadtests.stage import QUANTILES, Stage, think_time_s
 MAX_BINS = 900
 MIN_REQUESTS = 20
 """Minimum number of requests for a period of steady load to count as a load-test stage."""
-_FEWEST_REQUESTS = 4
+FEWEST_REQUESTS = 4
 """Minimum number of requests in a file without such a period. Fewer give no median."""
 MIN_STEP_BINS = 8
 """Minimum number of time bins in a stage of a closed-loop test. A shorter change of rate is a stall or the end of the
@@ -56,9 +56,9 @@ class LoadTestRequests:
 
 def cut_into_stages(requests: LoadTestRequests, source: str) -> list[Stage]:
     """Return one stage for each period of steady load. Raises: DsimError if there are too few requests."""
-    if len(requests.start_s) < _FEWEST_REQUESTS:
+    if len(requests.start_s) < FEWEST_REQUESTS:
         noun = "request" if len(requests.start_s) == 1 else "requests"
-        raise DsimError(f"has {len(requests.start_s)} {noun}; at least {_FEWEST_REQUESTS} are needed")
+        raise DsimError(f"has {len(requests.start_s)} {noun}; at least {FEWEST_REQUESTS} are needed")
     requests = requests.select_rows(np.argsort(requests.start_s, kind="stable"))
     gaps_s = np.diff(requests.start_s)
     pause_s = max(LONGEST_PAUSE_S, 50.0 * float(np.median(gaps_s)), 2.0 * float(requests.latency_s.max()))
@@ -66,14 +66,14 @@ def cut_into_stages(requests: LoadTestRequests, source: str) -> list[Stage]:
     runs = np.split(np.arange(len(requests.start_s)), np.flatnonzero(gaps_s > pause_s) + 1)
     for rows in runs:
         if len(rows) >= MIN_REQUESTS:
-            stages += _drop_recovery_stages(
+            stages += drop_recovery_stages(
                 list(
                     _ContinuousRun(
                         requests if len(rows) > len(gaps_s) else requests.select_rows(rows), source, requests.start_s[0]
                     ).steady_stages()
                 )
             )
-    for rows in [] if stages else [rows for rows in runs if len(rows) >= _FEWEST_REQUESTS]:
+    for rows in [] if stages else [rows for rows in runs if len(rows) >= FEWEST_REQUESTS]:
         stages += _ContinuousRun(requests.select_rows(rows), source, requests.start_s[0]).average_stage()
     if not stages:
         raise DsimError(f"has no period of steady load with at least {MIN_REQUESTS} requests; test for longer")
@@ -83,11 +83,11 @@ def cut_into_stages(requests: LoadTestRequests, source: str) -> list[Stage]:
         note = f"Left out: {unused:,} of {total:,} requests of {source} (outside steady load)."
         successes = int(requests.is_ok.sum())
         mean_s = float(requests.latency_s[requests.is_ok].mean()) if successes else 0.0
-        return with_notes(stages, note, *_bias_notes(stages, mean_s, 1.0 - successes / total, source))
+        return with_notes(stages, note, *bias_notes(stages, mean_s, 1.0 - successes / total, source))
     return stages
 
 
-def _bias_notes(stages: list[Stage], whole_s: float, error_share: float, source: str) -> Iterator[str]:
+def bias_notes(stages: list[Stage], whole_s: float, error_share: float, source: str) -> Iterator[str]:
     """Report if the stages differ from the whole test by more than a tenth in mean latency or error rate."""
     successes = [(stage.count or 0) * (1.0 - (stage.error_share or 0.0)) for stage in stages]
     if not sum(successes):
@@ -103,16 +103,16 @@ def _bias_notes(stages: list[Stage], whole_s: float, error_share: float, source:
         yield f"The error rate is {whole:.1f} % in all of {source}, but {100 * used:.1f} % in the part used."
 
 
-def _drop_recovery_stages(stages: list[Stage]) -> list[Stage]:
+def drop_recovery_stages(stages: list[Stage]) -> list[Stage]:
     """Leave out lower loads that follow an overload, as long as they still suffer from its backlog."""
     kept: list[Stage] = []
     for stage in stages:
         before = kept[-1] if kept else None
         if before and before.rate_per_s and stage.rate_per_s and stage.rate_per_s < before.rate_per_s:
-            fastest = min(kept, key=lambda other: _mean_or_median_s(other) or math.inf)
+            fastest = min(kept, key=lambda other: mean_or_median_s(other) or math.inf)
             was_overloaded = (before.throughput_per_s or 0.0) < 0.85 * before.rate_per_s
             fails_more = (stage.error_share or 0.0) > (fastest.error_share or 0.0) + 0.02
-            is_slow = (_mean_or_median_s(stage) or math.inf) > 3.0 * _mean_or_median_s(fastest)
+            is_slow = (mean_or_median_s(stage) or math.inf) > 3.0 * mean_or_median_s(fastest)
             if was_overloaded and (fails_more or is_slow):
                 note = f"Left out {stage.source}: it began with the backlog of an overload."
                 kept[-1] = replace(before, notes=(*before.notes, note))
@@ -121,7 +121,7 @@ def _drop_recovery_stages(stages: list[Stage]) -> list[Stage]:
     return kept
 
 
-def _mean_or_median_s(stage: Stage) -> float:
+def mean_or_median_s(stage: Stage) -> float:
     """Return the mean latency, or else the median; 0 if neither is known."""
     return stage.mean_s or stage.quantiles_s.get(0.5, 0.0)
 
@@ -182,7 +182,7 @@ class _ContinuousRun:
     def average_stage(self) -> list[Stage]:
         """Return the whole run as one stage, until its last response."""
         end_s = max(float(self.edges_s[-1]), float(self.end_s.max()) + 1e-6)
-        stage = self._build_stage(float(self.edges_s[0]), end_s, _FEWEST_REQUESTS)
+        stage = self._build_stage(float(self.edges_s[0]), end_s, FEWEST_REQUESTS)
         assert stage
         notes = [f"{self.source} is too short to show a steady load, so its average is used."]
         if len(self.end_s) < MIN_REQUESTS:

@@ -180,10 +180,10 @@ class CsvTable:
 
 def read_table(text: str, is_header: HeaderTest) -> CsvTable:
     """Read the rows below the header, without empty rows, comments, repeated headers and a row of totals."""
-    return next(_read_batches(text, is_header, DroppedRows(), None))
+    return next(read_batches(text, is_header, DroppedRows(), None))
 
 
-def _read_batches(
+def read_batches(
     text: Text, is_header: HeaderTest, dropped: DroppedRows, size: int | None = _BATCH_ROWS
 ) -> Iterator[CsvTable]:
     """Yield the rows below the header in tables of about `size` rows, so that a long file needs little memory."""

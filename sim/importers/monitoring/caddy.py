@@ -10,7 +10,7 @@ from typing import Any
 import msgspec
 
 from sim.importers.manifests.calls.calls import parse_manifest_duration
-from sim.importers.monitoring.log_entries import LineFields, _unix_time_s
+from sim.importers.monitoring.log_entries import LineFields, unix_time_s
 
 _CONSOLE = re.compile(r"(\d{4}[/-]\d\d[/-]\d\d[ T]\S++|\d[\d.e+]{9,})\s++\S++\s++http\.log\.access[^{]*(\{.*)")
 _SLASHED_DATE = re.compile(r"\d{4}/\d\d/")
@@ -35,7 +35,7 @@ def parse_entry(fields: dict[str, Any]) -> LineFields | None:
         else float(duration)
     )
     if isinstance(end, str):
-        end = _unix_time_s(end.replace("/", "-", 2) if _SLASHED_DATE.match(end) else end)
+        end = unix_time_s(end.replace("/", "-", 2) if _SLASHED_DATE.match(end) else end)
     end_s = float(end)
     while 1e11 < end_s < math.inf:  # milliseconds or nanoseconds
         end_s /= 1e3

@@ -26,7 +26,7 @@ _KEY = re.compile(
 
 def stated_duration_s(fields: Mapping[str, Any]) -> float | None:
     """Return a duration such as `"duration_ms": 12` or `"latency": "12ms"`; NaN if it is blank, None if absent."""
-    for key, unit_s in _duration_keys(tuple(fields)):
+    for key, unit_s in duration_keys(tuple(fields)):
         value = fields[key]
         try:
             if isinstance(value, str) and value.endswith("s"):
@@ -44,7 +44,7 @@ def _text_duration_s(text: str) -> float:
 
 
 @lru_cache(maxsize=256)
-def _duration_keys(names: tuple[str, ...]) -> list[tuple[str, float | None]]:
+def duration_keys(names: tuple[str, ...]) -> list[tuple[str, float | None]]:
     """Return the keys that name the duration of a whole request, each with its unit if it has one."""
     # Beside the duration, Envoy's request and response durations are parts of it.
     names = tuple(name for name in names if name.startswith("duration")) or names

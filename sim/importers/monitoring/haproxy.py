@@ -7,8 +7,8 @@ import re
 from datetime import UTC, datetime
 from functools import lru_cache
 
-from sim.importers.monitoring.lines import _HAPROXY, _HAPROXY_CLF
-from sim.importers.monitoring.log_entries import _MONTHS, LineFields, _common_log_time_s
+from sim.importers.monitoring.lines import HAPROXY, HAPROXY_CLF
+from sim.importers.monitoring.log_entries import MONTHS, LineFields, common_log_time_s
 
 _TIMERS = re.compile(r"/[-0-9]++/[-0-9]++/")
 _HAPROXY_EPOCH = re.compile(r" (\[[^ \]]{24}\] )?([0-9]{10})(\.[0-9]{3})? (?=[^ ]+ [^ /]+/)")
@@ -16,23 +16,23 @@ _HAPROXY_EPOCH = re.compile(r" (\[[^ \]]{24}\] )?([0-9]{10})(\.[0-9]{3})? (?=[^ 
 
 def parse_line(text: str) -> LineFields | None:
     """Parse an HAProxy line. The time in which the client sent its request is excluded."""
-    if not (found := _HAPROXY.search(text) or _search_with_unix_time(text)):
+    if not (found := HAPROXY.search(text) or _search_with_unix_time(text)):
         return None
     date, part, backend, server, timers, whole, status, ending, request = found.groups("")
     reading_s, queued_s = _haproxy_delays_s(timers)
-    at_s, length_s = _common_log_time_s(date) + float(part) + reading_s, int(whole) / 1000.0 - reading_s
+    at_s, length_s = common_log_time_s(date) + float(part) + reading_s, int(whole) / 1000.0 - reading_s
     vague_s = 0.001 if part != ".000" or found.string is text else 1.0
     return build_line(at_s, vague_s, request, int(status), length_s, queued_s, backend, server, ending)
 
 
 def parse_clf_line(text: str) -> LineFields | None:
     """Parse a line of `option httplog clf`, which starts like one of nginx."""
-    if not (found := _HAPROXY_CLF.search(text)):
+    if not (found := HAPROXY_CLF.search(text)):
         return None
     date, request, status, backend, server, timers, whole, ending = found.groups()
     reading_s, queued_s = _haproxy_delays_s(timers.replace(" ", "/"))
     # Its field `%ms` belongs to the accept date, not to this one.
-    at_s, length_s = _common_log_time_s(date) + reading_s, int(whole) / 1000.0 - reading_s
+    at_s, length_s = common_log_time_s(date) + reading_s, int(whole) / 1000.0 - reading_s
     return build_line(at_s, 1.0, request, int(status), length_s, queued_s, backend, server, ending)
 
 
@@ -58,13 +58,13 @@ def build_line(
 
 def _search_with_unix_time(text: str) -> re.Match[str] | None:
     """Match a custom layout with a Unix time. Lines of other proxies lack the timers, and are rejected early."""
-    return _HAPROXY.search(_HAPROXY_EPOCH.sub(_as_haproxy_date, text, 1)) if _TIMERS.search(text) else None
+    return HAPROXY.search(_HAPROXY_EPOCH.sub(_as_haproxy_date, text, 1)) if _TIMERS.search(text) else None
 
 
 def _as_haproxy_date(found: re.Match[str]) -> str:
     """Return the usual date for a Unix time that a custom layout has after it or in its place."""
     at = datetime.fromtimestamp(int(found[2]), UTC)
-    return " " + (found[1] or f"[{at:%d}/{_MONTHS[at.month - 1]}/{at:%Y:%H:%M:%S}{found[3] or '.000'}] ")
+    return " " + (found[1] or f"[{at:%d}/{MONTHS[at.month - 1]}/{at:%Y:%H:%M:%S}{found[3] or '.000'}] ")
 
 
 @lru_cache(maxsize=1 << 14)

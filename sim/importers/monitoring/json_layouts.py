@@ -10,14 +10,14 @@ import re
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from sim.importers.monitoring.durations import _duration_keys, stated_duration_s
+from sim.importers.monitoring.durations import duration_keys, stated_duration_s
 from sim.importers.monitoring.log_entries import (
     AccessLogLine,
     LineFields,
-    _envoy_line,
-    _nginx_line,
-    _traefik_upstream,
-    _unix_time_s,
+    envoy_line,
+    nginx_line,
+    traefik_upstream,
+    unix_time_s,
 )
 
 _KEYS = {
@@ -34,7 +34,7 @@ _ADDRESS = re.compile(r"unix:|[\w.:\[\]-]+:\d+(?:$|[, ])|[\d.]+$")
 """The key `ua` holds the upstream's address in some layouts, and the user agent in others."""
 _NESTED = ("@fields", "http", "httpRequest", "req", "res")
 """JSON keys under which loggers group the fields of a request."""
-_UNKNOWN_PROXY = "proxy"
+UNKNOWN_PROXY = "proxy"
 """The writer of a custom layout that states the unit of its times."""
 _ENVOY_DETAILS = ("authority", "upstream_cluster", "requested_server_name", "response_flags")
 _NOT_PLAIN_NGINX = (
@@ -55,9 +55,9 @@ def _is_traefik_json(fields: dict[str, Any]) -> bool:
 
 def _parse_traefik_json(fields: dict[str, Any]) -> LineFields:
     """Parse a JSON line of Traefik, whose durations are in nanoseconds. Raises: ValueError."""
-    at_s = _unix_time_s(fields.get("StartUTC") or fields.get("StartLocal") or fields["time"])
+    at_s = unix_time_s(fields.get("StartUTC") or fields.get("StartLocal") or fields["time"])
     duration_ns = fields.get("Duration")
-    upstream, server = _traefik_upstream(
+    upstream, server = traefik_upstream(
         fields.get("KubernetesServiceName") or fields.get("ServiceName") or fields.get("RouterName") or "",
         str(fields.get("ServiceAddr") or fields.get("ServiceURL") or ""),
     )
@@ -78,7 +78,7 @@ def _parse_traefik_json(fields: dict[str, Any]) -> LineFields:
 
 
 def _is_envoy_json(fields: dict[str, Any]) -> bool:
-    """Return whether a line has Istio's default keys. Other spellings take the slower `_parse_custom_fields`."""
+    """Return whether a line has Istio's default keys. Other spellings take the slower `parse_custom_fields`."""
     return (
         "response_flags" in fields
         and "start_time" in fields
@@ -91,8 +91,8 @@ def _is_envoy_json(fields: dict[str, Any]) -> bool:
 
 
 def _parse_envoy_json(fields: dict[str, Any]) -> LineFields:
-    return _envoy_line(
-        _unix_time_s(str(fields["start_time"])),
+    return envoy_line(
+        unix_time_s(str(fields["start_time"])),
         f"{fields['method'] or '-'} {fields['path'] or '-'}",
         fields["response_code"],
         "" if fields["duration"] is None else str(fields["duration"]),
@@ -104,13 +104,13 @@ def _parse_envoy_json(fields: dict[str, Any]) -> LineFields:
     )
 
 
-def _parse_custom_fields(fields: dict[str, Any]) -> LineFields | None:
+def parse_custom_fields(fields: dict[str, Any]) -> LineFields | None:
     """Parse a structured line whose keys the user chose."""
     _flatten(fields)
-    start, end, method, path, status, length, waited, server = _known_values(fields)
+    start, end, method, path, status, length, waited, server = known_values(fields)
     if not (status := status.removesuffix(".0")) or not (start or end):
         return None
-    at_s = _unix_time_s(start or end)
+    at_s = unix_time_s(start or end)
     request = (
         f"{method} {path}"
         if method and path
@@ -126,14 +126,14 @@ def _parse_custom_fields(fields: dict[str, Any]) -> LineFields | None:
     ):
         host, cluster, sni, flags = [str(fields.get(key) or "") for key in _ENVOY_DETAILS]
         length = length if stated_s is None else str(1e3 * stated_s)
-        return _envoy_line(at_s, request, status, length, host, server, cluster, sni, flags)
+        return envoy_line(at_s, request, status, length, host, server, cluster, sni, flags)
     name = str(fields.get("proxy_upstream_name") or fields.get("upstream_name") or "").strip("-")
-    proxy = "ingress-nginx" if name else "nginx" if stated_s is None else _UNKNOWN_PROXY
+    proxy = "ingress-nginx" if name else "nginx" if stated_s is None else UNKNOWN_PROXY
     if stated_s is not None:
         length = str(stated_s)
     elif is_unitless and not _AS_NGINX.fullmatch(length):
         length = ""
-    line = _nginx_line(proxy, at_s, request, status, length, name, server, waited)
+    line = nginx_line(proxy, at_s, request, status, length, name, server, waited)
     if stated_s is not None and waited and AccessLogLine(*line).waited_s > 1.5 * stated_s + 0.002:
         line = AccessLogLine(*line)._replace(waited_s=math.nan)  # in another unit; the total stands for it
     return (proxy, at_s, *line[2:]) if start else line
@@ -148,7 +148,7 @@ def _flatten(fields: dict[str, Any]) -> None:
         fields["response_time_ms"] = fields["responseTime"]
 
 
-def _known_values(fields: dict[str, Any]) -> list[str]:
+def known_values(fields: dict[str, Any]) -> list[str]:
     """Return the value for each entry of `_KEYS`, or ""."""
     values = [""] * len(_KEYS)
     for position, key in _present_keys(tuple(fields)):
@@ -164,7 +164,7 @@ class _FlatLayout(NamedTuple):
     unit_s: float | None
 
 
-def _flat_layout(entries: list[dict[str, Any]]) -> _FlatLayout | None:
+def flat_layout(entries: list[dict[str, Any]]) -> _FlatLayout | None:
     """Return the layout if all entries have the same top-level keys, and these leave no doubt about the duration."""
     names = entries[0].keys()
     if not names.isdisjoint(_NOT_PLAIN_NGINX) or min(map(len, entries)) < len(set[str]().union(*entries)):
@@ -172,13 +172,13 @@ def _flat_layout(entries: list[dict[str, Any]]) -> _FlatLayout | None:
     keys = {field: next((key for key in spellings if key in names), "") for field, spellings in _KEYS.items()}
     if "request_time" in names and stated_duration_s(entries[0]) is None:
         return _FlatLayout(list(keys.values()), None)
-    key, unit_s = next(iter(_duration_keys(tuple(names))), ("", None))
+    key, unit_s = next(iter(duration_keys(tuple(names))), ("", None))
     if not unit_s or keys["length"] or keys["waited"] or "upstream_cluster" in names:
         return None
     return _FlatLayout(list((keys | {"length": key}).values()), unit_s)
 
 
-def _parse_flat_json(fields: dict[str, Any], layout: _FlatLayout) -> LineFields | None:
+def parse_flat_json(fields: dict[str, Any], layout: _FlatLayout) -> LineFields | None:
     """Parse a line that has all its values."""
     (_, end_key, method_key, path_key, status_key, length_key, waited_key, server_key), unit_s = layout
     end, method, path = fields.get(end_key), fields.get(method_key), fields.get(path_key)
@@ -191,9 +191,9 @@ def _parse_flat_json(fields: dict[str, Any], layout: _FlatLayout) -> LineFields 
         return None
     if unit_s and not isinstance(length, (int, float)):
         return None
-    return _nginx_line(
-        _UNKNOWN_PROXY if unit_s else "nginx",
-        _unix_time_s(str(end)),
+    return nginx_line(
+        UNKNOWN_PROXY if unit_s else "nginx",
+        unix_time_s(str(end)),
         request,
         status,
         length * unit_s if unit_s else length,

@@ -20,20 +20,20 @@ from sim.core.time_texts import parse_iso_date
 from sim.importers.formats import LOG, detectors_and_readers, formats_of
 from sim.importers.monitoring.caddy import parse_console_line
 from sim.importers.monitoring.json_layouts import (
-    _flat_layout,
-    _known_values,
-    _parse_custom_fields,
-    _parse_flat_json,
+    flat_layout,
+    known_values,
+    parse_custom_fields,
+    parse_flat_json,
 )
 from sim.importers.monitoring.log_entries import (
     NO_STATUS,
     AccessLogLine,
     LineFields,
-    _envoy_line,
-    _nginx_line,
-    _traefik_line,
     _tries_s,
-    _unix_time_s,
+    envoy_line,
+    nginx_line,
+    traefik_line,
+    unix_time_s,
 )
 
 __all__ = ["parse_log_line"]
@@ -65,12 +65,12 @@ _ENVOY = re.compile(
     rf'(?:|[^\s"]++ (?:|[^\s"]++ ))(?:{_QUOTED} (?:{_QUOTED} |)|)\d++ \d++ (\d++) (?:\d++|-)'
     rf'(?: {_QUOTED} {_QUOTED} {_QUOTED} "([^"]*+)" "([^"]*+)"(?: (\S++)(?: \S++ \S++ \S++ (\S++)|)|)|)'
 )
-_HAPROXY = re.compile(
+HAPROXY = re.compile(
     rf"\[({_DATE})(\.[0-9]++)\] [^ ]++ ([^ /]++)/([^ ]++) "
     r"(-?+[0-9]++/-?+[0-9]++/-?+[0-9]++)/-?+[0-9]++/\+?+([0-9]++) (-?+[0-9]++) "
     r'(?:[^ ]++ [^ ]++ [^ ]++ ([A-Za-z-]{2})|)[^"{]*+(?:\{.*\} |)(?:"([^"]*+)|)'
 )
-_HAPROXY_CLF = re.compile(
+HAPROXY_CLF = re.compile(
     rf'\[({_DATE} [+-]\d{{4}})\] "([^"]*+)" (-?\d++) \+?\d++ "-?" "-?" \d++ \d++ "[^"]*+" "([^"]*+)" "([^"]*+)" '
     r"(-?\d++ -?\d++ -?\d++) -?\d++ \+?(\d++) ([A-Za-z-]{2})"
 )
@@ -80,7 +80,7 @@ _LENGTH: Final = 5
 """The position of `length_s` in a line's fields."""
 _NO_VALUE = re.compile(r'(": ?)-?(?= ?[,}])')
 _decode_json = msgspec.json.Decoder().decode
-_whole_second_s = lru_cache(maxsize=4096)(_unix_time_s)
+_whole_second_s = lru_cache(maxsize=4096)(unix_time_s)
 """Convert a date without fractions of a second, which many lines share."""
 _PARSE_ERRORS = ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError, msgspec.DecodeError
 
@@ -93,37 +93,37 @@ def _parse_nginx(text: str) -> LineFields | None:
     if "ms" in rest and (traefik := _TRAEFIK.match(rest)):
         router, server, length_ms = traefik.groups("")
         status = NO_STATUS if status == "-" else status
-        return _traefik_line(time_s, request, status, (int(length_ms) + 0.5) / 1e3, router, server)
+        return traefik_line(time_s, request, status, (int(length_ms) + 0.5) / 1e3, router, server)
     if status == "-":
         return _parse_custom_nginx(text)
     if "[" in rest and (ingress := _INGRESS.match(rest)):
         length, name, other, server, waited = ingress.groups("")
-        return _nginx_line("ingress-nginx", time_s, request, status, length, other or name, server, waited)
+        return nginx_line("ingress-nginx", time_s, request, status, length, other or name, server, waited)
     length, waited, server = _appended_fields(rest)
-    if not length and '" "' in rest and _HAPROXY_CLF.search(text):
+    if not length and '" "' in rest and HAPROXY_CLF.search(text):
         return None
     if not length and "." in text[1:5] and (leading := _LEADING_TIMES.match(text)):
         length, waited, _ = _appended_fields(leading[0])
-    return _nginx_line("nginx", time_s, request, status, length, "", server, waited)
+    return nginx_line("nginx", time_s, request, status, length, "", server, waited)
 
 
 def _parse_custom_nginx(text: str) -> LineFields | None:
     """Parse any `log_format` in which `$status` follows `$request`, LTSV, and that of Nginx Proxy Manager."""
     if "\tstatus:" in text and (line := _parse_ltsv(text)):
         return line
-    if not (date := _CUSTOM_TIME.search(text)) or ("] " in text and (_ENVOY.search(text) or _HAPROXY.search(text))):
+    if not (date := _CUSTOM_TIME.search(text)) or ("] " in text and (_ENVOY.search(text) or HAPROXY.search(text))):
         return None
     if "[Client " in text and (found := _PROXY_MANAGER.search(text)):
-        return _nginx_line("nginx", _whole_second_s(date[0]), f"{found[2]} {found[3]}", found[1], "", "", "", "")
+        return nginx_line("nginx", _whole_second_s(date[0]), f"{found[2]} {found[3]}", found[1], "", "", "", "")
     if not (found := _CUSTOM_REQUEST.search(text)):
         return None
     # The date's colons would look like named fields.
     rest = f"{text[: found.start()]} {text[found.end() :]}".replace(date[0], "-")
     length, waited, server = _appended_fields(rest.replace("|", " "))
-    return _nginx_line("nginx", _whole_second_s(date[0]), found[1], found[2], length, "", server, waited)
+    return nginx_line("nginx", _whole_second_s(date[0]), found[1], found[2], length, "", server, waited)
 
 
-def _has_guessed_layout(text: str) -> bool:
+def has_guessed_layout(text: str) -> bool:
     """Return whether only the order and the look of a line's values tell what they are."""
     return (
         not _NGINX.search(text)
@@ -133,7 +133,7 @@ def _has_guessed_layout(text: str) -> bool:
     )
 
 
-def _has_unread_numbers(text: str) -> bool:
+def has_unread_numbers(text: str) -> bool:
     """Return whether a line has no known duration, but has numbers after the fields of `combined`."""
     found, line = _NGINX.search(text), parse_log_line(text)
     if not (found and line and math.isnan(line.length_s)) or text.startswith("{"):
@@ -146,14 +146,14 @@ def _parse_ltsv(text: str) -> LineFields | None:
     fields = dict(field.partition(":")[::2] for field in text.strip().split("\t"))
     fields["time"] = fields.get("time", "").strip("[]")
     fields.setdefault("request", fields.get("req", ""))
-    return _parse_custom_fields(fields)
+    return parse_custom_fields(fields)
 
 
 @lru_cache(maxsize=1 << 14)
 def _appended_fields(rest: str) -> tuple[str, str, str]:
     """Return the request time, the upstream time and the upstream's address among the fields after `combined`."""
     named = {key: one or other for key, one, other in _NAMED.findall(rest)} if "=" in rest or ":" in rest else {}
-    length, waited, server = _known_values(named)[-3:] if named else ("",) * 3
+    length, waited, server = known_values(named)[-3:] if named else ("",) * 3
     if not length:
         length, waited = _guess_unnamed_times([time for time in _SECONDS.findall(rest) if time.index(".") < 9])
     return length, waited, server
@@ -175,7 +175,7 @@ def _parse_envoy(text: str) -> LineFields | None:
         return None
     date, request, status, flags, length, authority, server, cluster, sni = found.groups("")
     at_s = parse_iso_date(date).timestamp()
-    return _envoy_line(at_s, request, status, length, authority, server, cluster, sni, flags)
+    return envoy_line(at_s, request, status, length, authority, server, cluster, sni, flags)
 
 
 def _parse_json(text: str) -> LineFields | None:
@@ -195,13 +195,13 @@ def _parse_json_entry(found: dict[str, Any]) -> LineFields | None:
     for matches, parse in detectors_and_readers(LOG):
         if matches(found):
             return cast("LineFields | None", parse(found))
-    return _parse_custom_fields(found)
+    return parse_custom_fields(found)
 
 
 def _prefer_timed_wrapper(line: AccessLogLine, wrapper: dict[str, Any]) -> AccessLogLine:
     """Return the request in the fields around a line without a duration, if they have one; else that line."""
     with suppress(*_PARSE_ERRORS):
-        if (fields := _parse_custom_fields(wrapper)) and (outer := AccessLogLine(*fields)).length_s >= 0.0:
+        if (fields := parse_custom_fields(wrapper)) and (outer := AccessLogLine(*fields)).length_s >= 0.0:
             return outer._replace(request=line.request)
     return line
 
@@ -213,13 +213,13 @@ def _parse_json_batch(texts: list[str]) -> list[LineFields | None]:
         for matches, parse in detectors_and_readers(LOG):
             if all(map(matches, entries)):
                 return list(map(parse, entries))
-        if layout := _flat_layout(entries):
-            return [_parse_flat_json(entry, layout) or _parse_json_entry(entry) for entry in entries]
+        if layout := flat_layout(entries):
+            return [parse_flat_json(entry, layout) or _parse_json_entry(entry) for entry in entries]
     else:
         key = next(filter(entries[0].__contains__, _WRAPPED))
         inner = [entry.get(key) for entry in entries]
         if set(map(type, inner)) == {str} and (first := parse_log_line(inner[0])) and first.length_s >= 0.0:
-            lines = zip(_LineParser().parse_batch(inner), entries, strict=True)
+            lines = zip(LineParser().parse_batch(inner), entries, strict=True)
             return [line if line and line[_LENGTH] >= 0.0 else _parse_json_entry(entry) for line, entry in lines]
     return list(map(_parse_json_entry, entries))
 
@@ -227,7 +227,7 @@ def _parse_json_batch(texts: list[str]) -> list[LineFields | None]:
 def parse_log_line(text: str) -> AccessLogLine | None:
     """Parse a log line, skipping any prefix from syslog or `kubectl logs`. Return None if it is not an access-log
     line."""
-    return _LineParser().parse(text)
+    return LineParser().parse(text)
 
 
 @cache
@@ -235,7 +235,7 @@ def _text_parsers() -> tuple[Callable[[str], LineFields | None], ...]:
     return tuple(row.function(row.reader) for row in formats_of(LOG) if not row.detector)
 
 
-class _LineParser:
+class LineParser:
     """Parses the lines of one file. It first tries the text format of the previous line."""
 
     def __init__(self) -> None:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from sim.core.time_texts import parse_iso_date
 
-_MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
+MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
 _NAIVE_EPOCH = datetime(1970, 1, 1)
 _FAILURE_FLAG = re.compile(r"\b(UT|UC|UR|UF|UH|UO|URX|LR|LH|FI|RL|DT|SI|UPE|UMSDR)\b")
 """Envoy's response flags for failures. The status stays 200 if the headers had been sent, and in gRPC."""
@@ -46,18 +46,18 @@ LineFields = tuple[str, float, float, str, int, float, str, str, float, int, boo
 """The fields of an `AccessLogLine`, in its order. Parsers return plain tuples, which are much cheaper to build."""
 
 
-def _traefik_line(at_s: float, request: str, status: str, length_s: float, name: str, server: str) -> LineFields:
+def traefik_line(at_s: float, request: str, status: str, length_s: float, name: str, server: str) -> LineFields:
     """Build a line from Traefik's fields. It logs the time at which a request started, and truncates milliseconds.
 
     `name` is that of a router or a service, such as `orders@docker`. Traefik's own services are not upstreams.
     """
-    upstream, server = _traefik_upstream(name, server)
+    upstream, server = traefik_upstream(name, server)
     vague_s = 1.0 if at_s.is_integer() else 0.001
     return "traefik", at_s, vague_s, request, int(status), length_s, upstream, server, math.nan, 1, False, False
 
 
 @lru_cache(maxsize=4096)
-def _traefik_upstream(name: str, server: str) -> tuple[str, str]:
+def traefik_upstream(name: str, server: str) -> tuple[str, str]:
     server = "" if name.endswith("@internal") else server.rpartition("@")[2].strip("-")
     return (name.partition("@")[0].strip("-") or "upstream") if server else "", server
 
@@ -79,7 +79,7 @@ def _nginx_upstream(name: str, servers: str, times: str) -> tuple[str, str, floa
     )
 
 
-def _nginx_line(
+def nginx_line(
     proxy: str, end_s: float, request: str, status: str, length: str | float, name: str, server: str, up: str
 ) -> LineFields:
     """Build a line from nginx's fields. nginx logs the time at which a request ended."""
@@ -90,7 +90,7 @@ def _nginx_line(
     return (proxy, at_s, vague_s, request, int(status), length_s, upstream, server, waited_s, tries, False, False)
 
 
-def _envoy_line(
+def envoy_line(
     at_s: float, request: str, status: str, length: str, host: str, server: str, cluster: str, sni: str, flags: str
 ) -> LineFields:
     """Build a line from Envoy's fields. The total time is used for the upstream, whose own field ends at the first
@@ -144,20 +144,20 @@ def cluster_name(cluster: str, authority: str, sni: str) -> str:
 
 
 @lru_cache(maxsize=4096)
-def _common_log_time_s(date: str) -> float:
+def common_log_time_s(date: str) -> float:
     clock = int(date[12:14]), int(date[15:17]), int(date[18:20])
     zone_s = int(f"{date[21]}1") * (3600 * int(date[22:24]) + 60 * int(date[24:26])) if date[21:] else 0
-    day = int(date[7:11]), _MONTHS.index(date[3:6].lower()) + 1, int(date[:2])
+    day = int(date[7:11]), MONTHS.index(date[3:6].lower()) + 1, int(date[:2])
     return float(calendar.timegm((*day, *clock)) - zone_s)
 
 
-def _unix_time_s(date: str) -> float:
+def unix_time_s(date: str) -> float:
     """Return a date as a Unix time. A date without a zone is taken as UTC. Raises: ValueError."""
     if len(date) > 4 and date[4] == "-":
         found = parse_iso_date(date)
         return found.timestamp() if found.tzinfo else (found - _NAIVE_EPOCH).total_seconds()
     if date[2:3] == "/":
-        return _common_log_time_s(date)
+        return common_log_time_s(date)
     time = float(date)
     while 1e11 < time < 1e19:  # milliseconds, microseconds or nanoseconds
         time /= 1e3

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
-from sim.importers.monitoring.json_layouts import _UNKNOWN_PROXY
+from sim.importers.monitoring.json_layouts import UNKNOWN_PROXY
 from sim.importers.monitoring.latency import is_mostly_one_tick
 from sim.importers.monitoring.log_entries import NO_STATUS
 
@@ -33,7 +33,7 @@ def unit_warnings(rows: np.ndarray, proxies: Sequence[str], where: str) -> Itera
     """Yield a warning if the times may have another unit than the one they were read in."""
     nginx_s, stated_s = (
         rows["length"][np.array([proxy == name for proxy in proxies])[rows["upstream"]]]
-        for name in ("nginx", _UNKNOWN_PROXY)
+        for name in ("nginx", UNKNOWN_PROXY)
     )
     if doubt := _unit_doubt(nginx_s):  # also any unknown JSON layout
         yield (

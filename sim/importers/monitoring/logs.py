@@ -33,7 +33,7 @@ from sim.importers.monitoring.latency import (
     downsample,
     latency_from_log_times,
 )
-from sim.importers.monitoring.lines import _LineParser
+from sim.importers.monitoring.lines import LineParser
 from sim.importers.monitoring.loads import OTHER, kept_routes
 from sim.importers.monitoring.log_entries import AccessLogLine, LineFields
 from sim.importers.monitoring.log_format.layout import LogLayout
@@ -83,7 +83,7 @@ class AccessLogs:
         self.files.append(where)
         self.sources.append(lines := TextLines(file, LOG_SIZE, MAX_LINE_LENGTH))
         self.layouts.append(layout)
-        parse = (layout or _LineParser()).parse_batch
+        parse = (layout or LineParser()).parse_batch
         with paused_garbage_collection():
             for piece in lines:
                 texts = list(filter(None, piece.split("\n")))

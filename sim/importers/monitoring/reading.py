@@ -16,7 +16,7 @@ from sim.importers.known import SystemFacts, SystemPart
 from sim.importers.monitoring.counting import Scrape, SeriesIncrease, series_increases
 from sim.importers.monitoring.cpu import machine_cores, without_exporters
 from sim.importers.monitoring.families import classify_metric, is_wanted
-from sim.importers.monitoring.lines import _has_guessed_layout, _has_unread_numbers, parse_log_line
+from sim.importers.monitoring.lines import has_guessed_layout, has_unread_numbers, parse_log_line
 from sim.importers.monitoring.log_format.option import parse_log_format
 from sim.importers.monitoring.logs import AccessLogs, Router
 from sim.importers.monitoring.metrics import read_metrics
@@ -77,8 +77,8 @@ class MonitoringReader:
             self.logs.add(file, where, self._layout)
         elif not is_yaml and (first := _first_log_line(lines)):
             self.logs.add(file, where)
-            self._guessed += [where] if _has_guessed_layout(first) else []
-            self._partly_read += [where] if _has_unread_numbers(first) else []
+            self._guessed += [where] if has_guessed_layout(first) else []
+            self._partly_read += [where] if has_unread_numbers(first) else []
         elif _LIKE_A_LOG.search(f"{file.name}\n{head[:2000]}") and not (is_yaml or _OTHER_FORMATS.search(head)):
             known = "; ".join(row.name for row in formats_of(LOG))
             hint = "; for a custom layout of nginx or HAProxy, give --log-format"
@@ -99,7 +99,7 @@ class MonitoringReader:
             names = listed(truncate_names(self._partly_read, 3))
             yield f"Numbers at the end of the lines of {names} were not read. If one is a duration, give --log-format."
 
-    def _check_log_format(self) -> None:
+    def check_log_format(self) -> None:
         """Refuse a format that no log has. Raises: DsimError."""
         if self._layout and not any(self.logs.layouts):
             raise DsimError(

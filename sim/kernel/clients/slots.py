@@ -12,7 +12,7 @@ from sim.kernel.rpc.channels import reset_channel
 from sim.kernel.state.codes import OK, TOO_MANY
 from sim.kernel.state.path_codes import CONNECTION_FAILS
 from sim.kernel.state.requests import choose_client_group
-from sim.kernel.state.rows import _opens_connection
+from sim.kernel.state.rows import opens_connection
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.traces import trace_event
 
@@ -28,7 +28,7 @@ def used_slots(S, instance):
 @kernel(b1, STATE, i8)
 def refuse_if_full(S, row):
     """Return whether an arriving request would open a connection too many. Those being opened have a slot already."""
-    if not _opens_connection(S, row):
+    if not opens_connection(S, row):
         return False
     host = S.task[row].instance
     free = annex(S).slots[host].limit - used_slots(S, host) - annex(S).slots[host].opening

@@ -19,7 +19,7 @@ from sim.kernel.state.events import schedule, wake_task
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.rows import attach_to_instance, crash_count, is_instance_up, new_task
 from sim.kernel.state.tables import CAPACITY, STATE, annex
-from sim.kernel.state.traces import _DETACHED
+from sim.kernel.state.traces import DETACHED
 
 BUCKET_MASK = CAPACITY["effect_bucket"] - 1
 SPARE_ENTRIES = 1 << 13
@@ -200,7 +200,7 @@ def start_background_task(S, host, e, pc):
     task.instance, task.pc, task.due = host, pc, np.inf
     work_for(S, row, e)
     annex(S).task_context[row] = e
-    call_compiled_unit(S, S.tracer, _DETACHED, row, NONE)
+    call_compiled_unit(S, S.tracer, DETACHED, row, NONE)
     attach_to_instance(S, row)
     wake_task(S, row)
     return row

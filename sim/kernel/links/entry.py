@@ -86,11 +86,11 @@ def handle_link_operation(address, row, key, value, amount, operation):
     if operation == link_tables.SEND:
         is_waiting = S.packet[row].kind == codes.PEER_PACKET and streams.waits_in_stream(S, row)
         result = 1 if is_waiting or messages.send(S, row) else 0
-    elif operation == codes._TRANSFER_DUE:
+    elif operation == codes.TRANSFER_DUE:
         handle_due_transfers(S)
-    elif operation == codes._DRAINED:
+    elif operation == codes.DRAINED:
         resources.end_draining(S, row)
-    elif operation == codes._STREAM_FREE:
+    elif operation == codes.STREAM_FREE:
         streams.resume_stream(S, row)
     elif operation == link_tables.START_STREAM:
         result = backlogs.offer_message(S, row)

@@ -105,7 +105,7 @@ def is_retransmission(S, p):
 @kernel(void, STATE, i8, i8, f8)
 def schedule_departure(S, p, stage, time):
     annex(S).envelope[p].stage = stage
-    schedule(S, time, DATA, codes._DEPARTURE, p, S.packet[p].generation)
+    schedule(S, time, DATA, codes.DEPARTURE, p, S.packet[p].generation)
 
 
 # Transfers ------------------------------------------------------------------------------------------------------------
@@ -219,7 +219,7 @@ def end_transfer(S, t):
             free_row(S.resources, annex(S).resource, flow.window_resource - 1)
             flow.window_resource = 0
     if packet.kind == codes.PEER_PACKET:
-        schedule(S, S.now, DATA, codes._STREAM_FREE, stream_of(S, transfer.packet), 0)
+        schedule(S, S.now, DATA, codes.STREAM_FREE, stream_of(S, transfer.packet), 0)
     transfers.free_transfer(S, t)
     return passed_s
 
@@ -262,7 +262,7 @@ def abort_transfer(S, t):
     """End a transfer that its caller no longer waits for, and drop its message."""
     p = annex(S).transfer[t].packet
     end_transfer(S, t)
-    if S.packet[p].kind == codes._PARCEL:
+    if S.packet[p].kind == codes.PARCEL:
         packets.lose_packet(S, p)
     else:
         packets.discard_packet(S, p)
@@ -377,10 +377,10 @@ def send(S, p):
     message becomes a transfer. So does TCP with a retransmission, since its window has shrunk by then.
     """
     packet, envelope = S.packet[p], annex(S).envelope[p]
-    if packet.kind != codes._PARCEL:
+    if packet.kind != codes.PARCEL:
         address_packet(S, p)
     if not trace_packet_path(S, p):
-        is_lost = S.network.has_transfers != 0 or packet.kind == codes._PARCEL
+        is_lost = S.network.has_transfers != 0 or packet.kind == codes.PARCEL
         if is_lost:  # here, so that it cannot skip its transfer if the route changes under it
             packets.lose_packet(S, p)
         return is_lost
@@ -397,7 +397,7 @@ def send(S, p):
             packet.sent += uniform(packets.hop_random_key(S, p), JITTER_WORD) * packets.retransmission_timeout(S, p)
             packets.lose_packet(S, p)
             return True
-        if packet.kind != codes._PARCEL and not uses_path_window(S, p):
+        if packet.kind != codes.PARCEL and not uses_path_window(S, p):
             if packet.tries == 0:
                 packets.lose_packet(S, p)
                 return True

@@ -69,7 +69,7 @@ def check_backlog(S, r):
         if drained_s > S.now:
             resource.yielded = share
             mark_dirty(S, r)
-            schedule(S, drained_s, DATA, codes._DRAINED, r, 0)
+            schedule(S, drained_s, DATA, codes.DRAINED, r, 0)
 
 
 @kernel(void, STATE, i8)

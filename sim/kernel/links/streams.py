@@ -73,7 +73,7 @@ def expected_wait_s(S, p, size_bytes):
 def open_transfer(S, stream):
     """Return the transfer that still carries earlier bytes of a stream, or -1."""
     p = S.arena[stream] - 1
-    if p == NONE or S.packet[p].kind != codes._PARCEL or S.packet[p].key != np.uint64(stream):
+    if p == NONE or S.packet[p].kind != codes.PARCEL or S.packet[p].key != np.uint64(stream):
         return NONE
     return annex(S).envelope[p].transfer - 1
 
@@ -86,7 +86,7 @@ def append_to_stream(S, p, stream):
     if t == NONE:
         packet.key, S.arena[stream] = np.uint64(stream), p + 1
         wait_s = expected_wait_s(S, p, packet.bytes)
-        packets._start_at_sender(S, p)
+        packets.start_at_sender(S, p)
         if not send(S, p):
             packets.enter_link(S, p)
         return wait_s

@@ -88,4 +88,4 @@ def set_timer(S):
     if due < (network.timer_s[network.timers - 1] if network.timers > 0 else np.inf):
         network.timers = min(network.timers + 1, TIMER_STACK)  # a forgotten event only fires in vain
         network.timer_s[network.timers - 1] = due
-        schedule(S, max(due, S.now), DATA, codes._TRANSFER_DUE, 0, 0)
+        schedule(S, max(due, S.now), DATA, codes.TRANSFER_DUE, 0, 0)

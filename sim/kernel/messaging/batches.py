@@ -8,8 +8,8 @@ once, in a branch. Then all tasks of the batch end with that outcome.
 from __future__ import annotations
 
 from sim.core.compiled.jit import b1, i8, kernel, void
-from sim.kernel.messaging.completion import _new_origin, _wait_for_batch, find_completion_tracker, finish_async_part
-from sim.kernel.messaging.go_channels import _next_choice_key, receive_next_work
+from sim.kernel.messaging.completion import find_completion_tracker, finish_async_part, new_origin, wait_for_batch
+from sim.kernel.messaging.go_channels import next_choice_key, receive_next_work
 from sim.kernel.resources.processors import enqueue_task, update_accounting
 from sim.kernel.rpc.admission import release_worker
 from sim.kernel.state import codes, path_codes, traces
@@ -56,7 +56,7 @@ def free_worker(S, row):
     task = S.task[row]
     if is_work_item(S, row):
         annex(S).job[row].has_worker = 0
-        receive_next_work(S, task.holds_worker - 1, _next_choice_key(S, row))
+        receive_next_work(S, task.holds_worker - 1, next_choice_key(S, row))
     elif task.holds_worker:
         task.holds_worker = 0
         release_worker(S, task.instance)
@@ -212,7 +212,7 @@ def run_batch(S, leader):
     S.task[branch].index = FIRST_BATCH_INDEX + S.batches
     S.batches += 1
     if task.source != NONE:
-        job.batch = _new_origin(S, task.source, S.task[branch].index, 0, sent_s)
+        job.batch = new_origin(S, task.source, S.task[branch].index, 0, sent_s)
     task.state, task.join_open, task.join_needed = codes.IN_JOIN, 1, 1
     wake_task(S, branch)
 
@@ -227,7 +227,7 @@ def release_batch_origin(S, leader):
     while row != NONE and (S.origin[batch].open > 1 or S.origin[batch].failed != OK):
         origin = find_completion_tracker(S, S.task[row].source, S.task[row].index)
         if origin != NONE:
-            _wait_for_batch(S, origin, batch)
+            wait_for_batch(S, origin, batch)
         row = annex(S).job[row].next
     finish_async_part(S, batch, 1)
 

@@ -40,7 +40,7 @@ def find_completion_tracker(S, source, index):
 
 
 @kernel(i8, STATE, i8, i8, i8, f8, inline=True)
-def _new_origin(S, source, index, measured, started_s):
+def new_origin(S, source, index, measured, started_s):
     row = allocate_row(S.origins, S.origin)
     origin, bucket = S.origin[row], completion_hash_bucket(source, index)
     prefetch(S.bucket, bucket + 32)
@@ -63,12 +63,12 @@ def _new_origin(S, source, index, measured, started_s):
 def start_completion_tracking(S, call_row):
     """Start tracking the end-to-end completion of a new request."""
     call = S.call[call_row]
-    _new_origin(S, call.source, call.index, call.measured, S.now)
+    new_origin(S, call.source, call.index, call.measured, S.now)
     periods.begin_work(S, S.source[call.source].done, call.source, call.measured, S.now)
 
 
 @kernel(void, STATE, i8, i8)
-def _wait_for_batch(S, row, batch):
+def wait_for_batch(S, row, batch):
     """Keep the origin in `row` open until the work that a batch has handed on is done."""
     waiter = allocate_row(S.origins, S.origin)
     S.origin[row].open += 1

@@ -268,7 +268,7 @@ def receive_next_work(S, p, key):
 
 
 @kernel(u8, STATE, i8, inline=True)
-def _next_choice_key(S, row):
+def next_choice_key(S, row):
     """Return the random key with which the worker of a work item chooses its next channel."""
     return derive(derive(S.task[row].fresh, S.task[row].visit), WORK_SALT)
 
@@ -285,7 +285,7 @@ def finish_work_item(S, row, succeeded):
         if waiting.join_open == 0:
             resume_task(S, work.carries, waiting.join_needed == 0)
     count_work_item(S, row, succeeded)
-    key, has_worker = _next_choice_key(S, row), annex(S).job[row].has_worker
+    key, has_worker = next_choice_key(S, row), annex(S).job[row].has_worker
     update_accounting(S, S.go_channel[p].workers)
     S.instance[S.go_channel[p].workers].in_system -= 1
     detach_from_instance(S, row)

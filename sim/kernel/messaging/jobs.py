@@ -159,7 +159,7 @@ JOBS = CompilationUnit("jobs")
 def handle_job_operation(address, row, key, value, unused, operation):
     """Run the instruction of the task in `row` and return whether it now waits, or kill the jobs of instance `row`."""
     S = state_at(address)
-    if operation == codes._KILL_JOBS:
+    if operation == codes.KILL_JOBS:
         kill_jobs(S, row)
         return 0
     instruction = S.step[S.task[row].pc].a

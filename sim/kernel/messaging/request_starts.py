@@ -7,7 +7,7 @@ job is timed from the start of its request like any other; otherwise a shorter t
 from __future__ import annotations
 
 from sim.core.compiled.jit import f8, i8, kernel, void
-from sim.kernel.rpc.versions import _insert_tag, find_write
+from sim.kernel.rpc.versions import find_write, insert_tag
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE, annex
 
@@ -20,7 +20,7 @@ def remember_start(S, origin_row):
     """Keep the start time of a request whose origin row is about to be freed. A full table forgets its oldest row."""
     origin, starts = S.origin[origin_row], annex(S).request_start
     tag = origin.source * SOURCE_STRIDE + origin.index
-    row = _insert_tag(S.request_starts, starts, annex(S).request_start_bucket, tag)
+    row = insert_tag(S.request_starts, starts, annex(S).request_start_bucket, tag)
     starts[row].started = origin.started
 
 

@@ -46,7 +46,7 @@ def flush_pending_bins(S):
 
 
 @KERNEL.entry(i8, u8)
-def _flush_histograms(address):
+def flush_histograms(address):
     flush_pending_bins(state_at(address))
     return 0
 
@@ -87,7 +87,7 @@ def count_outcome(S, stat_row, outcome, measured, latency_s, slo_s, other_bins):
 
 
 @kernel(void, STATE, i8, i8, inline=True)
-def _count_for_caller(S, stat_row, outcome):
+def count_for_caller(S, stat_row, outcome):
     """Count an attempt at its server, as it has ended for its caller. A server that is down counts nothing itself."""
     stat = S.stat[stat_row]
     stat.caller_ended += 1

@@ -73,7 +73,7 @@ def follow_span_event(S, event, row, value):
         S.message[row].path, paths.message_failure[row] = S.message[value].path, 0
     elif event == traces.DELIVERED:
         jobs.deliver(S, row, value)
-    elif event == traces._DETACHED:
+    elif event == traces.DETACHED:
         task = S.task[row]
         if task.source != NONE:
             jobs.sample_background_task(S, row)

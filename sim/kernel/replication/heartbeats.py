@@ -34,7 +34,7 @@ def check_follower(S, r, row):
     replica, peer = S.replica[r], S.peer[row]
     is_overdue = owes_reply(S, row)
     if is_overdue and not peer.is_overdue:
-        signal_control_plane(S, codes._SIGNAL_OVERDUE, r, 0, 0, 0)
+        signal_control_plane(S, codes.SIGNAL_OVERDUE, r, 0, 0, 0)
     peer.is_overdue = 1 if is_overdue else 0
     peer.due_index, peer.due_number = replica.last.index, peer.sent
     peer.due_context = replica.context if has_waiting_reads(S, r) else 0

@@ -425,7 +425,7 @@ def handle_raft_log_operation(address, row, key, value, bytes_, operation):
     elif operation == codes.FOLLOW:
         if is_instance_up(S, S.replica[row].instance):
             replicas.become_follower(S, row, np.int64(key) - 1, value)
-    elif operation == codes._HEARTBEAT_REPLY:
+    elif operation == codes.HEARTBEAT_REPLY:
         heartbeats.resend_to_follower(S, row, value)
     elif operation == codes.HAND_OVER:
         S.replica[row].handing = value

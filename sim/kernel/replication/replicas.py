@@ -24,7 +24,7 @@ from sim.kernel.replication.proposals import (
     schedule_member_loop,
     take_outgoing,
 )
-from sim.kernel.resources.io_jobs import _start_disk_operation
+from sim.kernel.resources.io_jobs import start_disk_operation
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
@@ -64,7 +64,7 @@ def begin_partial_flush(S, r):
         return codes.DONE_FLUSH
     size_bytes = max(replica.writing.offset - replica.stable.offset, 0.0)
     key = derive(derive(replica.key, FLUSH_SALT), np.uint64(replica.writing.index))
-    _start_disk_operation(S, r, replica.generation, node, codes.LOG_PC, size_bytes, 1, key, 0)
+    start_disk_operation(S, r, replica.generation, node, codes.LOG_PC, size_bytes, 1, key, 0)
     return codes.RUNS_FLUSH
 
 

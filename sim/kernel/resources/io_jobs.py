@@ -38,7 +38,7 @@ from sim.kernel.state.tables import STATE, annex
 
 ACCESS_SALT, FLUSH_SALT = np.uint64(1), np.uint64(2)
 """Salts that derive the keys of the access time and fsync time draws from an operation's key."""
-_BLOCK_BYTES, _MAX_BLOCKS = 2.0**20, 1 << 20
+BLOCK_BYTES, _MAX_BLOCKS = 2.0**20, 1 << 20
 """The size of the blocks of a disk operation. They are larger only if there would be more than this many."""
 
 
@@ -78,12 +78,12 @@ def disk_time(S, node_row, size_bytes, sync, key, index):
 
 
 @kernel(void, STATE, i8, i8, i8, i8, f8, f8, f8)
-def _start_disk_job(S, carried, generation, node_row, pc, size_bytes, work, overlapping_s):
+def start_disk_job(S, carried, generation, node_row, pc, size_bytes, work, overlapping_s):
     """Start an operation that takes `work` seconds on an idle disk. If the disk has IOPS, other operations can overlap
     with `overlapping_s` of them."""
     node = S.node[node_row]
     row = _new_io_job(S, carried, generation, node.disk, pc)
-    blocks = max(math.ceil(size_bytes / _BLOCK_BYTES), 1)
+    blocks = max(math.ceil(size_bytes / BLOCK_BYTES), 1)
     bytes_s, latency_s = size_bytes * node.disk_byte, 0.0
     if node.disk_operation > 0.0:
         occupied_s = max(bytes_s, blocks * node.disk_operation)
@@ -99,12 +99,12 @@ def _start_disk_job(S, carried, generation, node_row, pc, size_bytes, work, over
 
 
 @kernel(f8, STATE, i8, i8, i8, i8, f8, i8, u8, i8)
-def _start_disk_operation(S, carried, generation, node_row, pc, size_bytes, sync, key, index):
+def start_disk_operation(S, carried, generation, node_row, pc, size_bytes, sync, key, index):
     """Start a read or a write on a node's disk, and return the seconds that it would take if the disk were idle."""
     work, access_s = disk_time(S, node_row, size_bytes, sync, key, index), 0.0
     if S.node[node_row].disk_operation > 0.0:
         access_s = disk_time(S, node_row, size_bytes, 0, key, index) - size_bytes * S.node[node_row].disk_byte
-    _start_disk_job(S, carried, generation, node_row, pc, size_bytes, work, access_s)
+    start_disk_job(S, carried, generation, node_row, pc, size_bytes, work, access_s)
     return work
 
 

@@ -250,7 +250,7 @@ def _has_no_connection_slot(S, row):
 def _fails_on_arrival(S, row):
     """Return whether a request is too large for its server, or meets the fault `errors`."""
     task = S.task[row]
-    if S.edge[task.edge].max_request_bytes > 0.0 and refuses_message(S, row, codes._REQUEST_TOO_LARGE):
+    if S.edge[task.edge].max_request_bytes > 0.0 and refuses_message(S, row, codes.REQUEST_TOO_LARGE):
         return True
     error_share = S.instance[task.instance].error_share
     return error_share != 0.0 and uniform(derive(task.fresh, _ERROR_SALT), 0) < error_share

@@ -14,12 +14,12 @@ import numpy as np
 from sim.core.compiled.addresses import address_of, call_by_address, prefetch
 from sim.core.compiled.draws import GOLDEN, derive
 from sim.core.compiled.jit import f8, i8, kernel, u8, void
-from sim.kernel.rpc.versions import _count_hit, _note_stored
+from sim.kernel.rpc.versions import count_hit, note_stored
 from sim.kernel.state.codes import DATA, LATE, NONE, OK, RETRY
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import cache_buckets, cache_entries
 from sim.kernel.state.lists import doubly_linked_list, singly_linked_list
-from sim.kernel.state.requests import _key_in_table, _table_of, response_size_bytes
+from sim.kernel.state.requests import _key_in_table, response_size_bytes, table_of
 from sim.kernel.state.tables import CAPACITY, STATE, annex
 
 ALONE, LEADS, WAITS, ANSWERED = range(4)
@@ -126,12 +126,12 @@ def clear_caches(S, host):
 @kernel(u8, STATE, i8, i8)
 def response_cache_key(S, task, about):
     """Return a task's key, combined with the endpoint and table of the edge `about`, or with -1 its own table."""
-    key = _key_in_table(S.task[task].key, _table_of(S, task) if about == NONE else S.edge[about].table)
+    key = _key_in_table(S.task[task].key, table_of(S, task) if about == NONE else S.edge[about].table)
     return key if about == NONE else derive(key, np.uint64(S.edge[about].service << 32 | S.edge[about].endpoint))
 
 
 @kernel(void, STATE, i8, i8)
-def _prefetch_bucket(S, task, row):
+def prefetch_bucket(S, task, row):
     """Load the hash bucket that a command to a shared cache will need when it arrives."""
     key = response_cache_key(S, task, S.edge[S.task[task].edge].about)
     prefetch(cache_buckets(S), cache_hash_bucket(S, row, key))
@@ -163,7 +163,7 @@ def look_up_cache(S, call_row):
             S.edge[call.edge].hits += call.measured
             if S.carries_versions:
                 call.version = cache_entries(S)[entry].version
-                _count_hit(S, call, annex(S).call_payload[call_row], key, call.version)
+                count_hit(S, call, annex(S).call_payload[call_row], key, call.version)
             return ANSWERED
         drop_entry(S, row, entry)
     bucket = single_flight_hash_bucket(S, row, key)
@@ -229,7 +229,7 @@ def finish_cached_call(S, call_row, outcome):
         if size <= S.cache[flight.cache].limit:
             cache_entries(S)[S.cache[flight.cache].newest].version = call.version
             if call.version != 0:
-                _note_stored(S, flight.key, call.version)
+                note_stored(S, flight.key, call.version)
     if reports_ttl:
         _pass_on_expiry(S, call_row, 1)
     waiting = flight.after
@@ -237,7 +237,7 @@ def finish_cached_call(S, call_row, outcome):
         S.flight[waiting].role, S.flight[waiting].outcome = ANSWERED, outcome
         if S.carries_versions and outcome == OK:
             S.call[waiting].version = S.call[call_row].version
-            _count_hit(S, S.call[waiting], annex(S).call_payload[waiting], flight.key, S.call[waiting].version)
+            count_hit(S, S.call[waiting], annex(S).call_payload[waiting], flight.key, S.call[waiting].version)
         S.call[waiting].generation += 1
         schedule(S, S.now, DATA, RETRY, waiting, S.call[waiting].generation)
         waiting = S.flight[waiting].after

@@ -9,7 +9,7 @@ from sim.core.compiled.jit import i8, kernel, void
 from sim.core.compiled.keys import PHASE_WORD, RECORD_WORD, THINK_SALT
 from sim.core.distributions import sample
 from sim.kernel.metrics import answers, periods
-from sim.kernel.metrics.measure import _count_for_caller, count_outcome
+from sim.kernel.metrics.measure import count_for_caller, count_outcome
 from sim.kernel.resources.timeouts import stop_deadline_timer, stop_timer, timeout_list_for_attempt
 from sim.kernel.rpc import caches, filters, same_server, versions
 from sim.kernel.rpc.channels import notify_response
@@ -153,7 +153,7 @@ def finish_call(S, call_row, outcome):
     count_outcome(S, edge.stat, outcome, call.measured, S.now - call.started, edge.slo, edge.other_bins)
     if call.message & 1 == 0:
         reply = annex(S).call_payload[call_row].reply
-        signal_control_plane(S, codes._SIGNAL_MESSAGE, reply, call.attempt, call.message, outcome)
+        signal_control_plane(S, codes.SIGNAL_MESSAGE, reply, call.attempt, call.message, outcome)
     if call.task == NONE and call.ticket < NONE:  # a queue's message, or a copy
         call_compiled_unit(S, S.queues, codes.ACKNOWLEDGE, call_row, outcome)
     elif call.task == NONE and call.ticket != NONE:
@@ -220,7 +220,7 @@ def end_attempt(S, call_row, row, failure):
             answers.count_answer(S, row)
         is_probe = call.task == NONE and call.ticket > NONE
         if outcome != codes.CANCELLED and not is_probe:
-            _count_for_caller(S, S.task[row].stat, outcome)
+            count_for_caller(S, S.task[row].stat, outcome)
         detach_attempt(S, row, outcome)
     else:
         edge.unsent += 1
@@ -265,7 +265,7 @@ def cancel_call(S, call_row, notify):
     traces.trace_event(S, traces.OVER, call_row, codes.CANCELLED)
     count_outcome(S, edge.stat, codes.CANCELLED, call.measured, S.now - call.started, edge.slo, -1)
     if notify and call.message & 1 == 0:
-        signal_control_plane(S, codes._SIGNAL_MESSAGE, 0, call.attempt, call.message, codes.CANCELLED)
+        signal_control_plane(S, codes.SIGNAL_MESSAGE, 0, call.attempt, call.message, codes.CANCELLED)
     free_call(S, call_row)
 
 

@@ -17,7 +17,7 @@ from sim.kernel.metrics.measure import count_offered_request
 from sim.kernel.resources.timeouts import apply_clock_drift, start_deadline_timer, start_timer, timeout_list_for_attempt
 from sim.kernel.rpc import caches, filters, functions, read_timeouts, same_server, shards, tied_requests
 from sim.kernel.rpc.call_completion import end_attempt, finish_call
-from sim.kernel.rpc.channels import _ZERO, pick_ready_server, pick_server, reset_channel
+from sim.kernel.rpc.channels import ZERO, pick_ready_server, pick_server, reset_channel
 from sim.kernel.rpc.client_queues import (
     cold_start_wait,
     count_attempt_sent,
@@ -97,13 +97,13 @@ def send_attempt(S, call_row, endpoint, attempt_key):
     task.index = call.index
     task.key = call.key
     task.due = _propagated_deadline(S, call_row) if S.deadlines and edge.total_timeout else call.due
-    task.visit = _ZERO
+    task.visit = ZERO
     task.fresh = attempt_key
-    task.kept = derive(call.kept, _ZERO)
+    task.kept = derive(call.kept, ZERO)
     if S.carries_versions and edge.about != NONE and not edge.asks:  # it takes a response to a shared cache
         S.task_versions[row].response = S.task_versions[call.task].received
     if service.is_cache:
-        caches._prefetch_bucket(S, row, service.cache + endpoint)
+        caches.prefetch_bucket(S, row, service.cache + endpoint)
     if S.effects_unit:
         annex(S).task_context[row] = 0 if call.task == NONE else annex(S).task_context[call.task]
         if annex(S).task_context[row] < 0:
@@ -114,7 +114,7 @@ def send_attempt(S, call_row, endpoint, attempt_key):
         count_attempt_sent(S, call_row)
     hook = S.policy[S.channel[call.channel].policy].on_send
     if hook:
-        call_by_address(hook, address_of(S), call.channel, _ZERO, endpoint, 0.0, NONE)
+        call_by_address(hook, address_of(S), call.channel, ZERO, endpoint, 0.0, NONE)
     if edge.hooks & filters.FOLLOWS:
         filters.notify_send(S, row, NONE)
     if edge.hooks & filters.AVOIDS:
@@ -156,14 +156,14 @@ def choose_server(S, call_row, attempt_key):
     if call.waits_at:
         return call.waits_at - 1
     if S.clients_unit and call.source != NONE and annex(S).client_class[call.source].over != NONE:
-        pinned = call_by_address(S.clients_unit, address_of(S), call_row, _ZERO, 0, 0.0, client_tables.FIND_SERVER)
+        pinned = call_by_address(S.clients_unit, address_of(S), call_row, ZERO, 0, 0.0, client_tables.FIND_SERVER)
         if pinned != client_tables.UNPINNED:
             return pinned
     if S.channel[call.channel].connects_ahead:
         return pick_ready_server(S, call_row, attempt_key)
     endpoint = NONE
     if S.edge[call.edge].by_connection:
-        endpoint = call_by_address(S.transport_unit, address_of(S), call_row, _ZERO, NONE, 0.0, codes.FIND_CONNECTED)
+        endpoint = call_by_address(S.transport_unit, address_of(S), call_row, ZERO, NONE, 0.0, codes.FIND_CONNECTED)
     return pick_server(S, call_row, attempt_key) if endpoint == NONE else endpoint
 
 

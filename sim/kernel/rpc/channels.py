@@ -10,12 +10,12 @@ from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import i8, kernel, u8, void
 from sim.core.compiled.keys import BALANCE, CANDIDATES
 from sim.kernel.rpc import filters
-from sim.kernel.state.codes import _CANCEL_BACKOFFS, CLOSE_REMOVED, CONNECT_AHEAD, NONE
+from sim.kernel.state.codes import CANCEL_BACKOFFS, CLOSE_REMOVED, CONNECT_AHEAD, NONE
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.rows import crash_count
 from sim.kernel.state.tables import STATE
 
-_ZERO = np.uint64(0)
+ZERO = np.uint64(0)
 
 
 @kernel(void, STATE, i8)
@@ -24,7 +24,7 @@ def reset_channel(S, row):
     channel = S.channel[row]
     channel.ready_pool = NONE
     if channel.failed_pools:
-        call_compiled_unit(S, S.transport_unit, _CANCEL_BACKOFFS, row, 0)
+        call_compiled_unit(S, S.transport_unit, CANCEL_BACKOFFS, row, 0)
     if channel.client == 0:
         channel.client = S.arena_used
         channel.servers = S.arena_used + channel.client_words
@@ -33,7 +33,7 @@ def reset_channel(S, row):
         S.arena[channel.client + word] = S.arena[channel.template + word]
     hook = S.policy[channel.policy].on_view_change
     if hook:
-        call_by_address(hook, address_of(S), row, _ZERO, NONE, 0.0, NONE)
+        call_by_address(hook, address_of(S), row, ZERO, NONE, 0.0, NONE)
 
 
 @kernel(void, STATE, i8)
@@ -41,12 +41,12 @@ def notify_view_change(S, row):
     """Notify a channel's balancing policy that the client's list of servers has changed."""
     channel = S.channel[row]
     if channel.failed_pools:
-        call_compiled_unit(S, S.transport_unit, _CANCEL_BACKOFFS, row, 1)
+        call_compiled_unit(S, S.transport_unit, CANCEL_BACKOFFS, row, 1)
     if channel.closes_removed:
         call_compiled_unit(S, S.transport_unit, CLOSE_REMOVED, row, 0)
     hook = S.policy[channel.policy].on_view_change
     if hook and channel.client != 0:
-        call_by_address(hook, address_of(S), row, _ZERO, NONE, 0.0, NONE)
+        call_by_address(hook, address_of(S), row, ZERO, NONE, 0.0, NONE)
 
 
 @kernel(i8, STATE, i8, u8)
@@ -54,7 +54,7 @@ def _ready_candidates(S, call_row, seed):
     """Return the list of a call's candidate servers that are not in reconnect back-off, or of all if none is left."""
     channel, has_filters = S.channel[S.call[call_row].channel], S.edge[S.call[call_row].edge].hooks & filters.HIDES
     view, ready = S.listing[channel.listing], S.listing[filters.SCRATCH]
-    ready.start, ready.count, ready.mark, ready.identity = filters.SCRATCH_START, 0, _ZERO, _ZERO
+    ready.start, ready.count, ready.mark, ready.identity = filters.SCRATCH_START, 0, ZERO, ZERO
     for index in range(view.start, view.start + view.count):
         if S.pool[channel.pools + S.member[index]].failed_dials == 0:
             S.member[ready.start + ready.count] = S.member[index]
@@ -80,7 +80,7 @@ def _connected_candidates(S, call_row, listing_row):
     if not 0 < kept < count:
         return listing_row
     ready = S.listing[filters.SCRATCH]
-    ready.start, ready.count, ready.mark, ready.identity = filters.SCRATCH_START, kept, _ZERO, _ZERO
+    ready.start, ready.count, ready.mark, ready.identity = filters.SCRATCH_START, kept, ZERO, ZERO
     return filters.SCRATCH
 
 

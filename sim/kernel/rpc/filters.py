@@ -14,7 +14,7 @@ from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.core.compiled.keys import VERSION_WORD
 from sim.kernel.rpc import server_lists as lists
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.rows import _forget_tried_servers, allocate_row
+from sim.kernel.state.rows import allocate_row, forget_tried_servers
 from sim.kernel.state.tables import CAPACITY, STATE, annex
 
 ADMITS, HIDES, REPEATS, FOLLOWS, HEDGES, COPIES, TIES, PLACES = 1, 2, 4, 8, 16, 32, 64, 128
@@ -37,12 +37,12 @@ _MASK_BITS = 64
 SCRATCH = CAPACITY["listing"] - 1
 """The row of the server list table (`listing`) that is reserved as scratch space for a list that call filters have
 narrowed."""
-_PEERS = SCRATCH - 1
+PEERS = SCRATCH - 1
 """The row of `listing` for the registered servers on a call's side of a canary split."""
-_KEEP_ALL, _UNCACHED, _WRITTEN = -1, -2, -3
+KEEP_ALL, UNCACHED, WRITTEN = -1, -2, -3
 """Special results of a filter's `_cache_key` hook: it keeps all servers; `candidates` must run; it has written
-`_WRITTEN - result` servers to `room` itself."""
-_LOCALITY, _OUTER_SUBSET = 1, 2
+`WRITTEN - result` servers to `room` itself."""
+LOCALITY, OUTER_SUBSET = 1, 2
 """Values of `filter.role`: a locality filter, and a subset within which a locality filter chooses."""
 SCRATCH_START = lists.CACHE_START - CAPACITY["instance"]
 """Index in the array of all server lists (`member`) at which the scratch space for a list narrowed by call filters
@@ -177,7 +177,7 @@ def mark_server_tried(S, call_row, endpoint):
     """Mark a server as tried, so that the call's retries avoid it."""
     call = S.call[call_row]
     if S.edge[call.edge].hooks & ANOTHER:
-        _forget_tried_servers(S, call_row)
+        forget_tried_servers(S, call_row)
     if endpoint < _MASK_BITS:
         call.tried |= tried_server_bit(endpoint)
     else:
@@ -259,20 +259,20 @@ def _apply_canary_split(S, call_row, row, start):
 @kernel(u8, STATE, inline=True)
 def _filter_inputs(S):
     """Return a hash of the server lists that a filter sees, or 0 if they are not identified."""
-    return lists.derived_identity(S.listing[SCRATCH].identity, S.listing[_PEERS].identity)
+    return lists.derived_identity(S.listing[SCRATCH].identity, S.listing[PEERS].identity)
 
 
 @kernel(void, STATE, i8, i8, i8, u8, inline=True)
 def _apply_filter(S, call_row, number, cell, seed):
     """Narrow the list SCRATCH by one filter. Its `candidates` hook runs only if the result is not cached."""
-    hooks, left, key, identity = S.filter[number], S.listing[SCRATCH], _UNCACHED, ZERO
+    hooks, left, key, identity = S.filter[number], S.listing[SCRATCH], UNCACHED, ZERO
     if hooks._cache_key:
         key = call_by_address(hooks._cache_key, address_of(S), call_row, seed, cell, 0.0, NONE)
     if key >= 0:
         identity = lists.derived_identity(_filter_inputs(S), derive(np.uint64(key), np.uint64(S.cell[cell].template)))
-    if key <= _WRITTEN:
-        left.start, left.count, left.mark, left.identity = SCRATCH_START, _WRITTEN - key, ZERO, ZERO
-    elif key != _KEEP_ALL and not lists.load_list(S, SCRATCH, identity):
+    if key <= WRITTEN:
+        left.start, left.count, left.mark, left.identity = SCRATCH_START, WRITTEN - key, ZERO, ZERO
+    elif key != KEEP_ALL and not lists.load_list(S, SCRATCH, identity):
         members = S.member  # read once, so that the loop copies several at a time
         whole, room = members[left.start : left.start + left.count], members[SCRATCH_START:]
         for index in range(len(whole)):
@@ -304,7 +304,7 @@ def _apply_outer_subset(S, call_row, number, cell, seed):
 
     Envoy gives each subset its own priority levels and balancer (`PrioritySubsetImpl` in subset_lb.cc).
     """
-    left, peers = S.listing[SCRATCH], S.listing[_PEERS]
+    left, peers = S.listing[SCRATCH], S.listing[PEERS]
     _narrow(S, call_row, number, cell, seed)
     _vacate_scratch(S, _SAVED_START)
     healthy = left.start, left.count, left.mark, left.identity
@@ -350,20 +350,20 @@ def filter_candidates(S, call_row, listing_row, seed):
     listed = S.channel[S.call[call_row].channel].listed
     lists.clear_if_full(S)
     lists.view_identity(S, listed)
-    lists.share_list(S.listing[_PEERS], S.listing[listed])
+    lists.share_list(S.listing[PEERS], S.listing[listed])
     if listing_row != SCRATCH:
         lists.view_identity(S, listing_row)
         lists.share_list(S.listing[SCRATCH], S.listing[listing_row])
     if S.service[edge.service].canary_start < S.service[edge.service].canary_end:
         _apply_canary_split(S, call_row, SCRATCH, SCRATCH_START)
-        _apply_canary_split(S, call_row, _PEERS, PEERS_START)
+        _apply_canary_split(S, call_row, PEERS, PEERS_START)
     for number in range(edge.filters, edge.filters + edge.filter_count):
         if not S.filter[number].candidates:
             continue
         role, cell = S.filter[number].role, cells + S.filter[number].cell
-        if role == _OUTER_SUBSET:
+        if role == OUTER_SUBSET:
             _apply_outer_subset(S, call_row, number, cell, seed)
-        elif role == _LOCALITY and S.call[call_row].attempt > 0:
+        elif role == LOCALITY and S.call[call_row].attempt > 0:
             _apply_locality_again(S, call_row, number, cell, seed)
         else:
             _apply_filter(S, call_row, number, cell, seed)

@@ -26,7 +26,7 @@ from sim.core.compiled.user_hooks import fingerprint, is_users
 from sim.core.errors import PluginError
 from sim.core.user_files import is_user_file
 from sim.kernel.rpc.client_queues import count_in_flight, count_other_waiters, count_queued_ahead, time_queued_s
-from sim.kernel.rpc.filters import _PEERS, SCRATCH, SCRATCH_START, _filter_inputs, attempt_server_ordinal
+from sim.kernel.rpc.filters import PEERS, SCRATCH, SCRATCH_START, _filter_inputs, attempt_server_ordinal
 from sim.kernel.rpc.hash_tables import find_table, lookup_tables, table_servers
 from sim.kernel.rpc.server_lists import view_identity
 from sim.kernel.state.codes import CONNECT_TIMEOUT, ERROR, NONE, OUTCOMES, TIMEOUT
@@ -74,7 +74,7 @@ def servers_in_view(S, listing):
 @kernel()
 def eligible_servers(S, row):
     """Return the registered servers that a call may use: only its side of the split, if the service has canaries."""
-    return servers_in_view(S, _PEERS)
+    return servers_in_view(S, PEERS)
 
 
 @kernel()
@@ -258,7 +258,7 @@ _fingerprints: dict[type[HookPlugin], bytes] = {}
 
 def compiled_hook_addresses(kind: type[HookPlugin]) -> dict[str, int]:
     """Return the address of each hook (0 if undefined), compiling on first use. Raise PluginError if that fails."""
-    own = _defined_hooks(kind)
+    own = defined_hooks(kind)
     if not own:
         return dict.fromkeys(kind.hooks, 0)
     if is_users(kind):
@@ -271,7 +271,7 @@ def compiled_hook_addresses(kind: type[HookPlugin]) -> dict[str, int]:
             _address_cache.pop(kind, None)
         _fingerprints[kind] = source
     if kind not in _address_cache:
-        unit, entries = _hook_unit(kind)
+        unit, entries = hook_unit(kind)
         try:
             _address_cache[kind] = {hook: unit.address(entries[hook]) if hook in entries else 0 for hook in kind.hooks}
         except Exception as error:  # Numba leaks internal errors, such as KeyError for an unknown field
@@ -280,13 +280,13 @@ def compiled_hook_addresses(kind: type[HookPlugin]) -> dict[str, int]:
     return _address_cache[kind]
 
 
-def _defined_hooks(kind: type[HookPlugin]) -> list[str]:
+def defined_hooks(kind: type[HookPlugin]) -> list[str]:
     return [hook for hook in kind.hooks if getattr(kind, hook, None) is not None]
 
 
-def _hook_unit(kind: type[HookPlugin]) -> tuple[CompilationUnit, dict[str, FunctionType]]:
+def hook_unit(kind: type[HookPlugin]) -> tuple[CompilationUnit, dict[str, FunctionType]]:
     """Return a new compilation unit with the hooks of a class, and the entry point of each hook."""
-    adapters = {hook: _make_hook_adapter(kind, hook) for hook in _defined_hooks(kind)}
+    adapters = {hook: _make_hook_adapter(kind, hook) for hook in defined_hooks(kind)}
     source = "\n".join(getattr(adapter, GENERATED_SOURCE) for adapter in adapters.values()).encode()
     # Prebuilt code is found by this name, and filters of different stages can share theirs, such as `envoy`.
     name = re.sub(r"\W", "-", f"{kind.noun}-{kind.name}-{kind.__name__}", flags=re.ASCII)

@@ -19,7 +19,7 @@ from sim.kernel.state.codes import NONE
 from sim.kernel.state.effect_tables import TASK_STARTS_ITEM
 from sim.kernel.state.events import wake_task
 from sim.kernel.state.hooks import call_compiled_unit
-from sim.kernel.state.requests import _take_given_key
+from sim.kernel.state.requests import take_given_key
 from sim.kernel.state.rows import attach_to_instance, new_branch, new_task
 from sim.kernel.state.tables import STATE, annex
 
@@ -51,7 +51,7 @@ def new_operation(S, owner, generation, number):
 
 @kernel(void, STATE, i8, i8, f8)
 def start_work(S, row, message, work):
-    S.task[row].pc, S.task[row].operation = codes.OK_PC, codes._UNREPORTED - message
+    S.task[row].pc, S.task[row].operation = codes.OK_PC, codes.UNREPORTED - message
     start_burst(S, row, work)
 
 
@@ -59,8 +59,8 @@ def start_work(S, row, message, work):
 def send_message(S, row, pc, message, pinned):
     """Make the call of the step `pc`, to the instance with the ordinal `pinned`, or -1 for the balancer's choice."""
     task = S.task[row]
-    task.pc, task.operation, task.state = pc, codes._UNREPORTED, codes.IN_CALL
-    task.key = _take_given_key(S, task.key)
+    task.pc, task.operation, task.state = pc, codes.UNREPORTED, codes.IN_CALL
+    task.key = take_given_key(S, task.key)
     if S.given_item[1] != 0:
         call_compiled_unit(S, S.effects_unit, TASK_STARTS_ITEM, row, S.given_item[1])
         S.given_item[1] = 0
@@ -84,7 +84,7 @@ def give_up(S, message, outcome, before):
 @kernel(void, STATE, i8, i8, i8)
 def start_steps(S, row, pc, message):
     """Run the steps at `pc`. Their end is that of the message."""
-    S.task[row].pc, S.task[row].operation, S.task[row].state = pc, codes._UNREPORTED - message, codes.IN_IO
+    S.task[row].pc, S.task[row].operation, S.task[row].state = pc, codes.UNREPORTED - message, codes.IN_IO
     wake_task(S, row)
 
 

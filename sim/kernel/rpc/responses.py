@@ -21,7 +21,7 @@ def send_response(S, row, outcome):
         free_task(S, row)
         return
     is_limited = outcome == codes.OK and S.edge[task.edge].max_response_bytes > 0.0
-    if is_limited and refuses_message(S, row, codes._RESPONSE_TOO_LARGE):
+    if is_limited and refuses_message(S, row, codes.RESPONSE_TOO_LARGE):
         outcome = codes.ERROR
     task.state = codes.REPLYING
     task.result = outcome

@@ -167,9 +167,9 @@ def end_branch(S, row, succeeded):
             elif not succeeded and S.task[row].result == OK:
                 S.task[row].result = codes.ERROR
             send_behaviour_signal(S, codes.SIGNAL_DONE, row, S.task[row].result)
-    if operation < codes._UNREPORTED:
+    if operation < codes.UNREPORTED:
         outcome = OK if succeeded else codes.ERROR
-        signal_control_plane(S, codes._SIGNAL_MESSAGE, 0, 0, codes._UNREPORTED - operation, outcome)
+        signal_control_plane(S, codes.SIGNAL_MESSAGE, 0, 0, codes.UNREPORTED - operation, outcome)
     free_task(S, row)
     if parent == NONE or operation != NONE:
         return
@@ -235,7 +235,7 @@ def crash_instance(S, host, silent):
         instance.silent_deaths += 1
     else:
         instance.deaths += 1
-    call_compiled_unit(S, S.jobs_unit, codes._KILL_JOBS, host, 0)
+    call_compiled_unit(S, S.jobs_unit, codes.KILL_JOBS, host, 0)
     row = instance.first_resident
     while row != NONE:
         following = S.task[row].resident_next

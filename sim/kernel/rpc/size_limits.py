@@ -11,7 +11,7 @@ from sim.kernel.state.tables import STATE
 def refuses_message(S, row, cause):
     """Return whether the request or the response of an attempt exceeds the limit that `cause` names, and count it."""
     edge = S.edge[S.task[row].edge]
-    if cause == codes._REQUEST_TOO_LARGE:
+    if cause == codes.REQUEST_TOO_LARGE:
         is_too_large = payloads.request_bytes(S, row) > edge.max_request_bytes
     else:
         is_too_large = payloads.response_bytes(S, row) > edge.max_response_bytes

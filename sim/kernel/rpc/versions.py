@@ -18,7 +18,7 @@ from sim.core.compiled.jit import KERNEL, i8, kernel, u8, void
 from sim.kernel.metrics.flows import count_read, count_read_of
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import state_at
-from sim.kernel.state.requests import _key_in_table, _table_of
+from sim.kernel.state.requests import _key_in_table, table_of
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.version_tables import (
     COLUMNS,
@@ -47,11 +47,11 @@ def write_tag(identity, store):
 @kernel(i8, STATE, i8, i8)
 def _data_tag(S, store, row):
     """Return the tag of what a task reads or writes in a store: its key in its table."""
-    return write_tag(_key_in_table(S.task[row].key, _table_of(S, row)), store)
+    return write_tag(_key_in_table(S.task[row].key, table_of(S, row)), store)
 
 
 @kernel(i8, STATE, i8, i8, i8)
-def _own_tag(S, data_tag, source, index):
+def own_tag(S, data_tag, source, index):
     return write_tag(derive(S.source[source].key, np.uint64(index)), data_tag)
 
 
@@ -83,7 +83,7 @@ def unlink_write(state, writes, buckets, row):
 
 
 @kernel()
-def _insert_tag(state, rows, buckets, tag):
+def insert_tag(state, rows, buckets, tag):
     """Return a row for a tag that a hash table lacks. Its rows need only the fields `tag` and `next`."""
     row = 1 + state.inserted % (len(rows) - 1)
     if state.inserted >= row:
@@ -103,7 +103,7 @@ def _insert_tag(state, rows, buckets, tag):
 @kernel()
 def insert_write(state, writes, buckets, tag):
     """Return an empty row for a tag that a hash table lacks. `buckets` has as many items as `writes`."""
-    row = _insert_tag(state, writes, buckets, tag)
+    row = insert_tag(state, writes, buckets, tag)
     writes[row].log_index = 0
     return row
 
@@ -120,15 +120,15 @@ def remember_write(S, state, writes, buckets, tag, log_epoch, log_index):
 
 
 @kernel(i8, STATE, i8, i8)
-def _last_write(S, store, row):
+def last_write(S, store, row):
     """Return the row in `key_write` of the last write of a task's key, or 0."""
     return find_write(S.key_writes, annex(S).key_write, S.key_bucket, _data_tag(S, store, row))
 
 
 @kernel(i8, STATE, i8, i8)
-def _last_own_write(S, store, row):
+def last_own_write(S, store, row):
     """Return the row in `own_write` of the last write of a task's key by its own request, or 0."""
-    tag = _own_tag(S, _data_tag(S, store, row), S.task[row].source, S.task[row].index)
+    tag = own_tag(S, _data_tag(S, store, row), S.task[row].source, S.task[row].index)
     return find_write(S.own_writes, S.own_write, S.own_bucket, tag)
 
 
@@ -145,7 +145,7 @@ def acknowledge_write(S, row, store, log_epoch, log_index):
     S.acknowledged_writes += 1
     S.read_counts[first_counter(S, store, source) + WRITES] += 1
     of_key = _data_tag(S, store, row)
-    of_request = _own_tag(S, of_key, source, index)
+    of_request = own_tag(S, of_key, source, index)
     remember_write(S, S.key_writes, annex(S).key_write, S.key_bucket, of_key, log_epoch, log_index)
     remember_write(S, S.own_writes, S.own_write, S.own_bucket, of_request, log_epoch, log_index)
 
@@ -179,7 +179,7 @@ def _origin_bit(S, store, table):
 @kernel(void, STATE, i8, i8, i8)
 def add_store_read(S, row, store, missed_write):
     """Give a store's response its version. `missed_write` is the row in `key_write` of a write that it lacks, or 0."""
-    bit = _origin_bit(S, store, _table_of(S, row)) if S.carries_versions else NONE
+    bit = _origin_bit(S, store, table_of(S, row)) if S.carries_versions else NONE
     if bit != NONE:
         current_up_to = annex(S).key_write[missed_write].number - 1 if missed_write else S.acknowledged_writes
         add_to_response(S, row, current_up_to << STORE_BITS | 1 << bit)
@@ -195,7 +195,7 @@ def receive_version(S, call_row, version):
 
 
 @kernel(void, STATE, u8, i8)
-def _note_stored(S, key, version):
+def note_stored(S, key, version):
     """Note the time if a cache stores a value that is outdated already."""
     for bit in range(S.version_origins):
         if version >> bit & 1:
@@ -207,7 +207,7 @@ def _note_stored(S, key, version):
 
 
 @kernel()
-def _count_hit(S, reader, payload, key, version):
+def count_hit(S, reader, payload, key, version):
     """Count a response of this version that a cache returns to a call or a task."""
     source, index = reader.source, reader.index
     if source == NONE:
@@ -226,7 +226,7 @@ def _count_hit(S, reader, payload, key, version):
                 example, write = annex(S).stale_hit[0], annex(S).key_write[last]
                 example.store, example.written_s = origin.store, (write.acknowledged_ns - 1) * 1e-9
                 example.stored_s, example.hit_s = write.stale_stored_s, S.now
-                own = find_write(S.own_writes, S.own_write, S.own_bucket, _own_tag(S, tag, source, index))
+                own = find_write(S.own_writes, S.own_write, S.own_bucket, own_tag(S, tag, source, index))
                 misses_own |= S.own_write[own].number > current_up_to
             elif not is_stale and (counted_at == NONE or origin.store < counted_at):
                 counted_at = origin.store
@@ -242,7 +242,7 @@ def _count_hit(S, reader, payload, key, version):
 @kernel(void, STATE, i8, i8)
 def use_shared_entry(S, row, version):
     """Note that a task uses an entry of a shared cache in place of a response."""
-    _count_hit(S, S.task[row], annex(S).task_payload[row], S.task[row].key, version)
+    count_hit(S, S.task[row], annex(S).task_payload[row], S.task[row].key, version)
     add_to_response(S, row, version)
 
 
@@ -257,7 +257,7 @@ def report_write(address, row, store):
 @KERNEL.entry(void, u8, i8, i8, i8)
 def report_read(address, row, store, is_outdated):
     S = state_at(address)
-    missed_write = _last_write(S, store, row) if is_outdated else 0
+    missed_write = last_write(S, store, row) if is_outdated else 0
     add_store_read(S, row, store, missed_write)
 
 

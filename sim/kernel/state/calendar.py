@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.core.compiled.addresses import _trailing_zeros
+from sim.core.compiled.addresses import trailing_zeros
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.state.calendar_tables import BUCKETS, ENTRIES
 from sim.kernel.state.tables import STATE, annex
@@ -67,10 +67,10 @@ def first_bucket_after_word(S, word):
     while True:
         word = (word + 1) & (WORDS - 1)
         if tables.calendar_bits[word]:
-            return (word << 6) + _trailing_zeros(tables.calendar_bits[word])
+            return (word << 6) + trailing_zeros(tables.calendar_bits[word])
         tables.calendar_summary[word >> 6] &= ~(np.int64(1) << (word & 63))
         later = tables.calendar_summary[word >> 6] >> (word & 63)
-        word = word + _trailing_zeros(later) - 1 if later else word | 63
+        word = word + trailing_zeros(later) - 1 if later else word | 63
 
 
 @kernel(void, STATE, i8, inline=True)
@@ -92,5 +92,5 @@ def remove_from_calendar(S, row):
     else:
         tables.calendar_head[bucket] = after
         later = word >> (bucket & 63)
-        following = bucket + _trailing_zeros(later) if later else first_bucket_after_word(S, bucket >> 6)
+        following = bucket + trailing_zeros(later) if later else first_bucket_after_word(S, bucket >> 6)
         calendar.first = tables.calendar_head[following]

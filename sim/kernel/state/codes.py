@@ -68,12 +68,12 @@ REQUEST, RESPONSE, CANCELLATION, RESETTING, GOAWAY, PING, PONG, PROBE, PROBED, S
 """Packet kinds: a task's request, response or cancel message; a TCP reset; GOAWAY; an HTTP/2 ping and its reply; a
 keep-alive probe and its reply; both halves of a handshake; a DNS lookup; a message between members of a replica
 group."""
-_PARCEL = 13
+PARCEL = 13
 """The packet kind of `sim.kernel.transport.parcels`."""
 
 CLOSED_IDLE, TOO_MANY, NO_SESSION, DEAD_END, GIVEN_UP, NO_ADDRESS, SLOW_LOOKUP, NO_PORT, BACKLOG_FULL = range(9)
-_BACKING_OFF = 9
-_REQUEST_TOO_LARGE, _RESPONSE_TOO_LARGE, HOST_UNREACHABLE = range(10, 13)
+BACKING_OFF = 9
+REQUEST_TOO_LARGE, RESPONSE_TOO_LARGE, HOST_UNREACHABLE = range(10, 13)
 CAUSES = {
     "closed_idle": "reset",  # the server had just closed the idle connection
     "too_many": "refused",  # the server had reached its connection limit
@@ -100,7 +100,7 @@ MIRRORED = -(2**31)
 CLOSED, OPENING, OPEN, CLOSING = range(4)
 """Connection states: unused row; handshake in progress; usable; closed by the client, with packets still in flight."""
 
-_PLANNED = 4
+PLANNED = 4
 """The state of a connection that is not yet being dialled."""
 
 DATA, LATE = 0, 1
@@ -135,11 +135,11 @@ SILENCED = 23  # a live consumer has been unreachable for too long
 ALARM = 24  # a broker's own event (`sim.kernel.messaging.queues.schedule_broker_timer`)
 LOAD_PROBE = 25  # load report events: a client's probe reaches a server
 LOAD_REPORT = 26  # a load report reaches a client
-_DEPARTURE = 27  # a packet has passed the shared resources of its path
-_TRANSFER_DUE = 28  # events of `sim.kernel.links`: a transfer may end, or its window may grow
-_DRAINED = 29  # a resource has sent its backlog
-_STREAM_FREE = 30  # the transfer of a replication stream has ended
-_ARRIVAL = 31  # a planned message is delivered (`sim.kernel.transport.fast_path`)
+DEPARTURE = 27  # a packet has passed the shared resources of its path
+TRANSFER_DUE = 28  # events of `sim.kernel.links`: a transfer may end, or its window may grow
+DRAINED = 29  # a resource has sent its backlog
+STREAM_FREE = 30  # the transfer of a replication stream has ended
+ARRIVAL = 31  # a planned message is delivered (`sim.kernel.transport.fast_path`)
 
 (
     SEND_REQUEST,
@@ -156,7 +156,7 @@ transmitted a packet; send a peer message; find a server to which a client is co
 connection."""
 STOPPING, DIED = range(40, 42)
 """Notifications to the transport about an instance: it is shutting down; it has crashed."""
-_CANCEL_BACKOFFS = 42
+CANCEL_BACKOFFS = 42
 """Notification to the transport about a channel: its client has restarted (0), or its view has changed (1)."""
 CONNECT_AHEAD = 43
 """Transport operation for a call and the server that its balancer has picked. Returns 1 if it must pick again."""
@@ -169,9 +169,9 @@ PROPOSE, READ_INDEX, FLUSHED, LEAD, FOLLOW, REQUIRE, COMMAND, READ, HAND_OVER = 
 """Replica group operations: commit a task's write; serve a task's linearizable read; a flush is done; become leader;
 become follower; set the number of standbys that must confirm a commit; commit a control plane command; serve a control
 plane read; start or stop a leadership transfer."""
-_HEARTBEAT_REPLY = 41
+HEARTBEAT_REPLY = 41
 """Raft group operation: an overdue follower has answered the heartbeat of the leader's daemon."""
-_STANDBY_BITS = 63
+STANDBY_BITS = 63
 """The number of members that have a bit in the mask of REQUIRE."""
 
 (
@@ -225,7 +225,7 @@ flight; a policy picked a nonexistent server; Python interrupted it."""
 
 SIGNAL_START, SIGNAL_DONE, SIGNAL_GONE, SIGNAL_FULL, SIGNAL_ENDED = range(5)
 SIGNAL_COMMAND, SIGNAL_APPLIED, SIGNAL_ANSWERED, SIGNAL_TERM, SIGNAL_HANGS, SIGNAL_CAUGHT_UP = range(5, 11)
-SIGNAL_NEWS, SIGNAL_COLD_START, _SIGNAL_OVERDUE, _SIGNAL_MESSAGE, _SIGNAL_DUE, _SIGNAL_STORE = range(11, 17)
+SIGNAL_NEWS, SIGNAL_COLD_START, SIGNAL_OVERDUE, SIGNAL_MESSAGE, SIGNAL_DUE, SIGNAL_STORE = range(11, 17)
 """Signals from the kernel to the control plane.
 
 - START, DONE, GONE: a behaviour's task starts; one of its operations has ended; the task has died.
@@ -260,8 +260,8 @@ FOUND_FRESH, FOUND_TO_REVALIDATE, FOUND_USABLE_ON_ERROR, FOUND_EXPIRED = range(1
 """What a lookup in a shared cache found, if not nothing (0): an entry within its TTL; a stale entry within
 `stale_while_revalidate`; one within `stale_if_error`; an entry that is too old for any use."""
 
-_UNREPORTED = -2
-"""The `operation` of a branch whose end needs no signal. With `_UNREPORTED - n`, its end is that of the message n."""
+UNREPORTED = -2
+"""The `operation` of a branch whose end needs no signal. With `UNREPORTED - n`, its end is that of the message n."""
 
-_RUN_JOB_STEP, _KILL_JOBS = range(2)
+_RUN_JOB_STEP, KILL_JOBS = range(2)
 """Operations on jobs: run the instruction of a task; count the jobs of an instance that is crashing."""

@@ -107,7 +107,7 @@ MESSAGE = row(
     ("since", "f8"),  # s, when it was put into the queue
 )
 
-_DELIVERY = row(
+DELIVERY = row(
     ("sent", "f8"),  # s, when the request that caused the message began
     ("entered", "f8"),  # s, when it entered its queue
     ("delivered", "f8"),  # s, when it was last delivered

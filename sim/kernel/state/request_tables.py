@@ -104,7 +104,7 @@ CALL = row(
     ("version", "i8"),  # of the data in its response (`sim.kernel.rpc.versions`); 0: none
 )
 
-_PAYLOAD = row(
+PAYLOAD = row(
     ("message", "i4"),  # whose arguments it carries; 0: none
     ("reply", "i4"),  # the number of its result among those of the message, from 1; 0: none
     ("children", "i4"),  # the calls and branches that have got its arguments
@@ -117,21 +117,21 @@ _PAYLOAD = row(
 )
 """The data of a task or a call (`sim.kernel.state.payloads`)."""
 
-_PROGRESS = row(
+PROGRESS = row(
     ("moved", "f8"),  # s, when one of its bytes last moved, or when it got its connection
     ("carrier", "i4"),  # 1 + the attempt whose continuous flow carries its bytes now; 0: none
     ("carrier_generation", "i4"),
 )
 """What the read timeout of an attempt depends on (`sim.kernel.transport.progress`)."""
 
-_RESEND = row(
+RESEND = row(
     ("generation", "i4"),  # of the attempt; the row is stale if that differs
     ("tries", "i4"),  # that have reached a dead host
     ("sent", "f8"),  # s, of the latest try
 )
 """A request that is sent again to a dead host (`sim.kernel.rpc.resends`)."""
 
-_TRIED_SERVER = row(("endpoint", "i4"), ("next", "i4"))
+TRIED_SERVER = row(("endpoint", "i4"), ("next", "i4"))
 
 EVENT = time_ordered_row_type(("slot", "i4"), ("generation", "i4"))
 
@@ -213,7 +213,7 @@ _KEY_DISTRIBUTION = (
     ("key_step", "i8"),  # size of that shift
     ("key_space", "i8"),  # modulus of shifted keys
 )
-_NAMED_KEY = row(("name", "u8"), ("is_main", "i8"), *_KEY_DISTRIBUTION)
+NAMED_KEY = row(("name", "u8"), ("is_main", "i8"), *_KEY_DISTRIBUTION)
 
 SOURCE = row(
     ("zone", "i4"),  # -1: no network between the source and the system

@@ -53,7 +53,7 @@ def request_key(S, source_row, index):
 
 
 @kernel(u8, STATE, i8, u8)
-def _named_key(S, row, name):
+def named_key(S, row, name):
     """Return the key of a task's request whose name has this hash, or the task's own key if there is none."""
     task = S.task[row]
     if task.source != NONE:
@@ -67,14 +67,14 @@ def _named_key(S, row, name):
 
 
 @kernel(u8, STATE, u8, inline=True)
-def _take_given_key(S, usual):
+def take_given_key(S, usual):
     """Return the key that Python has given to the call that it starts, or else `usual`."""
     is_given, S.has_given_key = S.has_given_key, 0
     return S.given_key if is_given else usual
 
 
 @kernel()
-def _has_shared_key(S, carrier):
+def has_shared_key(S, carrier):
     """Return whether other requests can have the key of a task or queue message too."""
     if carrier.source != NONE and S.source[carrier.source].key_count != 0:
         return True
@@ -87,7 +87,7 @@ def _key_in_table(key, table):
 
 
 @kernel(u8, STATE, i8, inline=True)
-def _table_of(S, row):
+def table_of(S, row):
     """Return the table that the call to a task names, or 0."""
     edge = S.task[row].edge
     return np.uint64(0) if edge == NONE else S.edge[edge].table
@@ -139,9 +139,9 @@ def key_of_task(address, row):
 
 
 @KERNEL.entry(i8, u8, i8)
-def _task_has_shared_key(address, row):
+def task_has_shared_key(address, row):
     S = state_at(address)
-    return 1 if _has_shared_key(S, S.task[row]) else 0
+    return 1 if has_shared_key(S, S.task[row]) else 0
 
 
 @KERNEL.entry(i8, u8, i8)

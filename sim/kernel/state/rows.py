@@ -113,7 +113,7 @@ def count_retry(S, row, retrying):
 
 
 @kernel(void, STATE, i8, inline=True)
-def _forget_tried_servers(S, row):
+def forget_tried_servers(S, row):
     call = S.call[row]
     call.tried = 0
     while call.more_tried:
@@ -124,7 +124,7 @@ def _forget_tried_servers(S, row):
 
 @kernel(void, STATE, i8, inline=True)
 def free_call(S, row):
-    _forget_tried_servers(S, row)
+    forget_tried_servers(S, row)
     count_retry(S, row, 0)
     S.call[row].ticket = NONE
     S.call[row].message = NONE
@@ -133,7 +133,7 @@ def free_call(S, row):
 
 
 @kernel(b1, STATE, i8)
-def _opens_connection(S, row):
+def opens_connection(S, row):
     """Return whether a task is the request that opens a long-lived connection."""
     task = S.task[row]
     if task.edge == NONE or task.source == NONE or not annex(S).is_carrier[task.edge]:
@@ -145,14 +145,14 @@ def _opens_connection(S, row):
 def attach_to_instance(S, row):
     """Add a task or branch to its instance's list of resident tasks."""
     add_resident(S.instance[S.task[row].instance], S.task, row)
-    if S.clients_unit and _opens_connection(S, row):
+    if S.clients_unit and opens_connection(S, row):
         annex(S).slots[S.task[row].instance].opening += 1
 
 
 @kernel(void, STATE, i8, inline=True)
 def detach_from_instance(S, row):
     remove_resident(S.instance[S.task[row].instance], S.task, row)
-    if S.clients_unit and _opens_connection(S, row):
+    if S.clients_unit and opens_connection(S, row):
         annex(S).slots[S.task[row].instance].opening -= 1
 
 

@@ -211,7 +211,7 @@ WAITER = row(
 )
 """A call's entry in a client-side queue, indexed by call row."""
 
-_RESPONSE_EXPIRY = row(
+RESPONSE_EXPIRY = row(
     ("stamp", "i8"),  # 1 + the generation of the task for which it was written
     ("expires", "f8"),  # s, the earliest of the cache entries that its response comes from
 )

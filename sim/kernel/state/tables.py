@@ -30,27 +30,26 @@ from sim.kernel.state.log_tables import EPOCH, GROUP, PEER, PEER_MESSAGE, PROPOS
 from sim.kernel.state.metric_tables import RECORD, SIGNAL, STAT
 from sim.kernel.state.period_tables import PERIOD_CELL, PERIOD_WAIT, PERIODS
 from sim.kernel.state.plan_tables import MAX_PIECES, PIECE, PLAN
-from sim.kernel.state.queue_tables import _DELIVERY, BROKER, CONSUMER, MESSAGE, ORIGIN, QUEUE
+from sim.kernel.state.queue_tables import BROKER, CONSUMER, DELIVERY, MESSAGE, ORIGIN, QUEUE
 from sim.kernel.state.request_tables import (
-    _NAMED_KEY,
-    _PAYLOAD,
-    _PROGRESS,
-    _RESEND,
-    _TRIED_SERVER,
     ARMED,
     BRANCH,
     CALL,
     EDGE,
     EVENT,
     HELD,
+    NAMED_KEY,
+    PAYLOAD,
+    PROGRESS,
+    RESEND,
     SOURCE,
     STEP,
     TASK,
     TIMER,
+    TRIED_SERVER,
     USER,
 )
 from sim.kernel.state.service_tables import (
-    _RESPONSE_EXPIRY,
     CACHE,
     CELL,
     CHANNEL,
@@ -62,6 +61,7 @@ from sim.kernel.state.service_tables import (
     LISTING,
     NODE,
     POLICY,
+    RESPONSE_EXPIRY,
     SCHEDULER,
     SERVICE,
     WAITER,
@@ -78,7 +78,7 @@ from sim.kernel.state.transport_tables import (
     TIME_WAIT,
     TRANSPORT,
 )
-from sim.kernel.state.version_tables import _STALE_HIT, _VERSION_ORIGIN, TASK_VERSIONS, WRITE, WRITE_INDEX
+from sim.kernel.state.version_tables import STALE_HIT, TASK_VERSIONS, VERSION_ORIGIN, WRITE, WRITE_INDEX
 
 ATTEMPTS, TASKS, NODES, SOURCES = 1 << 17, wasm.table_rows(1 << 20), 1 << 17, 1 << 12
 """Capacities of the kernel's tables for instances, tasks, nodes and traffic classes. ATTEMPTS is also an offset in the
@@ -303,13 +303,13 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "slots": (SLOTS, ATTEMPTS),  # by instance
     "is_carrier": ("u1", 1 << 16),  # by edge; 1: it is a hop of long-lived connections
     "counts_connections": ("u1", 1 << 10),  # by balancing policy; 1: an open connection is an outstanding request
-    "response_expiry": (_RESPONSE_EXPIRY, TASKS),
-    "delivery": (_DELIVERY, 1 << 20),  # by message
+    "response_expiry": (RESPONSE_EXPIRY, TASKS),
+    "delivery": (DELIVERY, 1 << 20),  # by message
     "repeat": (REPEAT, 1 << 20),  # by message
     "origin_version": ("i8", 1 << 20),  # by origin: the request's last change of a read model's source; 0: none
     "tenant": (TENANT, MAX_TENANTS),
-    "task_payload": (_PAYLOAD, TASKS),
-    "call_payload": (_PAYLOAD, TABLES["call"][1]),
+    "task_payload": (PAYLOAD, TASKS),
+    "call_payload": (PAYLOAD, TABLES["call"][1]),
     "edge_sizing": ("i4", TABLES["edge"][1]),  # see `sim.kernel.state.payloads`
     "task_context": ("i4", TASKS),  # see `sim.kernel.effects.log`
     "call_entry": ("i4", TASKS),  # the first log entry of a user's request, by its call
@@ -319,16 +319,16 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "edge_answers": ("i4", 1 << 16),  # offset of the callee's counters in answer_counts; -1: it has no optional step
     "answer_counts": ("i8", 1 << 20),  # by handler, client group and `sim.kernel.metrics.answers.COLUMNS`
     "handler_entry": ("i4", 1 << 18),  # by stat row: program row of an endpoint in its instance's version
-    "named_key": (_NAMED_KEY, 1 << 12),
-    "stale_hit": (_STALE_HIT, 1),
-    "version_origin": (_VERSION_ORIGIN, 32),  # what each bit of a version stands for
+    "named_key": (NAMED_KEY, 1 << 12),
+    "stale_hit": (STALE_HIT, 1),
+    "version_origin": (VERSION_ORIGIN, 32),  # what each bit of a version stands for
     "effect_block": (BLOCK, 1 << 12),
     "effect_totals": (EFFECT_TOTALS, MAX_EFFECTS),
     "edge_effects": ("i8", 1 << 16),  # bit mask of the effects that a request along each edge can have
     "resolver": (RESOLVER, 1 << 18),
     "neighbour": (NEIGHBOUR, NODES + SOURCES),  # by location
     "waiter": (WAITER, 1 << 20),
-    "tried_server": (_TRIED_SERVER, 1 << 21),
+    "tried_server": (TRIED_SERVER, 1 << 21),
     "flow": (FLOW, TABLES["edge"][1]),
     "delivery_call": (DELIVERY_CALL, TABLES["call"][1]),
     "job": (JOB, TASKS),
@@ -361,10 +361,10 @@ ANNEXED: dict[str, tuple[Any, Any]] = {
     "task_paced": ("f8", TASKS),  # s, when its rate limit has let the packets of its message pass that TCP has sent
     "path_window": (link_tables.PATH_WINDOW, 1 << 18),
     "edge_messages": (link_tables.EDGE_MESSAGES, TABLES["edge"][1]),
-    "progress": (_PROGRESS, TASKS),
+    "progress": (PROGRESS, TASKS),
     "body": (link_tables.BODY, 1 << 17),  # row 0 stays empty
     "task_body": ("i4", TASKS),  # the row of its body, unless another task has claimed that since
-    "resend": (_RESEND, TASKS),
+    "resend": (RESEND, TASKS),
     "disk_job": (link_tables.DISK_JOB, TASKS),
 }
 """Tables in a second record directly after the state, because NumPy limits a record to 2 GiB: `annex(S).connection`."""

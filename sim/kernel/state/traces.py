@@ -40,10 +40,10 @@ picked."""
 COPIED = 15
 """Trace operation that passes a message's trace id (its mark) on to the broker's copy of that message."""
 
-_DETACHED = 16
+DETACHED = 16
 """Trace operation: a task starts without a caller, such as a recovery or a relay."""
 
-_QUEUED = 17
+QUEUED = 17
 """Trace event of a call that delivers a message. Its time is that since which the message has waited in its queue."""
 
 TRACE_EVENT = row(
@@ -148,7 +148,7 @@ def handle_trace_event(address, row, key, value, unused, kind):
     elif kind == DELIVERED:
         if trace.message[value]:
             trace_call(S, row, trace.message[value])
-            append_event(S, _QUEUED, trace.calls, 0, 0)
+            append_event(S, QUEUED, trace.calls, 0, 0)
             trace.moment[trace.length - 1].time = max(annex(S).delivery[value].entered, trace.returned[value])
     elif kind == PUBLISHED:
         trace.message[row] = trace.task[value]
@@ -156,7 +156,7 @@ def handle_trace_event(address, row, key, value, unused, kind):
         trace.message[row] = trace.message[value]
     elif kind == PART:
         trace.task[row] = trace.task[value] if value != NONE else 0
-    elif kind == _DETACHED:
+    elif kind == DETACHED:
         _trace_detached(S, row)
     elif kind == SENT:
         trace_attempt(S, row, value)

@@ -26,9 +26,9 @@ TASK_VERSIONS = row(
     ("received", "i8"),  # version that the response to its last call carried
 )
 
-_VERSION_ORIGIN = row(("store", "i8"), ("table", "u8"))
+VERSION_ORIGIN = row(("store", "i8"), ("table", "u8"))
 
-_STALE_HIT = row(("store", "i8"), ("written_s", "f8"), ("stored_s", "f8"), ("hit_s", "f8"))
+STALE_HIT = row(("store", "i8"), ("written_s", "f8"), ("stored_s", "f8"), ("hit_s", "f8"))
 """The latest stale cache hit, as an example for the event log. `stored_s` counts only if it is not before the write."""
 
 READS, STALE, MISSED_OWN_WRITE, HITS, STALE_HITS, UNCHECKED_HITS, WRITES, COLUMNS = range(8)

@@ -94,7 +94,7 @@ def schedule_redial(S, c):
     failed = annex(S).connection[c]
     pool = S.pool[failed.pool]
     pool.dial_cause = failed.cause
-    pool.redial = dials._allocate_connection(S, failed.pool, failed.transport)
+    pool.redial = dials.allocate_connection(S, failed.pool, failed.transport)
     redial = annex(S).connection[pool.redial]
     redial.server, redial.caller, redial.client = failed.server, failed.caller, failed.client
     redial.edge, redial.source, redial.index = failed.edge, failed.source, failed.index
@@ -140,5 +140,5 @@ def redial(S, c):
         free_call(S, call)
         if endpoint != NONE:
             connection.server = S.service[channel.service].first_instance + endpoint
-    dials._mark_opening(S, c)
-    dials._start_dial(S, c, max(S.transport[connection.transport].dial_for, backoff_s(S, c)))
+    dials.mark_opening(S, c)
+    dials.start_dial(S, c, max(S.transport[connection.transport].dial_for, backoff_s(S, c)))

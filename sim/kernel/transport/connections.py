@@ -170,7 +170,7 @@ def _fail_during_backoff(S, pool_row, row):
     if last_cause in (codes.TOO_MANY, codes.NO_PORT, codes.HOST_UNREACHABLE):
         cause = last_cause
     elif is_instance_up(S, server) and is_reachable(S, client_location(S, row), S.instance[server].node):
-        cause = codes._BACKING_OFF
+        cause = codes.BACKING_OFF
     count_failure_cause(S, row, cause)
     S.edge[S.task[row].edge].unsent += 1
     S.task[row].state, S.task[row].result = codes.REPLYING, codes.REFUSED

@@ -38,7 +38,7 @@ def message_time_entry_point(address, sender, receiver, bytes_, pair, moment):
 
 
 @KERNEL.entry(f8, u8, i8, i8, i8, i8, f8)
-def _idle_transmission_time(address, sender, receiver, sender_instance, receiver_instance, bytes_):
+def idle_transmission_time(address, sender, receiver, sender_instance, receiver_instance, bytes_):
     """Return the part of `message_time` that a parcel replaces, or -1 if the message needs none."""
     S = state_at(address)
     if not parcels.has_limited_path(S, sender, receiver, sender_instance, receiver_instance, bytes_):
@@ -47,7 +47,7 @@ def _idle_transmission_time(address, sender, receiver, sender_instance, receiver
 
 
 @kernel(void, STATE, i8, i8, i8, f8)
-def _send_control_parcel(S, sender, receiver, operation, bytes_):
+def send_control_parcel(S, sender, receiver, operation, bytes_):
     """Send a parcel whose arrival ends an operation. Each end has its location in the lower half, and 1 + its instance
     in the upper half."""
     p = parcels.new_parcel(S, sender & _LOWER_HALF, receiver & _LOWER_HALF, bytes_, link_tables.CONTROL_PLANE)

@@ -67,11 +67,11 @@ def fail_waiting_attempt(S, pool_row, row, outcome, cause):
 
 
 @kernel(i8, STATE, i8, i8)
-def _allocate_connection(S, pool_row, transport):
+def allocate_connection(S, pool_row, transport):
     """Allocate a connection that nothing counts or waits for yet. The caller fills in its two ends."""
     c = allocate_row(S.connections, annex(S).connection)
     connection, rules = annex(S).connection[c], S.transport[transport]
-    connection.state = codes._PLANNED
+    connection.state = codes.PLANNED
     connection.pool = pool_row
     connection.transport = transport
     connection.slot_state = listeners.UNCOUNTED
@@ -109,7 +109,7 @@ def _allocate_connection(S, pool_row, transport):
 
 
 @kernel(void, STATE, i8)
-def _mark_opening(S, c):
+def mark_opening(S, c):
     connection = annex(S).connection[c]
     connection.state, connection.slot_state = codes.OPENING, listeners.DIALLED
     S.instance[connection.server].connections += 1
@@ -120,13 +120,13 @@ def _mark_opening(S, c):
 @kernel(i8, STATE, i8, i8, i8, i8)
 def new_connection(S, pool_row, transport, row, server):
     """Allocate and initialize a connection row for an attempt's client."""
-    c = _allocate_connection(S, pool_row, transport)
+    c = allocate_connection(S, pool_row, transport)
     connection, task = annex(S).connection[c], S.task[row]
     connection.server, connection.caller = server, task.client_instance
     connection.client = packets.client_location(S, row)
     connection.dialled_for, connection.dialled_generation = row, task.generation
     connection.edge, connection.source, connection.index = task.edge, task.source, task.index
-    _mark_opening(S, c)
+    mark_opening(S, c)
     return c
 
 
@@ -137,7 +137,7 @@ def is_single_use(S, transport):
 
 
 @kernel(void, STATE, i8, f8)
-def _start_dial(S, c, timeout_s):
+def start_dial(S, c, timeout_s):
     """Count a connection in its pool, and start its DNS lookup or its handshake."""
     connection = annex(S).connection[c]
     pool, server = S.pool[connection.pool], connection.server
@@ -175,7 +175,7 @@ def dial_connection(S, pool_row, row, server, key):
     annex(S).connection[c].key = derive(key, DIAL_SALT)
     if rules.own_dial:
         S.task[row].connection = c
-    _start_dial(S, c, max(rules.dial_for, rules.backoff))
+    start_dial(S, c, max(rules.dial_for, rules.backoff))
     return c
 
 

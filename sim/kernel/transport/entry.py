@@ -176,8 +176,8 @@ def receive_packet(S, p):
     task, generation = packet.task, packet.task_generation
     if S.read_timeouts:
         progress.note_arrival(S, p)
-    if packet.kind == codes._PARCEL:
-        packets._finish_parcel(S, p, True)
+    if packet.kind == codes.PARCEL:
+        packets.finish_parcel(S, p, True)
     elif packet.kind == codes.PEER_PACKET:
         receive_peer_packet(S, p)
     elif packet.kind >= codes.SYN:
@@ -251,7 +251,7 @@ def fire_connection_timer(S, c):
         neighbours.end_resolution(S, c)
     elif annex(S).connection[c].state == codes.OPENING:
         backoff.fail_dial(S, c, codes.CONNECT_TIMEOUT)
-    elif annex(S).connection[c].state == codes._PLANNED:
+    elif annex(S).connection[c].state == codes.PLANNED:
         backoff.redial(S, c)
     elif annex(S).connection[c].state == codes.OPEN and S.now >= annex(S).connection[c].alarm:
         lifetimes.check_lifetime(S, c)
@@ -291,7 +291,7 @@ def _depart(S, p):
         _keep_what_is_left(S, p)
     if envelope.is_stream:
         expansion.expand_connection(S, packet.connection)
-        streams._return_to_backlog(S, p)
+        streams.return_to_backlog(S, p)
     elif envelope.stage == link_tables.INTERRUPTED:
         packets.lose_packet(S, p)
     else:
@@ -318,7 +318,7 @@ def handle_transport_operation(address, row, key, value, unused, operation):
             receive_planned_handshake(S, row)
         elif S.packet[row].generation == value and packets.arrive_at_hop(S, row):
             receive_packet(S, row)
-    elif operation == codes._DEPARTURE:
+    elif operation == codes.DEPARTURE:
         if S.packet[row].generation == value:
             _depart(S, row)
     elif operation == codes.SEND_REQUEST:
@@ -367,6 +367,6 @@ def handle_transport_operation(address, row, key, value, unused, operation):
     elif operation == codes.EXPAND_PLANS:
         expand_handshakes(S)
         expansion.expand_all(S)
-    elif operation == codes._CANCEL_BACKOFFS:
+    elif operation == codes.CANCEL_BACKOFFS:
         backoff.cancel_backoffs(S, row, value)
     return 0

@@ -91,7 +91,7 @@ def _drop_handshake(S, p):
     connection.cause = codes.BACKLOG_FULL
     S.edge[connection.edge].dropped += 1
     listener.dropped_until = max(listener.dropped_until, resent_s)
-    packets._ignore_packet(S, p)
+    packets.ignore_packet(S, p)
     measure_accept_queue(S, connection.server)
     meters.count_use(S, listener.meter)
     meters.change_level(S, listener.meter, meters.WAITING, 1)

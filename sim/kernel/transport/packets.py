@@ -287,7 +287,7 @@ def schedule_retransmission(S, p):
 
 
 @kernel(void, STATE, i8, b1)
-def _finish_parcel(S, p, is_complete):
+def finish_parcel(S, p, is_complete):
     """Trigger a parcel's event. A task whose upload or download is incomplete fails."""
     packet, envelope = S.packet[p], annex(S).envelope[p]
     if not is_complete and packet.task != NONE and S.task[packet.task].generation == packet.task_generation:
@@ -300,7 +300,7 @@ def _finish_parcel(S, p, is_complete):
 
 
 @kernel(void, STATE, i8)
-def _ignore_packet(S, p):
+def ignore_packet(S, p):
     """Let a TCP packet that has arrived wait for its retransmission, because its receiver has not accepted it."""
     S.packet[p].lost = S.packet[p].segments
     schedule_retransmission(S, p)
@@ -312,8 +312,8 @@ def lose_packet(S, p):
     packet = S.packet[p]
     packet.lost = packet.segments
     kind = S.transport[packet.transport].kind
-    if packet.kind == codes._PARCEL:
-        _finish_parcel(S, p, False)
+    if packet.kind == codes.PARCEL:
+        finish_parcel(S, p, False)
     elif kind == codes.UDP or packet.kind in (codes.CANCELLATION, codes.RESETTING, codes.PROBE, codes.PROBED):
         discard_packet(S, p)
     else:
@@ -358,7 +358,7 @@ def propagate_over_link(S, p):
     if is_link_down(S, packet.link):
         lose_packet(S, p)
         return
-    if packet.kind == codes._PARCEL:  # its sender has added the latency
+    if packet.kind == codes.PARCEL:  # its sender has added the latency
         packet.cuts = 0 if packet.link == NONE else S.link[packet.link].cuts
         schedule(S, S.now, DATA, codes.HOP, p, packet.generation)
         return
@@ -375,8 +375,8 @@ def enter_link(S, p):
     packet = S.packet[p]
     packet.link = NONE
     is_outside = packet.at == NONE or packet.goal == NONE
-    if packet.kind == codes._PARCEL and not annex(S).envelope[p].has_first_come:
-        _finish_parcel(S, p, True)
+    if packet.kind == codes.PARCEL and not annex(S).envelope[p].has_first_come:
+        finish_parcel(S, p, True)
         return
     if is_outside or packet.sender == packet.receiver:
         time = (
@@ -399,7 +399,7 @@ def enter_link(S, p):
 
 
 @kernel(void, STATE, i8, inline=True)
-def _start_at_sender(S, p):
+def start_at_sender(S, p):
     packet = S.packet[p]
     packet.at = network_site(S, packet.sender)
     packet.goal = network_site(S, packet.receiver)
@@ -412,7 +412,7 @@ def _start_at_sender(S, p):
 
 
 @kernel(i8, STATE, i8, i8, inline=True)
-def _hand_to_links(S, operation, p):
+def hand_to_links(S, operation, p):
     """Offer a packet to the model of bandwidth, and return its answer: 0 if it has left the packet alone."""
     return call_by_address(S.links_unit, address_of(S), p, np.uint64(0), 0, 0.0, operation) if S.links_unit else 0
 
@@ -421,8 +421,8 @@ def _hand_to_links(S, operation, p):
 def send_packet(S, p):
     """Send a packet from its sender. Every byte that crosses the network passes this function, or, as the bulk of a
     large TCP message, `streams.send_backlog`."""
-    _start_at_sender(S, p)
-    if not _hand_to_links(S, link_tables.SEND, p):
+    start_at_sender(S, p)
+    if not hand_to_links(S, link_tables.SEND, p):
         enter_link(S, p)
 
 

@@ -29,7 +29,7 @@ def has_limited_path(S, sender, receiver, sender_instance, receiver_instance, si
 @kernel(i8, STATE, i8, i8, f8, i8)
 def new_parcel(S, sender, receiver, size_bytes, owner):
     """Allocate a parcel between two locations. The caller may then change its envelope."""
-    p = packets.new_packet(S, codes._PARCEL, 0, sender, receiver, np.uint64(0), 0)
+    p = packets.new_packet(S, codes.PARCEL, 0, sender, receiver, np.uint64(0), 0)
     S.packet[p].bytes = np.ceil(size_bytes)
     envelope = annex(S).envelope[p]
     envelope.sender_instance = envelope.receiver_instance = NONE

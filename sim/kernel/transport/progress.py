@@ -21,7 +21,7 @@ from sim.kernel.transport import packets
 def attempt_of_packet(S, p):
     """Return the attempt whose request or response a packet carries, or -1."""
     packet = S.packet[p]
-    if packet.task == NONE or (packet.kind > codes.RESPONSE and packet.kind != codes._PARCEL):
+    if packet.task == NONE or (packet.kind > codes.RESPONSE and packet.kind != codes.PARCEL):
         return NONE
     if packet.is_body and S.task[packet.task].state != codes.REPLYING:
         return NONE

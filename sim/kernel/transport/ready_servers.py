@@ -29,14 +29,14 @@ def dial_if_unconnected(S, call_row, endpoint, key):
     connections.find_available_connection(S, pool_row)  # this closes the connections of a dead process
     if S.pool[pool_row].open > 0 or S.pool[pool_row].failed_dials > 0:
         return False
-    c = dials._allocate_connection(S, pool_row, channel.transport)
+    c = dials.allocate_connection(S, pool_row, channel.transport)
     connection = annex(S).connection[c]
     connection.server, connection.caller = S.service[channel.service].first_instance + endpoint, call.client
     connection.client = NODES + call.source if call.client == NONE else S.instance[call.client].node
     connection.edge, connection.source, connection.index = call.edge, call.source, call.index
     connection.key = derive(key, DIAL_SALT + np.uint64(endpoint))
-    dials._mark_opening(S, c)
-    dials._start_dial(S, c, max(rules.dial_for, rules.backoff))
+    dials.mark_opening(S, c)
+    dials.start_dial(S, c, max(rules.dial_for, rules.backoff))
     return True
 
 

@@ -175,7 +175,7 @@ def _offer_to_links(S, p):
         return link_tables.AS_PACKETS
     if follows_abandoned_packet(S, p) or (S.packet[p].kind == codes.REQUEST and is_server_gone(S, c)):
         return link_tables.AS_PACKETS
-    return packets._hand_to_links(S, link_tables.START_STREAM, p)
+    return packets.hand_to_links(S, link_tables.START_STREAM, p)
 
 
 @kernel(void, STATE, i8, i8)
@@ -243,7 +243,7 @@ def queue_message(S, c, p, direction):
 
 
 @kernel(void, STATE, i8)
-def _return_to_backlog(S, p):
+def return_to_backlog(S, p):
     """Send what a message's transfer has left of it as packets."""
     packet = S.packet[p]
     c, direction = packet.connection, OUT if packet.kind == codes.REQUEST else BACK
@@ -336,7 +336,7 @@ def reset_unknown_connection(S, p):
     sender, receiver, key = packet.receiver, packet.sender, derive(packet.key, RESET_SALT)
     reset = packets.new_packet(S, codes.RESETTING, packet.transport, sender, receiver, key, packet.index)
     packets.attach_to_connection(S, reset, packet.connection)
-    packets._ignore_packet(S, p)
+    packets.ignore_packet(S, p)
     packets.send_packet(S, reset)
 
 

@@ -33,7 +33,7 @@ def is_followed(S, p):
     task = S.task[packet.task]
     if task.generation != packet.task_generation:
         return False
-    if packet.kind == codes._PARCEL:  # the body that an unbuffered worker moves
+    if packet.kind == codes.PARCEL:  # the body that an unbuffered worker moves
         return task.state == codes.IN_IO
     awaited = codes.FLYING if packet.kind == codes.REQUEST else codes.REPLYING
     return packet.kind <= codes.RESPONSE and task.state == awaited
@@ -56,7 +56,7 @@ def change_wait(S, p, kind):
     packet.wait = kind
     if is_followed(S, p) and not packet.here:
         trace_event(S, kinds.TASK_WAITS, packet.task, kind)
-    elif packet.kind == codes._PARCEL:
+    elif packet.kind == codes.PARCEL:
         trace_upload(S, p, kind)
 
 

@@ -10,7 +10,7 @@ from typing import Any, ClassVar
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
-from sim.model.balancing.policy import Policy, _specialized, register
+from sim.model.balancing.policy import Policy, register, specialized
 from sim.model.balancing.shared import WEIGHTS, CountsOutstanding, fewest_outstanding, is_new_server
 
 MIN_WEIGHT_SHARE = 0.1
@@ -141,7 +141,7 @@ class EnvoyLeastRequest(CountsOutstanding):
         rebuild_schedule(client, view, servers, now)
 
 
-@_specialized
+@specialized
 class _UnweightedLeastRequest(CountsOutstanding):
     """Needs no schedule, and so a sixth of the memory for each pair of client and server."""
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from sim.core.compiled.addresses import _trailing_zeros
+from sim.core.compiled.addresses import trailing_zeros
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import kernel
-from sim.model.balancing.policy import Policy, _specialized, register
+from sim.model.balancing.policy import Policy, register, specialized
 from sim.model.balancing.shared import CountsOutstanding, fewest_outstanding
 
 _BLOCKS, _MIN_INDEXED = 32, 48
@@ -39,7 +39,7 @@ class LeastOutstanding(CountsOutstanding):
 def _update_blocks(client, view, servers, size):
     """Find the least count, and how many servers have it, in each block that has changed."""
     while client.changed:
-        block, least, ties = _trailing_zeros(client.changed), 1 << 62, 0
+        block, least, ties = trailing_zeros(client.changed), 1 << 62, 0
         client.changed &= client.changed - 1
         for position in range(block * size, min(block * size + size, len(view))):
             server = servers[view[position]]
@@ -70,7 +70,7 @@ def _pick_by_blocks(client, view, servers, seed):
     return view[position]
 
 
-@_specialized
+@specialized
 class _IndexedLeastOutstanding(LeastOutstanding):
     """Keeps the minimum of each block of the view, so that a pick reads only a few blocks."""
 

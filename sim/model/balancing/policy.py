@@ -11,7 +11,7 @@ from sim.core.errors import PluginError
 from sim.kernel.rpc.hooked import COMMON_ARGUMENTS, REQUEST_ARGUMENTS, Hook, HookPlugin, register_hook_plugin
 
 POLICIES: dict[str, type[Policy]] = {}
-_SPECIALIZED: dict[str, type[Policy]] = {}
+SPECIALIZED: dict[str, type[Policy]] = {}
 """Faster implementations of policies for large services. Scenarios cannot name them."""
 NOBODY = -1
 """Value that `pick` returns if no server may get the request. The attempt then fails as `unavailable`."""
@@ -116,7 +116,7 @@ class Policy(HookPlugin):
 
     @classmethod
     def _implementation(cls, params: Mapping[str, Any], servers: int) -> type[Policy]:
-        """Return the class that runs this policy: itself, or one of `_SPECIALIZED` that picks the same servers."""
+        """Return the class that runs this policy: itself, or one of `SPECIALIZED` that picks the same servers."""
         return cls
 
     @classmethod
@@ -145,5 +145,5 @@ def register(policy: type[Policy]) -> type[Policy]:
     return register_hook_plugin(policy, POLICIES)
 
 
-def _specialized(policy: type[Policy]) -> type[Policy]:
-    return register_hook_plugin(policy, _SPECIALIZED)
+def specialized(policy: type[Policy]) -> type[Policy]:
+    return register_hook_plugin(policy, SPECIALIZED)

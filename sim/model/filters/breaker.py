@@ -9,7 +9,7 @@ from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
 from sim.core.tuning import BACK_OFF
 from sim.kernel.state.codes import CANCELLED, OK
-from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, _reject, was_never_sent
+from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, reject, was_never_sent
 from sim.model.filters.filter import SEND, register
 
 SLOTS = 1000
@@ -141,7 +141,7 @@ class Resilience4j(CircuitBreaker):
             client.permits = client.trials
             clear_window(client, now)
         if client.state == OPEN or (client.state == HALF_OPEN and client.permits <= 0):
-            return _reject(client, now)
+            return reject(client, now)
         client.passed = now
         return SEND
 

@@ -22,7 +22,7 @@ def mark_sent(client):
         client.state = HALF_OPEN
 
 
-def _reject(client, now):
+def reject(client, now):
     """Reject an attempt, and note the time for the event log."""
     if client.first_rejection == 0.0:
         client.first_rejection = now

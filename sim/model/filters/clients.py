@@ -68,7 +68,7 @@ CLIENTS: dict[str, Mapping[str, Any]] = {
 - `polly`: version 8.7, `RetryStrategyOptions`. It repeats after any exception."""
 
 
-_PRESET_SOURCES = {
+PRESET_SOURCES = {
     "envoy": "Envoy does with `retry_on: 5xx`; without a retry policy, it makes none",
     "istio": "Istio does by default for HTTP",
     "istio_grpc": "Istio does by default for gRPC",

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any, ClassVar
 
 from sim.core.units import format_duration
-from sim.kernel.rpc.filters import _KEEP_ALL, _UNCACHED
+from sim.kernel.rpc.filters import KEEP_ALL, UNCACHED
 from sim.model.filters.filter import Filter
 
 IN, OUT = 0, 1
@@ -45,7 +45,7 @@ class EjectionFilter(Filter):
 
     def _cache_key(client, listed, version):
         is_idle = client.ejected == 0 and client.hosts == len(listed) and client.version == version
-        return _KEEP_ALL if is_idle else _UNCACHED
+        return KEEP_ALL if is_idle else UNCACHED
 
 
 def sync_server_list(client, servers, listed, version):

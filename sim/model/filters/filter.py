@@ -69,7 +69,7 @@ _SELECTION_ARGUMENTS += (*SESSION_ARGUMENTS, "seed")
 
 
 @kernel()
-def _inputs_changed(client, inputs):
+def inputs_changed(client, inputs):
     """Return whether a filter's server lists may differ from those of its previous call."""
     has_changed = inputs == 0 or inputs != client.inputs
     client.inputs = inputs

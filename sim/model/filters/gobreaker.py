@@ -5,7 +5,7 @@ from __future__ import annotations
 from sim.core.distributions import Parameter
 from sim.core.tuning import BACK_OFF, FAILURE_THRESHOLD
 from sim.kernel.state.codes import OK
-from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, _reject, was_never_sent
+from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, reject, was_never_sent
 from sim.model.filters.filter import SEND, register
 
 
@@ -65,7 +65,7 @@ class Gobreaker(CircuitBreaker):
             client.state, client.since = HALF_OPEN, now
             client.sent = client.in_a_row = 0
         if client.state == OPEN or (client.state == HALF_OPEN and client.sent >= client.trials):
-            return _reject(client, now)
+            return reject(client, now)
         client.passed = now
         return SEND
 

@@ -8,7 +8,7 @@ from typing import Any
 from sim.core.distributions import Parameter
 from sim.core.tuning import BACK_OFF
 from sim.kernel.state.codes import CANCELLED, OK
-from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, _reject, mark_sent, was_never_sent
+from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, mark_sent, reject, was_never_sent
 from sim.model.filters.filter import SEND, register, too_few_calls_reason
 
 SLOTS = 600
@@ -92,7 +92,7 @@ class Hystrix(CircuitBreaker):
         run_health_checks(client, now)
         may_pass = client.state == CLOSED or (client.state == OPEN and now > client.open_until)
         client.passed = now if may_pass else 0.0
-        return SEND if may_pass else _reject(client, now)
+        return SEND if may_pass else reject(client, now)
 
     def next_attempt(client, now, outcome, wait_s):
         if was_never_sent(client, now):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
-from sim.model.filters.filter import Filter, _inputs_changed, register
+from sim.model.filters.filter import Filter, inputs_changed, register
 
 LEVELS = 4
 """Number of priority levels: the client's zone, the rest of its region, all other servers, and reserve instances."""
@@ -104,7 +104,7 @@ class EnvoyPriorityLevels(Filter):
     server_state = {"level": "i8"}  # filled in for each client (`sim.engine.lowering.filters`)
 
     def _cache_key(client, servers, view, peers, inputs, seed):
-        if _inputs_changed(client, inputs):
+        if inputs_changed(client, inputs):
             _weigh_levels(client, servers, view, peers)
         return _draw_level(client, seed)
 

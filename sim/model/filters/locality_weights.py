@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
-from sim.kernel.rpc.filters import _UNCACHED
-from sim.model.filters.filter import Filter, _inputs_changed, register
+from sim.kernel.rpc.filters import UNCACHED
+from sim.model.filters.filter import Filter, inputs_changed, register
 
 ZONES = 32
 """Maximum number of zones of a service."""
@@ -80,9 +80,9 @@ class EnvoyWeighted(Filter):
     def _cache_key(client, servers, view, peers, inputs):
         if len(view) < client.panic * len(peers):
             return ZONES + 1
-        if _inputs_changed(client, inputs):
+        if inputs_changed(client, inputs):
             if inputs == 0:
-                return _UNCACHED
+                return UNCACHED
             _count_servers(client, servers, view, peers)
         client.zone = _next_zone(client)
         return client.zone + 1

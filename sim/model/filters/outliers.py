@@ -8,7 +8,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
 from sim.core.distributions import Parameter
-from sim.kernel.rpc.filters import _KEEP_ALL
+from sim.kernel.rpc.filters import KEEP_ALL
 from sim.model.filters.ejection import OUT, EjectionFilter
 
 TINY = 1e-9
@@ -99,7 +99,7 @@ def schedule_first_sweep(client, now, client_number, seed):
         client.next = first if now < first else now + first
 
 
-def _ejected_set_key(client, servers, has_new_list):
+def ejected_set_key(client, servers, has_new_list):
     """Return a cache key for the set of ejected servers. Between sweeps and changes of the list, it can only grow."""
     if has_new_list or client.hashed_next != client.next or client.hashed_ejected != client.ejected:
         found = np.uint64(0)
@@ -108,4 +108,4 @@ def _ejected_set_key(client, servers, has_new_list):
                 found = derive(found, np.uint64(endpoint))
         client.ejected_hash = np.int64(found >> np.uint64(1))
         client.hashed_next, client.hashed_ejected = client.next, client.ejected
-    return client.ejected_hash if client.ejected else _KEEP_ALL
+    return client.ejected_hash if client.ejected else KEEP_ALL

@@ -17,8 +17,8 @@ from sim.model.filters.outliers import (
     OUTLIER_PARAMETERS,
     TINY,
     OutlierDetection,
-    _ejected_set_key,
     count_eligible_servers,
+    ejected_set_key,
     ejection_time,
     schedule_first_sweep,
     success_rate_threshold,
@@ -131,7 +131,7 @@ class EnvoyOutlierDetection(OutlierDetection):
         has_new_list = sync_server_list(client, servers, listed, version)
         schedule_first_sweep(client, now, client_number, seed)
         run_due_sweeps(client, servers, now, seed)
-        key = _ejected_set_key(client, servers, has_new_list)
+        key = ejected_set_key(client, servers, has_new_list)
         return max(key, 0) if len(view) < client.panic * len(listed) else key
 
     def candidates(client, servers, now, view, listed, version, room, client_number, seed):

@@ -14,9 +14,9 @@ import numpy as np
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
-from sim.kernel.rpc.filters import _WRITTEN
+from sim.kernel.rpc.filters import WRITTEN
 from sim.kernel.rpc.hash_tables import shell_sort
-from sim.model.filters.filter import Filter, _inputs_changed, register
+from sim.model.filters.filter import Filter, inputs_changed, register
 from sim.model.filters.subset import server_hash
 
 SIZE = {"size": Parameter("integer", "servers of each key", default=2, at_least=1)}
@@ -47,7 +47,7 @@ def filter_to_group(view, room, key, slots, groups):
 @kernel()
 def draw_shuffle_shard(client, servers, view, room, key, slots, inputs):
     """Write a key's servers to `room` in the order of `view`, and return their number."""
-    if _inputs_changed(client, inputs):
+    if inputs_changed(client, inputs):
         for endpoint in range(len(servers)):
             servers[endpoint].position = -1
         for position in range(len(view)):
@@ -116,7 +116,7 @@ class ShuffleShards(KeySubset):
     server_state = {"chosen_in": "i8", "position": "i8", "in_view": "i8"}  # `in_view` is a copy of the view
 
     def _cache_key(client, servers, view, room, key, slots, state, inputs):
-        return _WRITTEN - draw_shuffle_shard(client, servers, view, room, salted(state, key), slots, inputs)
+        return WRITTEN - draw_shuffle_shard(client, servers, view, room, salted(state, key), slots, inputs)
 
     def candidates(client, servers, view, room, key, slots, state):
         return draw_shuffle_shard(client, servers, view, room, salted(state, key), slots, 0)

@@ -4,7 +4,7 @@ browser remembers the server, so all clients send a session to the same one."""
 from __future__ import annotations
 
 from sim.core.distributions import Parameter
-from sim.kernel.rpc.filters import _KEEP_ALL
+from sim.kernel.rpc.filters import KEEP_ALL
 from sim.kernel.rpc.sessions import look_up_session, store_session
 from sim.kernel.state.codes import ERROR, OK, SHED
 from sim.model.filters.filter import Filter, register
@@ -31,7 +31,7 @@ class StickySessions(Filter):
 
     def _cache_key(state, table, key):
         server = look_up_session(state, table, key)
-        return server if server >= 0 else _KEEP_ALL
+        return server if server >= 0 else KEEP_ALL
 
     def candidates(state, table, view, room, key):
         server = look_up_session(state, table, key)

@@ -11,7 +11,7 @@ import numpy as np
 from sim.core.compiled.draws import word
 from sim.core.compiled.jit import i8, kernel, u8
 from sim.core.distributions import Parameter
-from sim.kernel.rpc.filters import _UNCACHED
+from sim.kernel.rpc.filters import UNCACHED
 from sim.model.filters.filter import Filter, register
 
 HIGHEST = 1 << 62
@@ -108,7 +108,7 @@ class RandomSubset(SubsetFilter):
     client_state = SubsetFilter.client_state | {"salt": "i8"}
 
     def _cache_key(client):
-        return client.salt if client.salt else _UNCACHED
+        return client.salt if client.salt else UNCACHED
 
     def candidates(client, servers, view, peers, version, room, seed):
         if server_list_changed(client, peers, version):

@@ -8,8 +8,8 @@ from typing import Any
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
-from sim.kernel.rpc.filters import _KEEP_ALL
-from sim.model.filters.filter import Filter, _inputs_changed, register
+from sim.kernel.rpc.filters import KEEP_ALL
+from sim.model.filters.filter import Filter, inputs_changed, register
 from sim.model.filters.kubernetes import ZONES
 
 
@@ -86,9 +86,9 @@ class ZoneAware(Filter):
     def _cache_key(client, servers, view, peers, inputs, seed):
         if len(view) < client.panic * len(peers):
             return ZONES + 1
-        if _inputs_changed(client, inputs):
+        if inputs_changed(client, inputs):
             client.is_active = _measure_zones(client, servers, view)
-        return _draw_zone(client, seed) + 1 if client.is_active else _KEEP_ALL
+        return _draw_zone(client, seed) + 1 if client.is_active else KEEP_ALL
 
     def candidates(client, servers, view, peers, room, seed, now=0.0):
         if len(view) < client.panic * len(peers):

@@ -36,8 +36,8 @@ from sim.model.forms.base import (
 from sim.model.forms.fields import custom_parser_metadata, parameter_field, scenario_folder
 from sim.model.forms.number_schemas import MEASURED, pattern_schema, quantity_pattern
 from sim.model.forms.parameters import (
-    _ARE_PLAIN,
-    _ARE_SIZES,
+    ARE_PLAIN,
+    ARE_SIZES,
     READERS,
     ValueReader,
     can_read,
@@ -127,7 +127,7 @@ def _convert_sd_to_cv(cls: type[Parameterized], given: Mapping[str, Any]) -> Map
     spread = next((key for key in given if normalize_name(str(key)) in ("sd", "std", "stddev")), None)
     if spread is None or set(cls.parameters) != {"mean", "cv"} or set(given) != {"mean", spread}:
         return given
-    rule = Parameter("quantity", above=0.0) if _ARE_PLAIN.get() or _ARE_SIZES.get() else _TIME_ABOVE_0
+    rule = Parameter("quantity", above=0.0) if ARE_PLAIN.get() or ARE_SIZES.get() else _TIME_ABOVE_0
     mean, deviation = read_parameters(
         dict.fromkeys(("mean", spread), rule), {key: given[key] for key in ("mean", spread)}, None
     ).values()
@@ -260,8 +260,8 @@ def _build(cls: type[Parameterized], given: Mapping[str, Any], folder: Path | No
     except DsimError as error:
         problem = _locate_error(cls, str(error))
         lacks_unit = problem.text.startswith("got ") and not re.match(r"got [\d.,]+ ?[a-zµ]+;", problem.text)
-        units = "bytes" if _ARE_SIZES.get() else "seconds"
-        unit = f" (the numbers are {units})" if lacks_unit and not _ARE_PLAIN.get() else ""
+        units = "bytes" if ARE_SIZES.get() else "seconds"
+        unit = f" (the numbers are {units})" if lacks_unit and not ARE_PLAIN.get() else ""
         raise MistakesError([problem._replace(text=problem.text + unit)]) from None
 
 
@@ -365,7 +365,7 @@ READERS["buckets"] = ValueReader(
     _read_buckets,
     lambda rule: {"type": "object", "additionalProperties": {"type": "number", "minimum": 0}, "minProperties": 2},
 )
-READERS["distribution"] = _DISTRIBUTION_READER = ValueReader(
+READERS["distribution"] = DISTRIBUTION_READER = ValueReader(
     DISTRIBUTION.example,
     _read_distribution,
     lambda rule: shared_schema("Distribution", lambda: _family_schema(DISTRIBUTION)),

@@ -51,7 +51,7 @@ from sim.model.forms.number_schemas import (
     quantity_pattern,
     ratio_schema,
 )
-from sim.model.forms.schemas import _DEFAULTS, ALSO, Schema, any_of, choices_schema, list_schema
+from sim.model.forms.schemas import ALSO, DEFAULTS, Schema, any_of, choices_schema, list_schema
 from sim.model.forms.spellings import is_recording_spellings, means_disabled, record_spelling
 
 _ALPHABETIC = "A-Za-z_À-ÖØ-öø-\u1fff\u3040-\ud7ff"
@@ -178,7 +178,7 @@ def parameters_schema(parameters: Mapping[str, Parameter], required: Iterable[st
         name: {
             "description": rule.meaning,
             ALSO: rule.also,
-            _DEFAULTS: lambda rule=rule: {"": rule},
+            DEFAULTS: lambda rule=rule: {"": rule},
             **value_schema(rule),
         }
         for name, rule in parameters.items()
@@ -223,27 +223,27 @@ def _quantity_reader(kind: str, most: float = math.inf) -> ValueReader:
     return ValueReader(measure.example, read, schema, measure.show)
 
 
-_ARE_PLAIN = ContextVar("quantities are plain numbers", default=False)
-_ARE_SIZES = ContextVar("quantities are sizes", default=False)
+ARE_PLAIN = ContextVar("quantities are plain numbers", default=False)
+ARE_SIZES = ContextVar("quantities are sizes", default=False)
 _DURATION_READER = _quantity_reader("duration", LONGEST_TIME_S)
 _ENDS_IN_UNIT = re.compile(r"\d\s*(?![kMG]\s*$)[^\W\d]+\s*$")
 """Matches `5ms`, but not the count `5k`."""
 
 
 @contextmanager
-def _plain_numbers() -> Iterator[None]:
+def plain_numbers() -> Iterator[None]:
     """Let the distributions that are read within the `with` block have plain numbers, besides durations."""
-    token = _ARE_PLAIN.set(True)
+    token = ARE_PLAIN.set(True)
     try:
         yield
     finally:
-        _ARE_PLAIN.reset(token)
+        ARE_PLAIN.reset(token)
 
 
 def _read_quantity(rule: Parameter, value: Any, folder: Path | None) -> float:
-    if _ARE_SIZES.get():
+    if ARE_SIZES.get():
         return float(READERS["size"].read(replace(rule, kind="size", at_most=LARGEST_NUMBER), value, folder))
-    if not _ARE_PLAIN.get() or _ENDS_IN_UNIT.search(str(value)):
+    if not ARE_PLAIN.get() or _ENDS_IN_UNIT.search(str(value)):
         return float(_DURATION_READER.read(rule, value, folder))
     is_count = isinstance(value, str) and value.rstrip().endswith(("k", "M", "G"))
     return float((_read_integer if is_count else _read_number)(rule, value, folder))

@@ -135,14 +135,14 @@ def _build_policy(kept: dict[str, Any]) -> CallPolicy:
         deadline_s=kept.get("deadline"),
         by_connection=kept.get("balance_by") == "connection",
         recalls=kept.get("on_timeout") == "cancel",
-        _leaves_silently=kept.get("on_timeout") == "abandon",
+        leaves_silently=kept.get("on_timeout") == "abandon",
         bandwidth_bps=kept.get("bandwidth"),
         read_timeout_s=kept.get("read_timeout"),
         total_timeout_s=kept.get("total_timeout"),
         max_response_bytes=kept.get("max_response_size"),
-        _keeps_slot=kept.get("limit_counts") == "calls",
-        _is_pool_per_process=kept.get("pool_per") == "process",
-        _sends_edns=kept.get("edns"),
+        keeps_slot=kept.get("limit_counts") == "calls",
+        is_pool_per_process=kept.get("pool_per") == "process",
+        sends_edns=kept.get("edns"),
     )
 
 

@@ -12,9 +12,9 @@ from pydantic import ValidationInfo
 from sim.core.distributions import Parameter
 from sim.core.traffic.fields import DrawnField, OneOf
 from sim.model.forms.base import MistakeError, inside, read_each, show
-from sim.model.forms.declared import _DISTRIBUTION_READER
+from sim.model.forms.declared import DISTRIBUTION_READER
 from sim.model.forms.fields import custom_parser_metadata, scenario_folder
-from sim.model.forms.parameters import READERS, TEXT_SCHEMA, ValueReader, _plain_numbers, read_value
+from sim.model.forms.parameters import READERS, TEXT_SCHEMA, ValueReader, plain_numbers, read_value
 from sim.model.forms.schemas import any_of
 from sim.model.forms.weights import read_weight, shares
 
@@ -54,8 +54,8 @@ def _read_drawn_field(value: object, folder: Path | None) -> DrawnField:
             return _read_one_of(value[_ONE_OF])
     if isinstance(value, Mapping) and list(value) == ["column"]:
         raise MistakeError(f"got a column; name it in the trace, as in trace: {{file: …, fields: {_COLUMNS}}}")
-    with _plain_numbers():
-        distribution: DrawnField = _DISTRIBUTION_READER.read(_DISTRIBUTION, value, folder)
+    with plain_numbers():
+        distribution: DrawnField = DISTRIBUTION_READER.read(_DISTRIBUTION, value, folder)
     return distribution
 
 
@@ -81,6 +81,6 @@ _UNITLESS_SCHEMAS = {"type": "number", "minimum": 0}, {"type": "string"}, {"type
 _DRAWN_SCHEMA = {
     "type": "object",
     "propertyNames": _NAME_SCHEMA,
-    "additionalProperties": any_of(_DISTRIBUTION_READER.schema(_DISTRIBUTION), *_UNITLESS_SCHEMAS),
+    "additionalProperties": any_of(DISTRIBUTION_READER.schema(_DISTRIBUTION), *_UNITLESS_SCHEMAS),
 }
 DrawnFields = Annotated[dict[str, DrawnField], *custom_parser_metadata(_read_drawn_fields, _DRAWN_SCHEMA)]

@@ -11,7 +11,7 @@ Rules = Sequence[Mapping[str, Any]]
 """JSON schema constraints between the keys of a mapping."""
 PARTS: dict[str, Callable[[], Schema]] = {}
 """Factories of the schema's shared definitions, by name. They run on demand, after all classes are registered."""
-_DEFAULTS = "x-defaults"
+DEFAULTS = "x-defaults"
 """Holds a function that returns a key's `Parameter` by product or version; `sim.scenario.schema` writes the texts."""
 ALSO = "x-also"
 """Schema keyword that lists a key's aliases."""

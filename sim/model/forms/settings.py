@@ -21,7 +21,7 @@ from sim.model.forms.parameters import (
     parameters_schema,
     read_parameters,
 )
-from sim.model.forms.schemas import _DEFAULTS, Schema, at_least_one_key_rule, shared_schema
+from sim.model.forms.schemas import DEFAULTS, Schema, at_least_one_key_rule, shared_schema
 
 _NAMES = {"type": "object", "propertyNames": IDENTIFIER_SCHEMA, "minProperties": 1}
 
@@ -76,7 +76,7 @@ def settings_schema(cls: type[Settings]) -> Schema:
     rules = {"allOf": [at_least_one_key_rule(*cls.some_of)]} if cls.some_of else {}
     schema = parameters_schema(cls.parameters, cls.required())
     for key, part in schema["properties"].items():
-        part[_DEFAULTS] = lambda key=key: _by_version(cls, cls.parameters[key])
+        part[DEFAULTS] = lambda key=key: _by_version(cls, cls.parameters[key])
     return schema | rules
 
 

@@ -14,7 +14,7 @@ from sim.core.words import listed
 from sim.model.forms.base import MistakeError, show
 from sim.model.forms.fields import custom_parser_metadata
 from sim.model.forms.number_schemas import LARGEST_NUMBER, pattern_schema
-from sim.model.forms.parameters import _ARE_SIZES, read_value, value_schema
+from sim.model.forms.parameters import ARE_SIZES, read_value, value_schema
 from sim.model.forms.schemas import any_of, one_key_schema, shared_schema
 
 SIZE = Parameter("size", at_least=1.0, at_most=LARGEST_NUMBER)
@@ -39,11 +39,11 @@ def _read_message_size(value: Any, info: ValidationInfo) -> float | Distribution
     if name not in SIZE_DISTRIBUTIONS:
         kinds = listed(SIZE_DISTRIBUTIONS, "or")
         raise MistakeError(f"got {show(value)}; must be a size such as 4kB, or {kinds}; write e.g. {EXAMPLE}")
-    token = _ARE_SIZES.set(True)
+    token = ARE_SIZES.set(True)
     try:
         sizes: Distribution = read_value(Parameter("distribution"), value)
     finally:
-        _ARE_SIZES.reset(token)
+        ARE_SIZES.reset(token)
     if not 1.0 <= sizes.mean() < math.inf:
         mean = "an infinite mean" if sizes.mean() == math.inf else f"a mean of {sizes.mean():g}B"
         raise MistakeError(f"got {name} with {mean}; must have a finite mean of at least 1B; write e.g. {EXAMPLE}")

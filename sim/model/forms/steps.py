@@ -36,7 +36,7 @@ class StepScope(Protocol):
     def queue(self, reference: str) -> tuple[str, str]:
         """Resolve a reference to (broker, queue). Raise MistakeError if it is not a queue."""
 
-    def _check_job(self, broker: str, queue: str, job: str) -> None:
+    def check_job(self, broker: str, queue: str, job: str) -> None:
         """Raise MistakeError unless the consumers of a queue can handle a kind of job."""
 
     def channel(self, name: str) -> tuple[str, str, tuple[Any, ...]]:
@@ -46,7 +46,7 @@ class StepScope(Protocol):
     def policy(self, service: str, endpoint: str, inline: CallPolicyForm) -> CallPolicy:
         """Return the caller's merged policy for an endpoint. Raise MistakesError if it is invalid."""
 
-    def _with_server_cpu(self, call: Any, work: Distribution, form: Form, each_s: float = 0.0) -> Any:
+    def with_server_cpu(self, call: Any, work: Distribution, form: Form, each_s: float = 0.0) -> Any:
         """Return a `Call` that needs `work` at its server, as the key `server_cpu` of `form` says."""
 
     def direct_policy(self, store: str, endpoint: str) -> CallPolicy:
@@ -58,7 +58,7 @@ class StepScope(Protocol):
     def check_store(self, store: str) -> None:
         """Raise MistakesError unless the scenario has a store, or a registry with a key-value store, of this name."""
 
-    def _cached_block(self, form: Any) -> Any:
+    def cached_block(self, form: Any) -> Any:
         """Resolve the settings of a `cached` step."""
 
     def has_transactions(self, store: str) -> bool:
@@ -68,14 +68,14 @@ class StepScope(Protocol):
         """Resolve the steps of a transaction, whose calls to the database use its connection. Also return whether
         another transaction of that database encloses it."""
 
-    def _on_one_connection(self, store: str, resolve: Callable[[], Any]) -> Any:
+    def on_one_connection(self, store: str, resolve: Callable[[], Any]) -> Any:
         """Resolve a step that is a transaction without locks. If the caller has a pool or a limit for the database,
         return a step that holds it meanwhile."""
 
     def shards_of(self, name: str) -> tuple[str, ...]:
         """Return the shards of a service or store; none if it is not sharded."""
 
-    def _on_shard(self, name: str, step_for: Callable[[str], Any]) -> Any:
+    def on_shard(self, name: str, step_for: Callable[[str], Any]) -> Any:
         """Return a step that runs `step_for(shard)` for the shard of the key, or `step_for(name)` without shards."""
 
     def decision_steps(self, store: str) -> tuple[Any, ...]:

@@ -76,7 +76,7 @@ def _read_graphml(path: Path) -> nx.Graph:
     return graph
 
 
-def _as_network(graph: nx.Graph) -> tuple[nx.Graph, Skipped]:
+def as_network(graph: nx.Graph) -> tuple[nx.Graph, Skipped]:
     """Return a graph with dsim's attributes and one edge for each link, and what was skipped. Raises: GraphError."""
     graph, skipped = translated(graph)
     graph = with_parallel_cables_merged(graph, EDGE_KEYS)
@@ -101,7 +101,7 @@ def from_graph(graph: nx.Graph, *, geographic: bool | None = None, **defaults: A
     """
     if wrong := [key for key in defaults if key not in EDGE_KEYS]:
         raise GraphError(f"from_graph: got the keyword {wrong[0]}; must be {listed(['geographic', *EDGE_KEYS], 'or')}")
-    graph, skipped = _as_network(_without_results(graph))
+    graph, skipped = as_network(_without_results(graph))
     is_map = geographic
     if is_map is None:
         is_incomplete = "latency" not in defaults and any("latency" not in found for *_, found in edges_of(graph))
@@ -165,7 +165,7 @@ def _ignored_parts(graph: nx.Graph, *, is_map: bool) -> Iterator[str]:
     """Yield one sentence for each kind of thing that seems meant for the network, but is not used."""
     edges = ((f"{a} – {b}", data) for a, b, data in graph.edges(data=True))
     yield from (text for _, text in misspellings("edge", edges, EDGE_KEYS))
-    yield from (text for _, text in _ignored_vertex_attributes(graph))
+    yield from (text for _, text in ignored_vertex_attributes(graph))
     yield from (text for _, text in _unread_attributes(graph, is_map=is_map, only_network=True))
     if isolated := [str(name) for name, degree in graph.degree if not degree]:
         yield f"{first_of('vertex', isolated)} {'are' if isolated[1:] else 'is'} left out, since no edge leads there"
@@ -186,7 +186,7 @@ def _unread_attributes(graph: nx.Graph, *, is_map: bool, only_network: bool = Fa
         yield from unread_attributes(noun, items, [*keys, *others, *misspelt], only_network=only_network)
 
 
-def _ignored_vertex_attributes(graph: nx.Graph) -> Iterator[tuple[str, str]]:
+def ignored_vertex_attributes(graph: nx.Graph) -> Iterator[tuple[str, str]]:
     """Yield each attribute of vertices that is misspelt or has an unusable value, with a sentence about it."""
     vertices = [(str(name), data) for name, data in graph.nodes(data=True)]
     yield from misspellings("vertex", vertices, (*VERTEX_KEYS, *MAP_KEYS))

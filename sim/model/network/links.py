@@ -15,13 +15,13 @@ SMALLEST_DEFAULT_BUFFER_BYTES, LARGEST_DEFAULT_BUFFER_BYTES = 64_000.0, 1_500_00
 queue of a Linux interface: a `txqueuelen` of 1,000 packets of 1,500 bytes."""
 
 
-def _default_buffer_bytes(bandwidth_bps: float) -> float:
+def default_buffer_bytes(bandwidth_bps: float) -> float:
     """Return the assumed buffer of a link or a network interface."""
     proportional_bytes = DEFAULT_BUFFER_S * bandwidth_bps / 8.0
     return min(max(proportional_bytes, SMALLEST_DEFAULT_BUFFER_BYTES), LARGEST_DEFAULT_BUFFER_BYTES)
 
 
-def _interface_ends(kind: str, name: str) -> tuple[tuple[str, str], tuple[str, str]]:
+def interface_ends(kind: str, name: str) -> tuple[tuple[str, str], tuple[str, str]]:
     """Return the ends that name the outbound and the inbound direction of a `node`'s or an `instance`'s interface."""
     return (f"{kind} {name}", "network"), ("network", f"{kind} {name}")
 
@@ -49,12 +49,12 @@ class Link:
     """The two regions whose bandwidth this is, if several pairs of their zones share it. It is then a resource of its
     own, beside that of the pair."""
 
-    def _gauges(self, sites: tuple[str, str]) -> list[str]:
+    def gauges(self, sites: tuple[str, str]) -> list[str]:
         """Return the names of the gauges that measure this link between two sites: its own, and that of its trunk."""
         return [" → ".join(ends) for ends in (self.shared_as or sites, self.trunk) if ends]
 
 
-def _latency_text(latency_s: float, estimated_range_s: tuple[float, float] | None) -> str:
+def latency_text(latency_s: float, estimated_range_s: tuple[float, float] | None) -> str:
     """Return `40 ms`, or `54 ms (estimate: 41 ms to 103 ms)`."""
     bounds = " to ".join(map(format_configured_duration, estimated_range_s or ()))
     return format_configured_duration(latency_s) + (f" (estimate: {bounds})" if bounds else "")

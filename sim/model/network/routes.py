@@ -10,7 +10,7 @@ _EXACT = 2.0**53
 """Whole numbers up to this one are exact as floats."""
 
 
-class _ShortestRoutes:
+class ShortestRoutes:
     """All routes with the lowest latency, and of these the ones with the fewest links.
 
     `links` holds the finite, non-negative mean latency in seconds of each working link, by (sender, receiver).

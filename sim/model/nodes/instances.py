@@ -33,13 +33,13 @@ class Node:
     """Whether the instances on this node are used only while no other instance is healthy."""
     bandwidth_bps: float | None = None
     """The rate of the node's network interface in each direction, in bits per second; None if it is unlimited."""
-    _is_edge: bool = False
+    is_edge: bool = False
     """Whether the node stands next to the users of its region, outside the region's data centres."""
-    _is_managed: bool = False
+    is_managed: bool = False
     """Whether the node stands for a provider's servers in all zones of its region, and so is in none of them."""
-    _near: str = ""
+    near: str = ""
     """For a node in no zone: the zone or region whose distances it has, if any."""
-    _has_assumed_region: bool = False
+    has_assumed_region: bool = False
     """Whether dsim chose the node's region, because the scenario does not place the store that runs on it."""
     is_worker: bool = field(default=False, kw_only=True, compare=False)
     """Whether it is there for the pods of services, unlike the nodes of a control plane, a store or a provider."""

@@ -85,7 +85,7 @@ class Retry(Settings):
             return JITTERS.get(self.jitter, (1.0, 1.0))
         return 1.0 - self.jitter, 1.0 + self.jitter
 
-    def _wait_moments(self, number: int) -> tuple[float, float]:
+    def wait_moments(self, number: int) -> tuple[float, float]:
         """Return the mean and the mean square of the wait before retry 1, 2 …. Not for `decorrelated` jitter."""
         if not self.initial_s:
             return 0.0, 0.0
@@ -145,15 +145,15 @@ class CallPolicy:
     """Whether the call uses the connection of its caller's open transaction, and so needs no worker at the server."""
     _table: str = ""
     """The table of the store that the call reads or writes. Equal keys in different tables are different data."""
-    _job: str = ""
+    job: str = ""
     """The kind of job that a call to a queue publishes: the name of an endpoint of its consumers."""
     bandwidth_bps: float | None = None
     """The highest rate of each request and response, in bits per second; None if only the network limits it."""
-    _leaves_silently: bool = False
+    leaves_silently: bool = False
     """Whether the caller keeps its connection open after a timeout, so that no server can notice that it has left."""
     _from_region: str = ""
     """The region whose instances make the call, if those in other regions do not."""
-    _to_region: str = ""
+    to_region: str = ""
     """The region whose instances get the deliveries of a broker, if those in other regions do not."""
     read_timeout_s: float | None = None
     """The time without any byte after which an attempt times out, once it has a connection."""
@@ -161,60 +161,60 @@ class CallPolicy:
     """The time limit of all attempts together. Unlike a deadline, it is not passed on to nested calls."""
     max_response_bytes: float | None = None
     """The size of the largest response that the caller accepts."""
-    _timeout_limits_download: bool = False
+    timeout_limits_download: bool = False
     """Whether `timeout_s` runs until the last byte even in a proxy, because it replaces a profile's total timeout."""
-    _keeps_slot: bool = False
+    keeps_slot: bool = False
     """Whether a call keeps its slot of the `limit` between its attempts."""
-    _is_pool_per_process: bool = False
+    is_pool_per_process: bool = False
     """Whether each process of the caller has its own pool."""
-    _pool_count: int = 1
+    pool_count: int = 1
     """The pools in each instance of the caller. The sizes in the limit and the transport are the sums for all."""
-    _sends_edns: bool | None = None
+    sends_edns: bool | None = None
     """Whether the caller's DNS queries allow large answers; None if that is not known."""
     _servers_to_try: int | None = None
     """The most servers that the callee has at once, if the call tries each of them only once."""
 
     @property
-    def _most_attempts(self) -> int:
+    def most_attempts(self) -> int:
         """The most attempts that `retry` can make, the first included."""
         return min(self.retry.attempts, self._servers_to_try or self.retry.attempts) if self.retry else 1
 
     @property
-    def _most_timeouts(self) -> int:
+    def most_timeouts(self) -> int:
         """The most attempts that `retry` makes if the servers never respond."""
-        if self.retry is None or "timeout" not in self.retry.on or self._attempt_limit_s is None:
+        if self.retry is None or "timeout" not in self.retry.on or self.attempt_limit_s is None:
             return 1
-        if self._call_limit_s is None:
-            return self._most_attempts
-        return min(self._most_attempts, math.ceil(round(self._call_limit_s / self._attempt_limit_s, 9)) or 1)
+        if self.call_limit_s is None:
+            return self.most_attempts
+        return min(self.most_attempts, math.ceil(round(self.call_limit_s / self.attempt_limit_s, 9)) or 1)
 
     @property
-    def _most_executions(self) -> int:
+    def most_executions(self) -> int:
         """The most attempts that `retry` makes because a nested call of the server fails or hangs."""
-        return self._most_attempts if self.retry and "error" in self.retry.on else self._most_timeouts
+        return self.most_attempts if self.retry and "error" in self.retry.on else self.most_timeouts
 
     @property
-    def _time_limits(self) -> dict[str, float]:
+    def time_limits(self) -> dict[str, float]:
         """The time limits that are set, in seconds, by their scenario keys."""
         limits_s = self.timeout_s, self.read_timeout_s, self.total_timeout_s, self.deadline_s
         return {key: limit_s for key, limit_s in zip(TIME_LIMIT_KEYS, limits_s, strict=True) if limit_s is not None}
 
     @property
-    def _attempt_limit_s(self) -> float | None:
+    def attempt_limit_s(self) -> float | None:
         """How long an attempt waits for a server that sends nothing, apart from the limits of the whole call."""
         return min(filter(None, (self.timeout_s, self.read_timeout_s)), default=None)
 
     @property
-    def _call_limit_s(self) -> float | None:
+    def call_limit_s(self) -> float | None:
         """The time limit of all attempts together, apart from an inherited deadline."""
         return min(filter(None, (self.total_timeout_s, self.deadline_s)), default=None)
 
     @property
-    def _shortest_limit_s(self) -> float | None:
+    def shortest_limit_s(self) -> float | None:
         """How long the first attempt waits for a server that sends nothing."""
-        return min(self._time_limits.values(), default=None)
+        return min(self.time_limits.values(), default=None)
 
     @property
-    def _mirrored_to(self) -> list[tuple[str, str]]:
+    def mirrored_to(self) -> list[tuple[str, str]]:
         """The service and endpoint of everything that gets copies of the call."""
         return [(part.service, part.endpoint) for part in self.mirror._parts] if self.mirror else []

@@ -259,7 +259,7 @@ class Tcp(Settings):
     """The processes of a client that each have their own connections. The pool's sizes are the sums for all."""
 
     @property
-    def _dials_per_request(self) -> bool:
+    def dials_per_request(self) -> bool:
         """Whether a request that dials waits for that very connection."""
         return self.streams == 1 and (self.max_idle == 0 or (self.waits_for_own_dial and not self.min_connections))
 
@@ -278,7 +278,7 @@ class Tcp(Settings):
         return min(self.rto_initial_s * 2.0 ** max(doublings, 0), self.rto_max_s)
 
     @property
-    def _unanswered_dial_s(self) -> float:
+    def unanswered_dial_s(self) -> float:
         """The time after which the kernel gives up a dial that gets no answer."""
         counts = range(self.syn_retransmissions + 1)
         return math.fsum(self._syn_timeout_s(count - self.syn_linear_timeouts) for count in counts)
@@ -307,7 +307,7 @@ class Tcp(Settings):
         if "max_reconnect_backoff" in given and self.reconnect_backoff_s is None:
             text = "there is no reconnect_backoff; add reconnect_backoff: 1s, or remove it"
             yield InputProblem(("max_reconnect_backoff",), text, is_idle=True)
-        if "reconnect_backoff" in given and self.reconnect_backoff_s and self._dials_per_request:
+        if "reconnect_backoff" in given and self.reconnect_backoff_s and self.dials_per_request:
             text = "each request dials its own connection; remove it, or give the call a retry with a backoff"
             yield InputProblem(("reconnect_backoff",), text, is_idle=True)
         if self.ping_s is not None and self.streams == 1:
@@ -449,7 +449,7 @@ class HealthCheck(Settings):
     )
 
     @property
-    def _is_envoy(self) -> bool:
+    def is_envoy(self) -> bool:
         return self.system == "envoy"
 
     def __post_init__(self) -> None:

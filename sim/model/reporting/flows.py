@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from sim.core.names import Endpoint, _FlowName
+from sim.core.names import Endpoint, FlowName
 from sim.model.services import Service
 from sim.model.sources import Source
 
 
-def message_flows(services: Sequence[Service]) -> dict[str, list[_FlowName]]:
+def message_flows(services: Sequence[Service]) -> dict[str, list[FlowName]]:
     """Return, for each backlog that is consumed, the flow of each kind of job by its ordinal.
 
     Kinds that the same endpoint handles are one flow. Services that compete for a backlog share its flows.
@@ -22,22 +22,22 @@ def message_flows(services: Sequence[Service]) -> dict[str, list[_FlowName]]:
             queues[backlog] = Endpoint(one.broker, one.queue)
             handlers.setdefault(backlog, []).append([Endpoint(service.name, name) for name in one._endpoints])
     return {
-        backlog: [_FlowName(str(queues[backlog]), ends) for ends in zip(*by_service, strict=True)]
+        backlog: [FlowName(str(queues[backlog]), ends) for ends in zip(*by_service, strict=True)]
         for backlog, by_service in handlers.items()
     }
 
 
-def channel_flow(service: str, channel: str, workers: str) -> _FlowName:
-    return _FlowName(str(Endpoint(service, channel)), (Endpoint(service, workers),))
+def channel_flow(service: str, channel: str, workers: str) -> FlowName:
+    return FlowName(str(Endpoint(service, channel)), (Endpoint(service, workers),))
 
 
-def relay_flow(relay: Endpoint) -> _FlowName:
-    return _FlowName("outbox", (relay,))
+def relay_flow(relay: Endpoint) -> FlowName:
+    return FlowName("outbox", (relay,))
 
 
-def flows_of(services: Sequence[Service], sources: Iterable[Source], relays: Iterable[Endpoint]) -> list[_FlowName]:
+def flows_of(services: Sequence[Service], sources: Iterable[Source], relays: Iterable[Endpoint]) -> list[FlowName]:
     """Return all flows, those of requests first."""
-    requests = [_FlowName(one.name, (Endpoint(to.service, to.endpoint),)) for one in sources for to in one.targets]
+    requests = [FlowName(one.name, (Endpoint(to.service, to.endpoint),)) for one in sources for to in one.targets]
     messages = [flow for flows in message_flows(services).values() for flow in flows]
     channels = [
         channel_flow(service.name, channel, pool.name)

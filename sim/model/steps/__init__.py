@@ -151,7 +151,7 @@ def run_task(S, row):
         elif kind == _EFFECT_CODE:
             if call_by_address(S.effects_unit, address_of(S), row, np.uint64(0), 0, 0.0, RUN_STEP):
                 return
-        elif kind == hooked._CONTROL_CODE:
+        elif kind == hooked.CONTROL_CODE:
             if call_by_address(step.hook, address_of(S), row, np.uint64(0), 0, 0.0, 0):
                 return
         elif kind == batch.CODE and batch.run_batch_step(S, row):

@@ -32,6 +32,6 @@ def lower(step: BodyTransfer, program: StepProgramBuilder, path: str, level: int
     """Compile the step into a kernel instruction (operand `a`: 1 for an upload). A download has a second one."""
     from sim.kernel.links.entry import LINKS_UNIT, run_backpressure_step, run_body_step
 
-    program.emit(hooked._CONTROL_CODE, path, a=step.is_upload, hook=LINKS_UNIT.address(run_body_step))
+    program.emit(hooked.CONTROL_CODE, path, a=step.is_upload, hook=LINKS_UNIT.address(run_body_step))
     if not step.is_upload:
-        program.emit(hooked._CONTROL_CODE, path, hook=LINKS_UNIT.address(run_backpressure_step))
+        program.emit(hooked.CONTROL_CODE, path, hook=LINKS_UNIT.address(run_backpressure_step))

@@ -50,12 +50,12 @@ class ByRegion(Step):
         self._choice.add_demand(to, reached)
 
     def uncontended_time(self, at: LatencyModel) -> Any:
-        return at._regional_time(self.regions, [at.sequence_time(branch) for branch in self.branches])
+        return at.regional_time(self.regions, [at.sequence_time(branch) for branch in self.branches])
 
     def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:
-        regions = program.names._instance_regions(self.service)
+        regions = program.names.instance_regions(self.service)
         first = program.reserve_branches([0.0] * len(regions))
-        row = program.emit(hooked._CONTROL_CODE, a=first, hook=compiled_hook_addresses(RegionHook)["enter"])
+        row = program.emit(hooked.CONTROL_CODE, a=first, hook=compiled_hook_addresses(RegionHook)["enter"])
 
         def branches() -> None:
             entries = [program.emit_terminated_sequence(steps, path, level, back_to=row + 1) for steps in self.branches]

@@ -71,7 +71,7 @@ def lower(step: Cached, program: StepProgramBuilder, path: str, level: int) -> N
     kept = names.edge(step.keep, caller, about=called, ttl_s=inf if step.ttl_s is None else step.ttl_s)
     program.emit(call.CODE, f"{path}/ask", a=asked, optional=1)
     decisions = [program.emit(CODE, b=asked, c=FOUND, d=FOUND_FRESH)]
-    program.emit(call.CODE, path, a=called, optional=step.call._optional_mode)
+    program.emit(call.CODE, path, a=called, optional=step.call.optional_mode)
     if step.call.optional:
         decisions.append(program.emit(CODE, b=asked, c=FAILED))
     last = program.emit(call.CODE, f"{path}/keep", a=kept, optional=1)

@@ -205,4 +205,4 @@ class CachedForm(StepForm):
     )
 
     def resolve(self, scope: StepScope) -> Any:
-        return scope._cached_block(self.cached)
+        return scope.cached_block(self.cached)

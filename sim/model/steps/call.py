@@ -47,7 +47,7 @@ class Call(Step):
         return self.service, self.endpoint
 
     @property
-    def _optional_mode(self) -> int:
+    def optional_mode(self) -> int:
         """The field `optional` of its instruction."""
         return OPTIONAL_REPLY if self.optional and not self._is_internal else int(self.optional)
 
@@ -76,7 +76,7 @@ class RetriedCall(NamedTuple):
 
 def analyse_call_with_retries(callee: FailureRate, policy: CallPolicy) -> RetriedCall:
     """Return the mean attempts and failure rate of a call, given the callee's failure rate and the retry policy."""
-    most = policy._most_attempts if policy.retry and "error" in policy.retry.on else 1
+    most = policy.most_attempts if policy.retry and "error" in policy.retry.on else 1
     q = callee.transient_share
     return RetriedCall(
         mean_attempts(callee, most), FailureRate(callee.lasting + (1.0 - callee.lasting) * q**most, callee.lasting)
@@ -107,7 +107,7 @@ class CallForm(StepForm, CallPolicyForm):
             service, endpoint = scope.callee(self.call)
         call = Call(service, endpoint, scope.policy(service, endpoint, self), self.optional)
         if self.server_cpu is not None:
-            call = scope._with_server_cpu(call, self.server_cpu, self, self.each or 0.0)
+            call = scope.with_server_cpu(call, self.server_cpu, self, self.each or 0.0)
         elif self.each is not None:
             with inside("each"):
                 raise MistakeError("needs server_cpu, to which it adds; or put it on a cpu or io step of the callee")
@@ -118,7 +118,7 @@ CODE = 4
 
 
 def lower(step: Call, program: StepProgramBuilder, path: str, level: int) -> None:
-    program.emit(CODE, path, a=program.names.edge(step, program.endpoint), optional=step._optional_mode)
+    program.emit(CODE, path, a=program.names.edge(step, program.endpoint), optional=step.optional_mode)
 
 
 @kernel(void, STATE, i8, inline=True)

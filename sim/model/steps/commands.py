@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from sim.kernel.replication.replicas import replica_row_for_task
 from sim.kernel.rpc.hooked import Hook, compiled_hook_addresses, register_hook_plugin
-from sim.kernel.state.codes import _SIGNAL_STORE, IN_IO, NONE
+from sim.kernel.state.codes import IN_IO, NONE, SIGNAL_STORE
 from sim.kernel.state.rows import signal_control_plane
 from sim.model.reporting import waits
 from sim.model.steps import hooked
@@ -32,7 +32,7 @@ class CommandHook(hooked.HookedStep):
         phase = S.step[task.pc].b
         if task.carries != NONE:
             position = S.replica[replica_row_for_task(S, row)].last.index + 1 if phase == APPENDED else 0
-            signal_control_plane(S, _SIGNAL_STORE, row, task.generation, phase, position)
+            signal_control_plane(S, SIGNAL_STORE, row, task.generation, phase, position)
             if phase == SERVE:
                 task.state = IN_IO
                 return 1
@@ -50,7 +50,7 @@ class ServeCommand(Step):
     shares_draw = True
 
     def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:
-        program.emit(hooked._CONTROL_CODE, b=self.phase, hook=compiled_hook_addresses(CommandHook)["enter"])
+        program.emit(hooked.CONTROL_CODE, b=self.phase, hook=compiled_hook_addresses(CommandHook)["enter"])
 
     def _waits_for(self) -> waits.Wait:
         return waits.Wait(waits.STORE, "command")

@@ -22,11 +22,11 @@ class Crash(Step):
         return FailureRate(1.0, 1.0)
 
     def handle(self, request: Any) -> Generator[Any, Any]:
-        request.env.call_later(0.0, self._kill, request, request.crash_count)
+        request.env.call_later(0.0, self.kill, request, request.crash_count)
         yield request.env.event()
 
     @staticmethod
-    def _kill(request: Any, crashes: int) -> None:
+    def kill(request: Any, crashes: int) -> None:
         if request.crash_count == crashes:
             request.cluster.crash_and_restart(request.instance)
 

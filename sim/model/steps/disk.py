@@ -18,7 +18,7 @@ from sim.core.compiled.jit import i8, kernel, void
 from sim.core.distributions import Parameter
 from sim.core.errors import InputProblem
 from sim.core.parameters import words
-from sim.kernel.resources.io_jobs import _start_disk_operation
+from sim.kernel.resources.io_jobs import start_disk_operation
 from sim.kernel.state import path_codes
 from sim.kernel.state.codes import IN_IO, IO_JOB_PC
 from sim.kernel.state.tables import STATE
@@ -93,5 +93,5 @@ def run_disk_step(S, row):
     key = step_random_key(S, row)
     task.pc += 1
     task.state = IN_IO
-    task.finish = _start_disk_operation(S, row, task.generation, node, IO_JOB_PC, step.x, step.b, key, task.index)
+    task.finish = start_disk_operation(S, row, task.generation, node, IO_JOB_PC, step.x, step.b, key, task.index)
     trace_event(S, path_codes.DISK_BEGINS, row, 0)

@@ -28,12 +28,12 @@ class Enqueue(Step):
     deliveries: tuple[tuple[Call, float, int], ...] = ()
     uncounted: str = ""
     copies: int = 0
-    _job_deliveries: tuple[tuple[str, Call, float, int], ...] = ()
+    job_deliveries: tuple[tuple[str, Call, float, int], ...] = ()
     """The same for each kind of job that publishers name. The analysis then counts all deliveries with the calls that
     publish, since the mix of kinds depends on the publisher."""
 
     def calls_made(self) -> tuple[Call, ...]:
-        return *(call for call, *_ in self.deliveries), *(call for _, call, *_ in self._job_deliveries)
+        return *(call for call, *_ in self.deliveries), *(call for _, call, *_ in self.job_deliveries)
 
     def _own_reasons(self) -> Reasons:
         return (Reason("not_published"),)
@@ -41,7 +41,7 @@ class Enqueue(Step):
     def add_demand(self, to: DemandCollector, reached: float) -> None:
         if self.uncounted:
             to.add_caveat(self.uncounted)
-        for call, share, most in () if self._job_deliveries else self.deliveries:
+        for call, share, most in () if self.job_deliveries else self.deliveries:
             to.add_call(call, reached * share * mean_attempts(to.failing[call.callee], most))
 
     def _waits_for(self) -> waits.Wait:

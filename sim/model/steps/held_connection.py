@@ -25,13 +25,13 @@ def session_policy(write: CallPolicy) -> CallPolicy:
         transport=write.transport,
         filters={stage: uses for stage, uses in write.filters.items() if stage == "limit" and uses},
         by_connection=write.by_connection,
-        _pool_count=write._pool_count,
+        pool_count=write.pool_count,
     )
 
 
 def connection_timeout_s(write: CallPolicy) -> float | None:
     """Return how long a transaction waits for its connection, given the policy of the caller's writes."""
-    return write._shortest_limit_s
+    return write.shortest_limit_s
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,7 +64,7 @@ class HeldConnection(Step):
         return at.sequence_time((self.begin, *self.steps))
 
     def handle(self, request: Any) -> Generator[Any, Any]:
-        yield from request.cluster.component(self.store).transactions._run_on_connection(request, self.timeout_s)
+        yield from request.cluster.component(self.store).transactions.run_on_connection(request, self.timeout_s)
 
     def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:
         row = program.emit(behaviour.CODE, path)

@@ -99,7 +99,7 @@ class Hooked(Step):
 
 
 CODE = 14
-_CONTROL_CODE = 24
+CONTROL_CODE = 24
 """An instruction whose hook sets the task's next instruction itself, and returns whether the task waits."""
 
 

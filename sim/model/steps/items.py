@@ -20,7 +20,7 @@ from sim.model.steps.step import DemandCollector, EndpointName, LatencyModel, St
 
 def emit_job_instruction(program: StepProgramBuilder, instruction: int, each_s: float = 0.0, optional: int = 0) -> int:
     hook = jobs.JOBS.address(jobs.handle_job_operation)
-    return program.emit(hooked._CONTROL_CODE, a=instruction, hook=hook, x=each_s, optional=optional)
+    return program.emit(hooked.CONTROL_CODE, a=instruction, hook=hook, x=each_s, optional=optional)
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,7 +55,7 @@ def batched_handlers(services: Iterable[Service]) -> Iterator[tuple[EndpointName
     """Yield each endpoint and each pool of channel workers that runs batches, with their size."""
     for service in services:
         for one in (one for one in service.consumes if one.how.batch):
-            yield from (((service.name, endpoint), one.how._batch_size) for endpoint in one._endpoints)
+            yield from (((service.name, endpoint), one.how.batch_size) for endpoint in one._endpoints)
         yield from (((service.name, pool.name), pool.batch.size) for pool in service.workers if pool.batch)
 
 

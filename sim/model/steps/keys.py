@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from sim.kernel.rpc.hooked import Hook, compiled_hook_addresses, register_hook_plugin
-from sim.kernel.state.requests import _named_key
+from sim.kernel.state.requests import named_key
 from sim.model.forms.fields import declare_optional
 from sim.model.steps import hooked
 from sim.model.steps.program import KINDS, StepProgramBuilder
@@ -34,7 +34,7 @@ class UseKeyHook(hooked.HookedStep):
     found = {"S": "S", "row": "row"}
 
     def enter(S, row):
-        S.task[row].key = _named_key(S, row, S.step[S.task[row].pc].salt)
+        S.task[row].key = named_key(S, row, S.step[S.task[row].pc].salt)
         return 0.0
 
 

@@ -56,7 +56,7 @@ class Lock(Step):
     lease_s: float
     wait_s: float | None
     steps: tuple[Any, ...]
-    _is_per_key: bool = False
+    is_per_key: bool = False
     """Whether each key has a lock of its own, called `key:number`."""
     _rows: int | None = None
 
@@ -81,16 +81,16 @@ class Lock(Step):
         """Acquire the lock, run the steps and release it, following the store's rules
         (`sim.systems.registries.locks`)."""
         locks = request.cluster.component(self.store).locks
-        name = f"{self.key}:{_row_of(request, self._rows)}" if self._is_per_key else self.key
+        name = f"{self.key}:{row_of(request, self._rows)}" if self.is_per_key else self.key
         deadline_s = request.now + (math.inf if self.wait_s is None else self.wait_s)
-        meter = request.cluster._lock_meters.meter(self.key, self.store, parts="rows" if self._is_per_key else "")
+        meter = request.cluster._lock_meters.meter(self.key, self.store, parts="rows" if self.is_per_key else "")
         waits, task = request.cluster._lock_waits, request._identity
         meter.count_use(user := request._endpoint)
         with meter.waiting(user), waits.acquiring(task, (self.store, name), self.key):
             holding = yield from locks.acquire(request.instance, name, self.lease_s, self.wait_s)
         if holding is None:
             kind = "lock_timeout" if request.now >= deadline_s - ROUNDING else "lock_not_acquired"
-            request._fail(Reason("lost_lease" if locks._has_lost_lease else kind, self.key, self.store))
+            request._fail(Reason("lost_lease" if locks.has_lost_lease else kind, self.key, self.store))
         before = request.hold(holding)
         meter.acquire(name, user)
         waits.acquired(task, (self.store, name))
@@ -110,7 +110,7 @@ class Lock(Step):
         return waits_module.Wait(waits_module.STORE, f"releasing {self.key}", self.store)
 
 
-def _row_of(request: Any, rows: int | None) -> int:
+def row_of(request: Any, rows: int | None) -> int:
     """Return the row that a step locks. Without `rows`, requests that have no keys all use one row."""
     if rows is not None:
         return int(request.step_uniform() * rows)
@@ -144,7 +144,7 @@ class HeldForm(Form):
     table: Identifier | None = table_field()
 
     @property
-    def _asks_for_rows(self) -> bool:
+    def asks_for_rows(self) -> bool:
         """Whether a lock for each key is asked for, which is the default only in a database."""
         return any(key in self.given for key in ("mode", "rows", "by"))
 
@@ -190,7 +190,7 @@ class LockForm(StepForm):
             with inside("lock", "key"):
                 text = f"got {form.key}, but a lock inside its steps has the same key, and would wait for ever"
                 raise MistakeError(f"{text}; give the inner lock another key, or remove it")
-        return Lock(form.store, form.key, form.lease, form.wait, steps, form._asks_for_rows, form.rows)
+        return Lock(form.store, form.key, form.lease, form.wait, steps, form.asks_for_rows, form.rows)
 
 
 def lower(step: Lock, program: StepProgramBuilder, path: str, level: int) -> None:

@@ -48,7 +48,7 @@ class Parallel(Step):
     starts_tasks: ClassVar[bool] = True
 
     @property
-    def _optional_mode(self) -> int:
+    def optional_mode(self) -> int:
         """The field `optional` of its instruction."""
         return OPTIONAL_REPLY if self.optional and not self._is_internal else int(self.optional)
 
@@ -141,7 +141,7 @@ def lower(step: Parallel, program: StepProgramBuilder, path: str, level: int) ->
     cancel the rest, `c`: number of branches, `d`: successes needed)."""
     count = len(step.branches)
     first = program.reserve_branches([0.0] * count)
-    program.emit(CODE, path, a=first, b=step.cancel, c=count, d=step.need, optional=step._optional_mode)
+    program.emit(CODE, path, a=first, b=step.cancel, c=count, d=step.need, optional=step.optional_mode)
     is_race = step.need == 1  # its branches are attempts at the same work
     effects = program.names.effects
     bodies = effects.items.separate(step.branches) if effects and not is_race else step.branches

@@ -49,7 +49,7 @@ class ModelLookup(Protocol):
         """Return the kernel table index of the message queue with the endpoint name "broker.queue". Its messages are
         delivered to consumers along the call edges `edges`."""
 
-    def _instance_regions(self, service: str) -> list[str]:
+    def instance_regions(self, service: str) -> list[str]:
         """Return the region of each instance of a service, in the order of their rows."""
 
     def go_channel(self, service: str, channel: str) -> int:
@@ -78,25 +78,25 @@ class StepProgramBuilder:
         ]
         self.branches: list[tuple[int, float]] = []
         self.endpoint = ""
-        self._with_optional_replies: set[str] = set()
+        self.with_optional_replies: set[str] = set()
         """The endpoints whose answers can be incomplete."""
         self._steps: dict[int, Step | None] = {}
         """The step that has emitted each instruction."""
-        self._current_step: Step | None = None
+        self.current_step: Step | None = None
         self._later: list[tuple[Callable[[], None], Step | None]] = []
 
     def emit(self, kind: int, path: str = "", **fields: Any) -> int:
         """Append an instruction to the program and return its index. `path` is the step's position in its handler,
         which seeds the step's random draws."""
-        self._steps[len(self.rows)] = self._current_step
+        self._steps[len(self.rows)] = self.current_step
         self.rows.append({"kind": kind, "salt": name_hash(path), **fields})
         if fields.get("optional") == OPTIONAL_REPLY:
-            self._with_optional_replies.add(self.endpoint)
+            self.with_optional_replies.add(self.endpoint)
         return len(self.rows) - 1
 
     def defer(self, work: Callable[[], None]) -> None:
         """Defer `work` until the current sequence of steps has been emitted completely."""
-        self._later.append((work, self._current_step))
+        self._later.append((work, self.current_step))
 
     def emit_handler(self, endpoint: str, steps: Sequence[Any], *, _back_to: int | None = None) -> int:
         """Emit the instruction rows of an endpoint's handler, and return the index of the first row. With `_back_to`,
@@ -104,9 +104,9 @@ class StepProgramBuilder:
         self.endpoint = endpoint
         entry = self.emit_terminated_sequence(steps, endpoint, 0, _back_to)
         while self._later:
-            work, self._current_step = self._later.pop(0)
+            work, self.current_step = self._later.pop(0)
             work()
-        self._current_step = None
+        self.current_step = None
         return entry
 
     def emit_sequence(self, steps: Sequence[Any], path: str, level: int) -> int:
@@ -147,6 +147,6 @@ class StepProgramBuilder:
 
 def lower_step(step: Any, program: StepProgramBuilder, path: str, level: int) -> None:
     """Translate one handler step into instruction rows of the kernel's program."""
-    outer, program._current_step = program._current_step, step
+    outer, program.current_step = program.current_step, step
     KINDS[type(step)].lower(step, program, path, level)
-    program._current_step = outer
+    program.current_step = outer

@@ -106,7 +106,7 @@ class _ProtectedCallBuilder:
             self.program.rows[row]["a"] = len(self.program.rows)
 
     def _emit_plain_miss(self) -> None:
-        self.program.emit(call.CODE, self.path, a=self.called, optional=self.step.call._optional_mode)
+        self.program.emit(call.CODE, self.path, a=self.called, optional=self.step.call.optional_mode)
         if self.step.call.optional:
             self.exits.append(self.program.emit(cached.CODE, b=self.asked, c=cached.FAILED))
         self.program.emit(call.CODE, f"{self.path}/keep", a=self.kept, optional=1)
@@ -126,7 +126,7 @@ class _ProtectedCallBuilder:
     def _emit_fill(self, found: int) -> int:
         """Emit the row that runs a `CacheFill`, and return its index."""
         program = self.program
-        row = program.emit(behaviour.CODE, f"{self.path}/fill", optional=self.step.call._optional_mode)
+        row = program.emit(behaviour.CODE, f"{self.path}/fill", optional=self.step.call.optional_mode)
 
         def operations() -> None:
             entries = []

@@ -69,11 +69,11 @@ class PublishForm(StepForm):
         policy = scope.policy(broker, queue, CallPolicyForm())
         if self.endpoint:
             with inside("endpoint"):
-                scope._check_job(broker, queue, self.endpoint)
-            policy = replace(policy, _job=self.endpoint)
+                scope.check_job(broker, queue, self.endpoint)
+            policy = replace(policy, job=self.endpoint)
         if self.confirm:
             return Call(broker, queue, policy, self.optional)
-        unconfirmed = CallPolicy(policy.balance, HEARTBEAT_TIMEOUT_S, transport=policy.transport, _job=policy._job)
+        unconfirmed = CallPolicy(policy.balance, HEARTBEAT_TIMEOUT_S, transport=policy.transport, job=policy.job)
         return SendOff(Call(broker, queue, unconfirmed))
 
 

@@ -78,8 +78,8 @@ class ReadModelForm(StepForm):
 @kernel(void, STATE, i8, i8)
 def outdate_key(S, row, store):
     source, index = S.task[row].source, S.task[row].index
-    applied = annex(S).key_write[versions._last_write(S, store, row)].log_index
-    own = versions._last_own_write(S, store, row)
+    applied = annex(S).key_write[versions.last_write(S, store, row)].log_index
+    own = versions.last_own_write(S, store, row)
     if own != 0 and S.own_write[own].number == 0:  # its update has come first
         applied = S.acknowledged_writes + 1
     versions.acknowledge_write(S, row, store, 0, applied)
@@ -91,14 +91,14 @@ def outdate_key(S, row, store):
 @kernel(void, STATE, i8, i8)
 def update_key(S, row, store):
     source, index = S.task[row].source, S.task[row].index
-    own, origin = versions._last_own_write(S, store, row), find_completion_tracker(S, source, index)
+    own, origin = versions.last_own_write(S, store, row), find_completion_tracker(S, source, index)
     version = S.own_write[own].number
     if own == 0 and origin != NONE:  # a long backlog outlasts the table of the requests' writes
         version = annex(S).origin_version[origin]
     if own == 0:
-        tag = versions._own_tag(S, versions._data_tag(S, store, row), source, index)
+        tag = versions.own_tag(S, versions._data_tag(S, store, row), source, index)
         S.own_write[versions.insert_write(S.own_writes, S.own_write, S.own_bucket, tag)].number = 0
-    last = versions._last_write(S, store, row)
+    last = versions.last_write(S, store, row)
     if last != 0:
         annex(S).key_write[last].log_index = max(annex(S).key_write[last].log_index, version)
 
@@ -106,13 +106,13 @@ def update_key(S, row, store):
 @kernel(void, STATE, i8, i8)
 def read_key(S, row, store):
     source = S.task[row].source
-    last, first = versions._last_write(S, store, row), versions.first_counter(S, store, source)
+    last, first = versions.last_write(S, store, row), versions.first_counter(S, store, source)
     write = annex(S).key_write[last]
     is_stale = write.log_index < write.number
     S.read_counts[first + READS] += 1
     count_read(S, row, is_stale)
     if is_stale:
-        own = S.own_write[versions._last_own_write(S, store, row)]
+        own = S.own_write[versions.last_own_write(S, store, row)]
         S.read_counts[first + STALE] += 1
         S.read_counts[first + MISSED_OWN_WRITE] += write.log_index < own.number
     versions.add_store_read(S, row, store, last if is_stale else 0)

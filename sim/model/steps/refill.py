@@ -145,9 +145,9 @@ def refill_hook_address() -> int:
 def emit_refill_check(program: StepProgramBuilder, path: str, hits: float, read_edge: int = NONE) -> None:
     """Emit an instruction that skips the next one, the jump of a hit, for the entries that are still missing."""
     miss = len(program.rows) + 2
-    program.emit(hooked._CONTROL_CODE, f"{path}/refill", a=miss, c=read_edge, x=hits, hook=refill_hook_address())
+    program.emit(hooked.CONTROL_CODE, f"{path}/refill", a=miss, c=read_edge, x=hits, hook=refill_hook_address())
 
 
 def emit_entry_count(program: StepProgramBuilder, hits: float, read_edge: int = NONE) -> None:
     """Emit the last instruction of a miss."""
-    program.emit(hooked._CONTROL_CODE, a=NONE, c=read_edge, x=hits, hook=refill_hook_address())
+    program.emit(hooked.CONTROL_CODE, a=NONE, c=read_edge, x=hits, hook=refill_hook_address())

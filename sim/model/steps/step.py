@@ -113,7 +113,7 @@ class LatencyModel(Protocol):
     def choice_time(self, weights: Sequence[float], branches: Sequence[Any]) -> Any:
         """Return the time of one branch chosen at random by weight."""
 
-    def _regional_time(self, regions: Sequence[str], branches: Sequence[Any]) -> Any:
+    def regional_time(self, regions: Sequence[str], branches: Sequence[Any]) -> Any:
         """Return the time of the branch of the region in which the handler runs."""
 
     def loop_time(self, steps: Sequence[Step], most: int) -> Any:

@@ -44,7 +44,7 @@ class Transaction(Step):
     """The handler that has this step, as `service.endpoint`; set when the step is lowered."""
     block: int | None = None
     """Its row among the blocks of the effects unit, if the model has effects; set when the step is lowered."""
-    _moves_within: str = ""
+    moves_within: str = ""
     """The sharded database among whose shards its row moves, if that is resharded."""
 
     can_fail = True

@@ -82,7 +82,7 @@ def _cache_name(edge: AnalysedCallEdge, known: Container[EndpointName]) -> tuple
     return edge.caller, entries if edge.endpoint == "get" and entries in known else edge.callee
 
 
-def _hit_ratio_of(edge: AnalysedCallEdge, hits: Hits) -> float:
+def hit_ratio_of(edge: AnalysedCallEdge, hits: Hits) -> float:
     """Return the share of an edge's calls that hit: in the cache in front of them, or as the reads of a block."""
     return hits.get(_cache_name(edge, {callee for _, callee in hits}), 0.0)
 
@@ -95,7 +95,7 @@ def _ranges_of_shard(ranges: np.ndarray, shard_map: ShardMap, shard: str) -> np.
     return np.asarray(np.column_stack([ranges[:, 0] * own / total, ranges[:, 1], ranges[:, 2] * own])[own > 0.0])
 
 
-def _behind_other_caches(alone: Hits, uncached: TrafficFlows, cached: TrafficFlows, rates_per_s: np.ndarray) -> Hits:
+def behind_other_caches(alone: Hits, uncached: TrafficFlows, cached: TrafficFlows, rates_per_s: np.ndarray) -> Hits:
     """Return the hit ratios of caches that see only the misses of others, given those that each would have `alone`.
 
     The caches in front take the popular keys, so the misses per second stay about the same. With inherited TTLs and

@@ -23,16 +23,16 @@ def average_over_calls(
 ) -> None:
     """Set `cpu_s` and `residence` of each such endpoint to the mean over its attempts, at these rates of the sources.
 
-    The values of single calls stay available from `HandlerDemand._cpu_s_of` and `UncontendedLatency._residence_of`.
+    The values of single calls stay available from `HandlerDemand.cpu_s_of` and `UncontendedLatency.residence_of`.
     """
     attempts = defaultdict[EndpointName, list[tuple[CallPolicy, float]]](list)
     for number, edge in enumerate(traffic.edges):
-        if handlers[edge.callee]._cpu_s_by_cost:
+        if handlers[edge.callee].cpu_s_by_cost:
             rate_per_s = float(np.nan_to_num(traffic.attempts_per_request(number) * rates_per_s, posinf=0.0).sum())
             if rate_per_s > 0.0:
                 attempts[edge.callee].append((edge.policy, rate_per_s))
     for name, calls in attempts.items():
         policies, rates = zip(*calls, strict=True)
         shares = [rate / sum(rates) for rate in rates]
-        handlers[name].cpu_s = float(np.dot(shares, [handlers[name]._cpu_s_of(policy) for policy in policies]))
-        times.residence[name] = mixture(shares, [times._residence_of(name, policy) for policy in policies])
+        handlers[name].cpu_s = float(np.dot(shares, [handlers[name].cpu_s_of(policy) for policy in policies]))
+        times.residence[name] = mixture(shares, [times.residence_of(name, policy) for policy in policies])

@@ -134,7 +134,7 @@ class ModelFlows:
             yield edge, callers, np.nan_to_num(self.traffic.attempts_per_request(number), nan=0.0)
 
     @cached_property
-    def _brokers(self) -> dict[str, BrokerRules]:
+    def brokers(self) -> dict[str, BrokerRules]:
         return {service.name: service.broker for service in self.model.services if service.broker}
 
     @cached_property

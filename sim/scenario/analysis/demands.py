@@ -29,7 +29,7 @@ class Demand(NamedTuple):
 def station_demands(analysis: OperationalAnalysis) -> Iterator[Demand]:
     """Yield the stations that have a finite demand."""
     rates = analysis.rates
-    for load in analysis._station_loads():
+    for load in analysis.station_loads():
         by_source = np.nan_to_num(np.array(list(load.demands_s.values())) * rates)
         if 0.0 < load.utilization < math.inf and by_source.any() and np.isfinite(rates).all():
             peak = load.peak_utilization if math.isfinite(load.peak_utilization) else load.utilization

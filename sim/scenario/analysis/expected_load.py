@@ -15,7 +15,7 @@ from sim.scenario.analysis.operational import OperationalAnalysis
 def _batch_sizes(model: Model) -> dict[tuple[str, str], int]:
     """Return the number of messages in a full delivery, by queue and consuming service."""
     return {
-        (f"{one.broker}.{one.queue}", service.name): one.how._batch_size
+        (f"{one.broker}.{one.queue}", service.name): one.how.batch_size
         for service in model.services
         for one in service.consumes
     }

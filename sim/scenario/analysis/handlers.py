@@ -72,12 +72,12 @@ class HandlerDemand:
     """Distinct caveats that the handler's steps report about the accuracy of the computed demand."""
     executions: list[tuple[float, Step]] = field(default_factory=list)
     """Each step that the handler can reach, including nested steps, as (expected number of executions, step)."""
-    _cpu_s_by_cost: dict[int, float] = field(default_factory=dict)
+    cpu_s_by_cost: dict[int, float] = field(default_factory=dict)
     """The CPU demand of a call by its `cost_key`; empty unless some call has `server_cpu`."""
 
-    def _cpu_s_of(self, policy: CallPolicy) -> float:
+    def cpu_s_of(self, policy: CallPolicy) -> float:
         """Return the CPU demand of one attempt of a call with this policy."""
-        return self._cpu_s_by_cost[cost_key(policy)] if self._cpu_s_by_cost else self.cpu_s
+        return self.cpu_s_by_cost[cost_key(policy)] if self.cpu_s_by_cost else self.cpu_s
 
     @property
     def text(self) -> str:
@@ -85,7 +85,7 @@ class HandlerDemand:
 
 
 @dataclass(frozen=True, slots=True)
-class _BackgroundWork:
+class BackgroundWork:
     """What the demand of a handler depends on besides its own steps: batches, and the kinds of job in queues."""
 
     items: Mapping[EndpointName, int]
@@ -95,13 +95,13 @@ class _BackgroundWork:
     """The queues in which publishers name kinds of job."""
 
     @staticmethod
-    def of(model: Model) -> _BackgroundWork:
+    def of(model: Model) -> BackgroundWork:
         pools = ((service.name, pool) for service in model.services for pool in service.workers)
         queues = (((s.name, e.name), step) for s in model.services if s.broker for e in s.endpoints for step in e.steps)
-        return _BackgroundWork(
+        return BackgroundWork(
             items_by_handler(model.services),
             {(name, channel): pool.batch.size for name, pool in pools if pool.batch for channel in pool.channels},
-            {name: step for name, step in queues if isinstance(step, Enqueue) and step._job_deliveries},
+            {name: step for name, step in queues if isinstance(step, Enqueue) and step.job_deliveries},
         )
 
     def deliveries(self, queue: EndpointName, job: str, count: float, failing: FailureRates) -> list[AnalysedCallEdge]:
@@ -109,7 +109,7 @@ class _BackgroundWork:
         if (step := self.job_queues.get(queue)) is None:
             return []
         edges = []
-        for call, share, most in [entry[1:] for entry in step._job_deliveries if entry[0] == job] or step.deliveries:
+        for call, share, most in [entry[1:] for entry in step.job_deliveries if entry[0] == job] or step.deliveries:
             runs = count * share * mean_attempts(failing[call.callee], most)
             edges.append(AnalysedCallEdge(".".join(queue), queue[0], *call.callee, call.policy, runs, runs))
         return edges
@@ -141,7 +141,7 @@ def handler_demands(
 ) -> dict[EndpointName, HandlerDemand]:
     """Return the mean resource demand of every endpoint. Parallel branches that may be cancelled count in full if
     `counts_cancelled` is set, and otherwise not at all."""
-    found, jobs, costs = {}, _BackgroundWork.of(model), stated_costs(model)
+    found, jobs, costs = {}, BackgroundWork.of(model), stated_costs(model)
     for service in model.services:
         for endpoint in service.endpoints:
             name = (service.name, endpoint.name)
@@ -151,7 +151,7 @@ def handler_demands(
                 costed = HandlerDemand(name, failing[name], notes=handler.notes)
                 steps = steps_with_cpu(endpoint.steps, *cost)
                 _DemandAccumulator(costed, failing, hits, counts_cancelled, jobs).add_steps(steps, 1.0)
-                handler._cpu_s_by_cost |= {0: handler.cpu_s, key: costed.cpu_s}
+                handler.cpu_s_by_cost |= {0: handler.cpu_s, key: costed.cpu_s}
             found[name] = handler
     return found
 
@@ -191,7 +191,7 @@ class _DemandAccumulator:
     """Adds up a handler's steps; `reached` is how often a step is executed, per execution of the handler."""
 
     def __init__(
-        self, handler: HandlerDemand, failing: FailureRates, hits: Hits, counts_cancelled: bool, jobs: _BackgroundWork
+        self, handler: HandlerDemand, failing: FailureRates, hits: Hits, counts_cancelled: bool, jobs: BackgroundWork
     ) -> None:
         self.jobs, self.items = jobs, jobs.items.get(handler.name, 1)
         if self.items > 1:
@@ -227,7 +227,7 @@ class _DemandAccumulator:
             * self.cache_miss_share(call)
             * analyse_call_with_retries(self.failing[edge.callee], call.policy).attempts
         )
-        self.handler.edges += self.jobs.deliveries(call.callee, call.policy._job, reached, self.failing)
+        self.handler.edges += self.jobs.deliveries(call.callee, call.policy.job, reached, self.failing)
         for mirror in call.policy.mirror._parts if call.policy.mirror else ():
             self.add_call(Call(mirror.service, mirror.endpoint, mirror.policy), reached * mirror.share)
 

@@ -20,7 +20,7 @@ NO_KEY = "no request has a key; write e.g. key: zipf(10000) in traffic"
 
 def inactive_policies(model: Model, traffic: TrafficFlows, rates_per_s: np.ndarray) -> tuple[str, ...]:
     """Return a sentence for each policy that never acts. `rates_per_s` are the rates of the sources."""
-    keyed = np.array([source._has_keys for source in model.sources])
+    keyed = np.array([source.has_keys for source in model.sources])
     count = {service.name: len(service.instances) for service in model.services}
     found: dict[str, None] = {}
     for number, edge in enumerate(traffic.edges):
@@ -76,7 +76,7 @@ def _overridden_hedge_keys(policy: CallPolicy) -> Iterator[str]:
 
 def _why_hedge_is_too_late(policy: CallPolicy, after_s: float) -> str:
     """Return why no request lasts until the hedge delay, or "" if some may."""
-    for name, limit_s in policy._time_limits.items():
+    for name, limit_s in policy.time_limits.items():
         if name != "read_timeout" and after_s >= limit_s:
             sooner = format_configured_duration(limit_s / 4)
             return f"the {name} of {format_configured_duration(limit_s)} ends them first; write e.g. after: {sooner}"
@@ -87,7 +87,7 @@ def _inactive_limits(model: Model, traffic: TrafficFlows) -> Iterator[str]:
     """Yield a sentence for each limit that needs keys, deadlines or priorities that no request has."""
     policies: list[CallPolicy] = [edge.policy for edge in traffic.edges]
     policies += [call.policy for service in model.services for call in calls_in(service.steps)]  # also from Python
-    has_keys = any(source._has_keys for source in model.sources)
+    has_keys = any(source.has_keys for source in model.sources)
     lacks = {
         "deadline": "" if any(policy.deadline_s for policy in policies) else "no call has a deadline",
         "priorities": ""

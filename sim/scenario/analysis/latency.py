@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from sim.core.distributions import Distribution
-from sim.kernel.resources.io_jobs import _BLOCK_BYTES
+from sim.kernel.resources.io_jobs import BLOCK_BYTES
 from sim.model import CallPolicy, Disk, Endpoint, EventLoop, Ideal, Model, Node, ReplicatedLog, Retry, Service, Source
 from sim.model.policies.clients import SEGMENT_BYTES, first_window_bytes
 from sim.model.steps.call import Call
@@ -74,7 +74,7 @@ class UncontendedLatency:
         self._residence_by_cost: dict[tuple[EndpointName, int], Moments] = {}
         self._solve_residence_times(programs)
 
-    def _residence_of(self, callee: EndpointName, policy: CallPolicy) -> Moments:
+    def residence_of(self, callee: EndpointName, policy: CallPolicy) -> Moments:
         """Return the residence time of the calls with this policy, which may state their own CPU time."""
         return self._residence_by_cost.get((callee, cost_key(policy)), self.residence[callee])
 
@@ -82,7 +82,7 @@ class UncontendedLatency:
         """Return the latency of a source's requests, with shape (1,)."""
         client, places = self.client_locations(source), np.array([*source.sites.values()] or [1.0])
         latencies = [self.call_latency(client, target, source.policy) for target in mix]
-        if regions := source._regions_by_copy:
+        if regions := source.regions_by_copy:
             callers = (self.routing.caller_shares(places, client, regions.get(service, "")) for service, _ in mix)
             means = [
                 Moments(shares @ one.mean[:, None], shares @ one.second[:, None])
@@ -106,7 +106,7 @@ class UncontendedLatency:
     def round_trips_s(self, client: str, server: str) -> np.ndarray:
         """Return the mean round-trip times between the instances of two services, with shape (clients, servers)."""
         ends = self.locations[client], self.locations[server]
-        return np.asarray(self._latency_moments(*ends)[0] + self._latency_moments(ends[1], ends[0])[0].T)
+        return np.asarray(self.latency_moments(*ends)[0] + self.latency_moments(ends[1], ends[0])[0].T)
 
     def commit_s(self, service: str, *, is_write: bool = True) -> float:
         """Return the time that a service's replicated log needs for a write or a linearizable read, averaged over the
@@ -146,8 +146,8 @@ class UncontendedLatency:
     ) -> tuple[np.ndarray, np.ndarray]:
         """Return the first and second moments of an attempt's time, each of shape (callers, instances)."""
         to = self.locations[callee[0]]
-        away, back = self._latency_moments(caller, to), self._latency_moments(to, caller)
-        residence = self._residence_of(callee, policy)
+        away, back = self.latency_moments(caller, to), self.latency_moments(to, caller)
+        residence = self.residence_of(callee, policy)
         self._asked.add(callee)
         mean = away[0] + residence.mean + back[0].T + self.transmissions_s(caller, callee, policy)
         mean = mean - np.minimum(self._overlap_s(caller, callee, policy), residence.mean)
@@ -194,7 +194,7 @@ class UncontendedLatency:
         self, caller: InstanceLocations, server: InstanceLocations, sizes_bytes: Sequence[float], policy: CallPolicy
     ) -> np.ndarray:
         has_window = isinstance(policy.transport, Ideal) and max(sizes_bytes) > first_window_bytes(policy.transport)
-        if not (self._has_links or caller._interfaces or server._interfaces or policy.bandwidth_bps or has_window):
+        if not (self._has_links or caller.interfaces or server.interfaces or policy.bandwidth_bps or has_window):
             return np.zeros((len(caller.site), len(server.site)))
         request_s = transmission_s(self._idle_path(caller, server), sizes_bytes[0], policy)
         return np.asarray(request_s + transmission_s(self._idle_path(server, caller), sizes_bytes[1], policy).T)
@@ -208,8 +208,8 @@ class UncontendedLatency:
         uses_links = leaves_node & (sender.site[:, None] >= 0) & (receiver.site[None, :] >= 0)
         of_links = away.s_per_bit, round_trip_s, *self.paths.fair_links_between(sender.site, receiver.site)
         first_come, round_trip_s, fair, slowest, loss = (np.where(uses_links, values, 0.0) for values in of_links)
-        outbound = [interfaces.s_per_bit[:, None] for interfaces in sender._interfaces]
-        for s_per_bit in (*outbound, *(interfaces.s_per_bit for interfaces in receiver._interfaces)):
+        outbound = [interfaces.s_per_bit[:, None] for interfaces in sender.interfaces]
+        for s_per_bit in (*outbound, *(interfaces.s_per_bit for interfaces in receiver.interfaces)):
             used = np.where(leaves_node, s_per_bit, 0.0)
             fair, slowest = fair + used, np.maximum(slowest, used)
         return IdlePath(8.0 * first_come, 8.0 * fair, 8.0 * slowest, round_trip_s, loss)
@@ -237,7 +237,7 @@ class UncontendedLatency:
         """Return the duration of a call, including its retries."""
         return self._with_retries(self.attempt_latency(caller, callee, policy), callee, policy)
 
-    def _broadcast_latencies(self, caller: InstanceLocations, call: Call, width: int) -> list[Moments]:
+    def broadcast_latencies(self, caller: InstanceLocations, call: Call, width: int) -> list[Moments]:
         """Return the durations of the `width` calls of a broadcast, each of which has its own instance."""
         shares = self.routing.instance_shares(caller, call.callee, self.locations[call.service], call.policy)
         called = np.flatnonzero(np.atleast_2d(shares).any(axis=0))
@@ -254,10 +254,10 @@ class UncontendedLatency:
         if (retry := policy.retry) is None or "error" not in retry.on:
             return attempt
         failing = self.failing[callee]
-        transient = _repeated_time(attempt, retry, failing.transient_share, policy._most_attempts)
+        transient = _repeated_time(attempt, retry, failing.transient_share, policy.most_attempts)
         if failing.lasting == 0.0:
             return transient
-        lasting = _repeated_time(attempt, retry, 1.0, policy._most_attempts)
+        lasting = _repeated_time(attempt, retry, 1.0, policy.most_attempts)
         return mixture((1.0 - failing.lasting, failing.lasting), (transient, lasting))
 
     def _locate_instances(self, service: Service, nodes: Mapping[str, tuple[int, Node]]) -> InstanceLocations:
@@ -271,7 +271,7 @@ class UncontendedLatency:
         interfaces = _interfaces_of(service, [nodes[instance.node][1] for instance in service.instances])
         return InstanceLocations(np.array(site), np.array(number_of), np.array(burst_s), disks, interfaces)
 
-    def _latency_moments(self, sender: InstanceLocations, receiver: InstanceLocations) -> tuple[np.ndarray, np.ndarray]:
+    def latency_moments(self, sender: InstanceLocations, receiver: InstanceLocations) -> tuple[np.ndarray, np.ndarray]:
         """Return the mean and variance of a message's latency, each of shape (senders, receivers)."""
         path = self.paths.delays_between(sender.site, receiver.site)
         outside = (sender.site[:, None] < 0) | (receiver.site[None, :] < 0)
@@ -348,7 +348,7 @@ class _StepTimer:
         return self.times.call_latency(self.locations, call.callee, call.policy)
 
     def broadcast_times(self, call: Call, width: int) -> list[Moments]:
-        return self.times._broadcast_latencies(self.locations, call, width)
+        return self.times.broadcast_latencies(self.locations, call, width)
 
     def join_time(self, branches: Sequence[Moments], need: int) -> Moments:
         return order_statistic(branches, need)
@@ -356,7 +356,7 @@ class _StepTimer:
     def choice_time(self, weights: Sequence[float], branches: Sequence[Moments]) -> Moments:
         return mixture(weights, branches)
 
-    def _regional_time(self, regions: Sequence[str], branches: Sequence[Moments]) -> Moments:
+    def regional_time(self, regions: Sequence[str], branches: Sequence[Moments]) -> Moments:
         runs_in = [self.times.routing.is_in_region(self.locations, region) for region in regions]
         means, seconds = zip(*((branch.mean, branch.second) for branch in branches), strict=True)
         return Moments(np.select(runs_in, means), np.select(runs_in, seconds))
@@ -384,7 +384,7 @@ def disk_service_time(step: DiskOperation, disks: Sequence[Disk | None]) -> Mome
     return total.followed_by(Moments(moved, moved**2))
 
 
-def _disk_busy_s(step: DiskOperation, disks: Sequence[Disk | None]) -> np.ndarray:
+def disk_busy_s(step: DiskOperation, disks: Sequence[Disk | None]) -> np.ndarray:
     """Return the mean time for which an operation occupies each of some disks. With `iops`, access times overlap."""
     operations_s = _operations_s(step, disks)
     flush_s = np.array([disk.fsync.mean() if step.sync and disk and disk.fsync else 0.0 for disk in disks])
@@ -394,7 +394,7 @@ def _disk_busy_s(step: DiskOperation, disks: Sequence[Disk | None]) -> np.ndarra
 
 def _operations_s(step: DiskOperation, disks: Sequence[Disk | None]) -> np.ndarray:
     """Return the time that the blocks of an operation need at each disk's `iops`; 0 without that limit."""
-    blocks = max(math.ceil(step.bytes / _BLOCK_BYTES), 1)
+    blocks = max(math.ceil(step.bytes / BLOCK_BYTES), 1)
     return np.array([blocks / disk.iops if disk and disk.iops else 0.0 for disk in disks])
 
 
@@ -441,7 +441,7 @@ def _backoff_moments(retry: Retry, number: int, count: int) -> Moments:
             min(number, SETTLED_WAITS) - 1
         ]
         return Moments.scaled(mean, variance, np.ones(count))
-    mean, square = retry._wait_moments(number)
+    mean, square = retry.wait_moments(number)
     return Moments.scaled(mean, max(square - mean**2, 0.0), np.ones(count))
 
 
@@ -475,4 +475,4 @@ def _leader_positions(service: Service) -> list[int]:
     """Return the positions of the instances that may lead a replicated log at the start. A primary is the first."""
     if not isinstance(service.log, ReplicatedLog):
         return [0]
-    return [position for position, one in enumerate(service.instances) if one.name in service._initial_leaders]
+    return [position for position, one in enumerate(service.instances) if one.name in service.initial_leaders]

@@ -16,7 +16,7 @@ from sim.core.station_kinds import INSTANCE_CAPACITIES
 from sim.model import Service, Tcp
 from sim.model.limits import LIMITS
 from sim.model.limits.limit_req import CLIENT, LimitReq
-from sim.model.services import _NEAREST_ROLE
+from sim.model.services import NEAREST_ROLE
 from sim.model.steps.batch import Batching
 from sim.model.steps.call import Call
 from sim.model.steps.effects.outbox import Relay
@@ -86,7 +86,7 @@ def _connection_limits(flows: ModelFlows) -> Iterator[StationDemand]:
 
 def _servers_of(service: Service, endpoint: str) -> str:
     role = next(one.role for one in service.endpoints if one.name == endpoint)
-    return f"a {'server' if role == _NEAREST_ROLE else role} of {service.name}" if role else service.name
+    return f"a {'server' if role == NEAREST_ROLE else role} of {service.name}" if role else service.name
 
 
 def _batches(flows: ModelFlows) -> Iterator[StationDemand]:
@@ -187,7 +187,7 @@ def busiest_consumer_share(flows: ModelFlows, backlog: str, consumers: int) -> n
     """Return, for each source, the share of a backlog's messages that its busiest consumer gets. In a consumer group,
     that one has the most partitions, and the hottest key."""
     queue, group = BacklogName.parse(backlog)
-    broker = flows._brokers[queue.service]
+    broker = flows.brokers[queue.service]
     if not group or math.isinf(broker.most_at_once(queue[1])):
         return np.full(len(flows.model.sources), 1.0 / consumers)
     partitions, hottest = broker.most_at_once(queue[1]), flows.key_shares_at(queue).max(axis=1)

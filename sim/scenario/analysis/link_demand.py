@@ -12,7 +12,7 @@ from typing import NamedTuple
 import numpy as np
 
 from sim.model import Model
-from sim.model.network.links import _interface_ends
+from sim.model.network.links import interface_ends
 from sim.model.steps.enqueue import Enqueue
 from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.latency import UncontendedLatency, same_node_mask
@@ -42,7 +42,7 @@ def link_demands(model: Model, traffic: TrafficFlows, times: UncontendedLatency)
 
     Balancers distribute calls as at low load, and switches split them evenly over equal routes.
     """
-    if not times.paths.per_bit.any() and not any(locations._interfaces for locations in times.locations.values()):
+    if not times.paths.per_bit.any() and not any(locations.interfaces for locations in times.locations.values()):
         return {}
     found: dict[str, np.ndarray] = {}
     for source in range(len(model.sources)):
@@ -70,10 +70,10 @@ def _interface_demands(messages: Iterable[_Messages]) -> Iterator[tuple[str, flo
     """Yield the gauge of each interface that some messages use, and the seconds for which they do."""
     for senders, receivers, bits in messages:
         for direction, locations in enumerate((senders, receivers)):
-            for kind, names, s_per_bit in locations._interfaces:
+            for kind, names, s_per_bit in locations.interfaces:
                 busy_s = bits.sum(axis=1 - direction) * s_per_bit
                 for row in np.flatnonzero(busy_s > 0.0):
-                    yield " → ".join(_interface_ends(kind, names[row])[direction]), float(busy_s[row])
+                    yield " → ".join(interface_ends(kind, names[row])[direction]), float(busy_s[row])
 
 
 def _messages_of(model: Model, traffic: TrafficFlows, times: UncontendedLatency, source: int) -> Iterator[_Messages]:

@@ -23,14 +23,14 @@ def execution_shares(
 ) -> dict[str, np.ndarray]:
     """Return each instance's share of its service's handler executions, for the requests of one traffic source."""
     unreached = {service: np.zeros(len(locations.site)) for service, locations in times.locations.items()}
-    return unreached | _reached_execution_shares(model, traffic, times, source)
+    return unreached | reached_execution_shares(model, traffic, times, source)
 
 
-def _reached_execution_shares(
+def reached_execution_shares(
     model: Model, traffic: TrafficFlows, times: UncontendedLatency, source: int
 ) -> dict[str, np.ndarray]:
     """Return `execution_shares` for only the services that a traffic source reaches."""
-    attempts = traffic._attempts_of_source(source)
+    attempts = traffic.attempts_of_source(source)
     called = (traffic.edges[number].service for number in attempts)
     counts = {service: len(times.locations[service].site) for service in called}
     found = {service: np.full(count, 1.0 / count) for service, count in counts.items()}
@@ -45,13 +45,13 @@ def _reached_execution_shares(
     return found
 
 
-def _attempt_shares_by_edge(
+def attempt_shares_by_edge(
     model: Model, traffic: TrafficFlows, times: UncontendedLatency
 ) -> Callable[[int], np.ndarray]:
     """Return a function that gives the `attempt_shares` of an edge for all sources, with shape (sources, instances)."""
     work_of: dict[str, dict[int, np.ndarray]] = {}
     for source in range(len(model.sources)):
-        for service, shares in _reached_execution_shares(model, traffic, times, source).items():
+        for service, shares in reached_execution_shares(model, traffic, times, source).items():
             work_of.setdefault(service, {})[source] = shares
 
     def shares_of_edge(number: int) -> np.ndarray:

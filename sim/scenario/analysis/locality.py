@@ -10,7 +10,7 @@ import numpy as np
 from sim.model import CallPolicy, Endpoint, Model, Node, PluginChoice, Service
 from sim.model.entries import regional_entries
 from sim.model.filters.locality import OwnRegion
-from sim.model.services import _LEADER_ROLE, _NEAREST_ROLE
+from sim.model.services import _LEADER_ROLE, NEAREST_ROLE
 from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.connections import max_reachable_servers
 from sim.scenario.analysis.network_latency import NetworkPaths
@@ -28,8 +28,8 @@ class InstanceRouting:
         self._shares: dict[tuple[bytes, EndpointName, bytes, int], tuple[CallPolicy, np.ndarray]] = {}
         """The results of `instance_shares`. Each keeps its policy alive, whose `id` is part of the key."""
         places = {site: (node.zone, node.region or "") for node in model.nodes for site in (node.zone, node.site)}
-        places |= {one.zone: places[one._from_site] for one in model.sources if one.zone and one._from_site in places}
-        places |= {site: ("", region) for one in model.sources for site, region in one._regions_by_site.items()}
+        places |= {one.zone: places[one.from_site] for one in model.sources if one.zone and one.from_site in places}
+        places |= {site: ("", region) for one in model.sources for site, region in one.regions_by_site.items()}
         self._places = np.array([places.get(site, (site, "")) for site in paths.all])
         """The zone and the region of each site."""
         nodes = {node.name: node for node in model.nodes}
@@ -40,24 +40,24 @@ class InstanceRouting:
         }
         """For each endpoint, a mask of the instances that get no calls while all are healthy."""
         looked_up = {service for found in model.directories if found.kind == "dns" for service in found.services}
-        self._edge_sites = {paths.number[node.site] for node in model.nodes if node._is_edge}
-        self._entered = regional_entries(model) & (looked_up | model._listed_across_regions)
-        self._looked_up, self._public = looked_up, model._public_entries
+        self._edge_sites = {paths.number[node.site] for node in model.nodes if node.is_edge}
+        self._entered = regional_entries(model) & (looked_up | model.listed_across_regions)
+        self._looked_up, self._public = looked_up, model.public_entries
         self._outside_site = paths.number.get(model.network._outside_site)
         self._served_nearby = {
             (service.name, endpoint.name)
             for service in model.services
             for endpoint in service.endpoints
-            if service._is_per_region or endpoint.role == _NEAREST_ROLE
+            if service._is_per_region or endpoint.role == NEAREST_ROLE
         }
         """The endpoints of stores at which each caller uses only its nearest region."""
 
     def is_evenly_distributed(self, callee: EndpointName, policy: CallPolicy) -> bool:
         """Return whether calls go to all instances, wherever they come from."""
-        by_level = bool(_supported_localities(policy))
+        by_level = bool(supported_localities(policy))
         is_pinned = max_reachable_servers(policy, 1) < len(self._idle[callee])
         is_entry = callee[0] in self._entered or callee[0] in self._public
-        is_regional = is_entry or callee in self._served_nearby or policy._to_region
+        is_regional = is_entry or callee in self._served_nearby or policy.to_region
         return not (by_level or is_pinned or self._idle[callee].any() or is_regional)
 
     def is_in_region(self, locations: InstanceLocations, region: str) -> np.ndarray:
@@ -94,10 +94,10 @@ class InstanceRouting:
         if self.is_evenly_distributed(callee, policy):
             return even
         usual = ~idle if not idle.all() else idle
-        if policy._to_region and (is_inside := self.is_in_region(locations, policy._to_region)).any():
+        if policy.to_region and (is_inside := self.is_in_region(locations, policy.to_region)).any():
             usual = is_inside
-        weighted = [use.params["weights"] for use in _supported_localities(policy) if "weights" in use.params]
-        by_level = bool(_supported_localities(policy)) and not weighted
+        weighted = [use.params["weights"] for use in supported_localities(policy) if "weights" in use.params]
+        by_level = bool(supported_localities(policy)) and not weighted
         rows = [
             self._nearby_server_mask(
                 site,
@@ -105,7 +105,7 @@ class InstanceRouting:
                 usual,
                 callee in self._served_nearby or self._enters_nearby(site, callee[0], policy),
                 by_level,
-                by_zone=all(use.name != OwnRegion.name for use in _supported_localities(policy)),
+                by_zone=all(use.name != OwnRegion.name for use in supported_localities(policy)),
             )
             for site in caller.site
         ]
@@ -150,7 +150,7 @@ class InstanceRouting:
         return usual
 
 
-def _supported_localities(policy: CallPolicy) -> list[PluginChoice]:
+def supported_localities(policy: CallPolicy) -> list[PluginChoice]:
     """Return the locality policies that the analysis supports, which are Envoy's."""
     return [
         use for use in policy.filters.get("locality", ()) if use.name.startswith("envoy") or use.name == OwnRegion.name
@@ -162,7 +162,7 @@ def _standby_mask(service: Service, endpoint: Endpoint, nodes: Mapping[str, Node
     whose role (primary or replica) does not serve that endpoint."""
     if endpoint.role == _LEADER_ROLE:
         return np.arange(len(service.instances)) > 0
-    if endpoint.role == _NEAREST_ROLE:
+    if endpoint.role == NEAREST_ROLE:
         return np.zeros(len(service.instances), bool)
     if service.has_primary:
         is_first = np.arange(len(service.instances)) == 0

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import numpy as np
 
-from sim.core.station_kinds import _lock_label
+from sim.core.station_kinds import lock_label
 from sim.core.traffic import Trace
 from sim.model.steps.by_region import callers_region
 from sim.model.steps.lock import Lock
@@ -22,14 +22,14 @@ def mutex_demands(flows: ModelFlows) -> Iterator[StationDemand]:
         if step.is_exclusive:
             held_s = flows.times.mean_steps_duration_s(endpoint[0], step.steps)
             demand = executions * flows.at_busiest_instance(endpoint) * held_s
-            yield StationDemand("lock", _lock_label(step.key, endpoint[0]), 1.0, demand)
+            yield StationDemand("lock", lock_label(step.key, endpoint[0]), 1.0, demand)
 
 
 def _hottest_row_share(flows: ModelFlows, endpoint: EndpointName, step: Step, rows: int | None) -> np.ndarray:
     """Return, for each source, the share of a step's executions that lock the most frequent row."""
     if rows:
         return np.array(1.0 / rows)
-    has_keys = [source._has_keys or isinstance(source.arrivals, Trace) for source in flows.model.sources]
+    has_keys = [source.has_keys or isinstance(source.arrivals, Trace) for source in flows.model.sources]
     return np.where(has_keys, flows.key_shares_at(endpoint, step).max(axis=1), 1.0)
 
 
@@ -44,7 +44,7 @@ def database_lock_demands(flows: ModelFlows) -> Iterator[StationDemand]:
     with_rows = {(step.store, step.table) for _, step, _ in uses if step.mode != "exclusive"}
     for endpoint, step, executions in uses:
         share = _hottest_row_share(flows, endpoint, step, 1 if step.mode == "exclusive" else step.rows)
-        name = _lock_label(step.table, step.store, is_row=(step.store, step.table) in with_rows)
+        name = lock_label(step.table, step.store, is_row=(step.store, step.table) in with_rows)
         held_s = flows.times.mean_steps_duration_s(endpoint[0], step.steps, region=_region_of(flows, endpoint[0], step))
         unmeasured = (endpoint,) if step.mode == "optimistic" else ()
         yield StationDemand("lock", name, 1.0, executions * share * held_s, unmeasured)
@@ -59,7 +59,7 @@ def distributed_lock_demands(flows: ModelFlows) -> Iterator[StationDemand]:
         if step.store in flows.times.locations:
             round_trips_s = flows.times.round_trips_s(service, step.store)[flows.times.callers_in(service, region)]
             held_s += float(round_trips_s.mean()) + flows.times.commit_s(step.store)
-        share = _hottest_row_share(flows, (service, endpoint), step, step._rows if step._is_per_key else 1)
+        share = _hottest_row_share(flows, (service, endpoint), step, step._rows if step.is_per_key else 1)
         yield StationDemand(
-            "lock", _lock_label(step.key, step.store), 1.0, executions * share * held_s, ((service, endpoint),)
+            "lock", lock_label(step.key, step.store), 1.0, executions * share * held_s, ((service, endpoint),)
         )

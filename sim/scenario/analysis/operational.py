@@ -15,7 +15,7 @@ from sim.core.traffic import Closed
 from sim.model import CallPolicy, Model, Service
 from sim.model.filters import FILTERS
 from sim.scenario.analysis import words
-from sim.scenario.analysis.caches import _behind_other_caches, _hit_ratio_of, cache_hit_ratios
+from sim.scenario.analysis.caches import behind_other_caches, cache_hit_ratios, hit_ratio_of
 from sim.scenario.analysis.call_costs import average_over_calls
 from sim.scenario.analysis.churn import solve_with_churn
 from sim.scenario.analysis.connections import connection_warnings
@@ -34,9 +34,9 @@ from sim.scenario.analysis.explanation import (
 )
 from sim.scenario.analysis.handlers import (
     AnalysedCallEdge,
+    BackgroundWork,
     HandlerDemand,
     Hits,
-    _BackgroundWork,
     failing_endpoints,
     handler_demands,
     may_cancel_branches,
@@ -94,7 +94,7 @@ def analyse_without_cache(model: Model) -> OperationalAnalysis:
     cached, adjusted = found, hits
     for _ in hits:  # each round settles one more tier of caches
         cached, before = OperationalAnalysis(found.model, adjusted), adjusted
-        adjusted = _behind_other_caches(hits, found.traffic, cached.traffic, found.wanted)
+        adjusted = behind_other_caches(hits, found.traffic, cached.traffic, found.wanted)
         if adjusted == before:
             break
     return cached
@@ -122,10 +122,10 @@ class OperationalAnalysis:
         duration_s = model.run.duration_s
         self.mixes = [endpoint_mix(source, duration_s) for source in model.sources]
         self.roots = [
-            source_edges(source.name, mix, source.policy, self.failing, hits, source._regions_by_copy)
+            source_edges(source.name, mix, source.policy, self.failing, hits, source.regions_by_copy)
             for source, mix in zip(model.sources, self.mixes, strict=True)
         ]
-        jobs = _BackgroundWork.of(model)
+        jobs = BackgroundWork.of(model)
         for edges in self.roots:
             edges += [one for edge in edges for one in jobs.deliveries(edge.callee, "", edge.calls, self.failing)]
         self.traffic = TrafficFlows(self.handlers, self.roots, [source.name for source in model.sources])
@@ -143,7 +143,7 @@ class OperationalAnalysis:
     def loads(self) -> Loads:
         return Loads(
             dict(zip(self.traffic.source_names, self.wanted.tolist(), strict=True)),
-            self._station_loads(),
+            self.station_loads(),
             tuple(self._endpoint_load(handler) for handler in self.handlers.values()),
             tuple(self._call_load(number, edge) for number, edge in enumerate(self.traffic.edges)),
             self.times,
@@ -151,7 +151,7 @@ class OperationalAnalysis:
         )
 
     def explanation(self) -> Explanation:
-        model, factor, loads = self.model, self._saturation_factor(), self.loads()
+        model, factor, loads = self.model, self.saturation_factor(), self.loads()
         drawn = {name for name, _ in model.chaos.entries} if model.chaos else set()
         found = Explanation(
             scenario=model.scenario,
@@ -159,7 +159,7 @@ class OperationalAnalysis:
             title=model.title,
             factor=factor,
             even_factor=self.saturation.even_factor,
-            most_factor=self._optimistic_saturation_factor(),
+            most_factor=self.optimistic_saturation_factor(),
             sources=tuple(self._source_load(number, factor) for number in range(len(model.sources))),
             stations=loads.stations,
             endpoints=loads.endpoints,
@@ -186,9 +186,9 @@ class OperationalAnalysis:
         )
 
     @cached_property
-    def _demands(self) -> np.ndarray:
+    def demands(self) -> np.ndarray:
         """The demand on each station, after load-aware balancers have moved work away from the busiest instances."""
-        return self.stations._demands_with(self.saturation.spread)
+        return self.stations.demands_with(self.saturation.spread)
 
     @cached_property
     def _channels_to(self) -> dict[str, list[int]]:
@@ -198,12 +198,12 @@ class OperationalAnalysis:
             found.setdefault(channel.service, []).append(number)
         return found
 
-    def _saturation_factor(self) -> float:
+    def saturation_factor(self) -> float:
         return float("nan") if self.traffic.endless else self.saturation.factor
 
-    def _optimistic_saturation_factor(self) -> float:
+    def optimistic_saturation_factor(self) -> float:
         if not may_cancel_branches(self.model, self.failing):
-            return self._saturation_factor()
+            return self.saturation_factor()
         certain = handler_demands(self.model, self.failing, self.hits, counts_cancelled=False)
         traffic = TrafficFlows(certain, self.roots, self.traffic.source_names)
         return solve_saturation(build_stations(self.model, certain, traffic, self.times), self.wanted).factor
@@ -232,7 +232,7 @@ class OperationalAnalysis:
         if closed.all():
             held: np.ndarray = rates * self.saturation.factor
             return held
-        demands = self._demands
+        demands = self.demands
         left = np.maximum(self.stations.capacity - demands[:, ~closed] @ rates[~closed], 0.0)
         closed_demand = demands[:, closed] @ rates[closed]
         share = np.min(left[closed_demand > 0.0] / closed_demand[closed_demand > 0.0], initial=1.0)
@@ -264,13 +264,13 @@ class OperationalAnalysis:
         if len(self.rates) == 1 and self.wanted[0] > 0.0:  # churn makes demands depend on the load
             return float(self.wanted[0] * self.saturation.factor)
         others = np.where(np.arange(len(self.rates)) == number, 0.0, self.rates)
-        used = np.flatnonzero(self._demands[:, number] > 0.0)
-        left = self.stations.capacity[used] - [_weighted_load(self._demands[row], others) for row in used]
-        station_limits = left / self._demands[used, number]
+        used = np.flatnonzero(self.demands[:, number] > 0.0)
+        left = self.stations.capacity[used] - [_weighted_load(self.demands[row], others) for row in used]
+        station_limits = left / self.demands[used, number]
         return max(float(station_limits.min(initial=np.inf)), 0.0)
 
-    def _station_loads(self) -> tuple[StationLoad, ...]:
-        demands = np.nan_to_num(self._demands, nan=np.inf, posinf=np.inf)
+    def station_loads(self) -> tuple[StationLoad, ...]:
+        demands = np.nan_to_num(self.demands, nan=np.inf, posinf=np.inf)
         peaks = np.array([rate.peak_per_s for rate in self.asked])
         held = np.where(self.rates < self.wanted, self.rates, peaks)
         found, saturated = [], set(self.saturation.full)
@@ -313,7 +313,7 @@ class OperationalAnalysis:
             timeout_s=edge.policy.timeout_s,
             total_timeout_s=edge.policy.total_timeout_s,
             read_timeout_s=edge.policy.read_timeout_s,
-            hits=_hit_ratio_of(edge, self.hits),
+            hits=hit_ratio_of(edge, self.hits),
             bandwidth_bps=edge.policy.bandwidth_bps,
         )
 

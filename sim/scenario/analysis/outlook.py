@@ -52,7 +52,7 @@ class Outlook:
     """A warning if `run.load` plays a trace so fast that it ends well before the run does."""
     limits: tuple[ComputedLimit, ...] = ()
     """The limits on throughput that runs do not measure."""
-    _demands: tuple[Demand, ...] = field(default=(), kw_only=True, repr=False)
+    demands: tuple[Demand, ...] = field(default=(), kw_only=True, repr=False)
 
     @property
     def saturation_sentence(self) -> str:
@@ -131,7 +131,7 @@ class Outlook:
             "replay": self.replay,
             "attempts": (),  # nothing reads it, but every folder of this format has the key
             "limits": self.limits,
-            "demands": self._demands,
+            "demands": self.demands,
         }
 
     @classmethod
@@ -149,7 +149,7 @@ class Outlook:
         )
         demands = tuple(Demand(*entry) for entry in data.get("demands", ()))
         caveats = unknowns, skipped, rate, peak, planned, replay
-        return cls(saturation, data["is_contended"], *caveats, limits, _demands=demands)
+        return cls(saturation, data["is_contended"], *caveats, limits, demands=demands)
 
 
 def outlook(scenario: Scenario, variant: str) -> Outlook:
@@ -172,7 +172,7 @@ def outlook(scenario: Scenario, variant: str) -> Outlook:
         point.planned_peak_per_s,
         _trace_replay_warning(scenario.resolve(variant)),
         limits,
-        _demands=demands,
+        demands=demands,
     )
 
 

@@ -13,7 +13,7 @@ from sim.model import Model
 from sim.model.steps.cached import Cached
 from sim.model.steps.cached_block import CachedBlock
 from sim.scenario.analysis.operational import OperationalAnalysis, analyse_model
-from sim.scenario.analysis.sentences import _lower_first, name_stations
+from sim.scenario.analysis.sentences import lower_first, name_stations
 from sim.scenario.sections.document import TEXTS
 
 if TYPE_CHECKING:
@@ -49,15 +49,15 @@ def _describe_overload(model: Model) -> str:
     """Name the bottleneck and its load if the mean rates exceed it, even with the best balancing and autoscaling."""
     with np.errstate(invalid="ignore", over="ignore"):
         analysis = analyse_model(model)
-        if not analysis._saturation_factor() * OVERLOADED < 1.0:
+        if not analysis.saturation_factor() * OVERLOADED < 1.0:
             return ""
-        factor = max(analysis._saturation_factor(), analysis._optimistic_saturation_factor())
-        stations = analysis._station_loads()
+        factor = max(analysis.saturation_factor(), analysis.optimistic_saturation_factor())
+        stations = analysis.station_loads()
     # Closed-loop users slow down, so their stations stay at 100 %.
     overloaded = [station for station in stations if station.limits and station.utilization > OVERLOADED]
     if not overloaded or not factor * OVERLOADED < 1.0:
         return ""
-    subject = _lower_first(name_stations(overloaded))
+    subject = lower_first(name_stations(overloaded))
     if factor == 0.0:
         return f"the mean demand on {subject} is infinite"
     demand = format_percentage(min(overloaded[0].utilization, 1.0 / factor))

@@ -32,5 +32,5 @@ class InstanceLocations:
     """Wall-clock seconds per core-second of work."""
     disks: tuple[Disk | None, ...] = ()
     """The disk of each instance's node."""
-    _interfaces: tuple[Interfaces, ...] = ()
+    interfaces: tuple[Interfaces, ...] = ()
     """The network interfaces of the instances and of their nodes, unless none of a kind has a bandwidth."""

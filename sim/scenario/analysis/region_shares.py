@@ -44,7 +44,7 @@ def _requests_per_s(analysis: OperationalAnalysis) -> dict[EndpointName, np.ndar
     found: dict[EndpointName, np.ndarray] = {}
     for source, rate_per_s in enumerate(analysis.wanted):
         work = execution_shares(model, traffic, times, source)
-        for number, attempts in traffic._attempts_of_source(source).items():
+        for number, attempts in traffic.attempts_of_source(source).items():
             rates = rate_per_s * attempts * attempt_shares(model, traffic, times, number, work)
             callee = traffic.edges[number].callee
             found[callee] = found.get(callee, 0.0) + rates

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from sim.model import Network
-from sim.model.network.routes import _ShortestRoutes
+from sim.model.network.routes import ShortestRoutes
 
 
 class Routes:
@@ -76,7 +76,7 @@ class Routes:
 def _shortest_next_links(network: Network, sites: Sequence[str], ends: int) -> tuple[np.ndarray, ...]:
     """Return the number of next links at each position, these links in the order of the positions, and the number of
     links from each position to its destination (0 without a route)."""
-    routes = _ShortestRoutes(sites, {pair: link.latency.mean() for pair, link in network.links.items()})
+    routes = ShortestRoutes(sites, {pair: link.latency.mean() for pair, link in network.links.items()})
     number = {pair: link for link, pair in enumerate(network.links)}
     numbers = np.array([number[pair] for pair in routes.links], np.int32)
     # NumPy refuses 64-bit repeat counts and offsets on a 32-bit platform, such as WebAssembly.

@@ -85,7 +85,7 @@ def _load_aware_saturation(stations: Stations, rates: np.ndarray, steering: list
     spread = program.most_even_distribution(factor)
     use = program.fixed * factor
     for number in steering:
-        rows, demands = stations._used_stations(stations.channels[number], spread[number])
+        rows, demands = stations.used_stations(stations.channels[number], spread[number])
         use[rows] += _utilization_of(demands, rates) * factor
     return Saturation(factor, even.factor, _saturated_stations(use, stations.capacity, SATURATED_SLACK), spread)
 
@@ -123,7 +123,7 @@ class _LinearProgram:
             if number in load_aware:
                 self._constrain_channel(number, channel, rates)
             else:
-                rows, demands = stations._used_stations(channel, stations.even_shares(channel))
+                rows, demands = stations.used_stations(channel, stations.even_shares(channel))
                 self.fixed[rows] += _utilization_of(demands, rates)
         for station, use in enumerate(self.fixed):
             self.at_most[station][0][0] = float(use)
@@ -181,7 +181,7 @@ class _LinearProgram:
         return coo_array((values, (at, columns)), shape=(len(rows), len(self.limits)))
 
     def _constrain_channel(self, number: int, channel: BalancerFlow, rates: np.ndarray) -> None:
-        seating, steering = self.stations.by_service[channel.service], channel._steering
+        seating, steering = self.stations.by_service[channel.service], channel.steering
         loads = range(len(self.limits), len(self.limits) + len(seating.speed))
         self.loads[number] = loads
         self.limits += [(0.0, 0.0)] * len(loads)  # an instance outside all groups gets no calls

@@ -66,7 +66,7 @@ def _upper_bound_sentences(found: Explanation) -> Iterator[str]:
         yield (
             f"Throughput is at most {words.format_rate(factor * declared_per_s)}, {words.format_factor(factor)} "
             f"the declared {words.format_rate(declared_per_s)}, because of "
-            f"{_lower_first(name_stations(found.bottleneck))}."
+            f"{lower_first(name_stations(found.bottleneck))}."
         )
 
 
@@ -99,7 +99,7 @@ def _bottleneck_sentence(found: Explanation) -> str:
     bounds = {(True, True): "about ", (True, False): "at least ", (False, True): "at most "}
     bound = bounds.get((found.is_steered, found.is_least), "")
     return (
-        f"Bottleneck: {_lower_first(subject)}, {bound}{words.format_percentage(busy)} utilization at the declared load."
+        f"Bottleneck: {lower_first(subject)}, {bound}{words.format_percentage(busy)} utilization at the declared load."
     )
 
 
@@ -154,7 +154,7 @@ def _peak_load_sentences(found: Explanation) -> Iterator[str]:
     when = words.join_first_few([f"{s.name} {s.what_peaks} ({words.format_rate(s.peak_per_s)})" for s in peaks])
     share = words.format_percentage(busiest.peak_utilization)
     after = ", so queues grow meanwhile" if busiest.peak_utilization >= 1.0 else ""
-    yield f"With {when}, {_lower_first(name_stations([busiest]))} would be at {share} utilization{after}."
+    yield f"With {when}, {lower_first(name_stations([busiest]))} would be at {share} utilization{after}."
 
 
 def _slow_without_contention(found: Explanation) -> Iterator[str]:
@@ -293,7 +293,7 @@ def _probe_sentences(model: Model) -> Iterator[str]:
             f"instances when it is slow."
         )
     for service in model.services:
-        for runs in service._versions:
+        for runs in service.versions:
             whose = service.name if runs is service else f"The new version of {service.name}"
             if runs.probes and runs.start is not None and runs.start.boot is not None:
                 kind = "startup" if "startup" in runs.probes else "liveness"
@@ -482,5 +482,5 @@ def _resource_name(stations: Sequence[StationLoad]) -> str:
     return noun if is_one else f"{noun}s"
 
 
-def _lower_first(text: str) -> str:
+def lower_first(text: str) -> str:
     return text[:1].lower() + text[1:]

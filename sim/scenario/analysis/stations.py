@@ -22,14 +22,14 @@ from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.demand import ModelFlows, StationDemand
 from sim.scenario.analysis.explanation import StationKind
 from sim.scenario.analysis.handlers import HandlerDemand
-from sim.scenario.analysis.latency import UncontendedLatency, _disk_busy_s, transfer_s, usable_cores
+from sim.scenario.analysis.latency import UncontendedLatency, disk_busy_s, transfer_s, usable_cores
 from sim.scenario.analysis.limit_demand import busiest_consumer_share, limit_demands
 from sim.scenario.analysis.link_demand import link_demands, queue_replica_counts
-from sim.scenario.analysis.load_spread import _attempt_shares_by_edge
+from sim.scenario.analysis.load_spread import attempt_shares_by_edge
 from sim.scenario.analysis.spread import low_load_instance_shares
 from sim.scenario.analysis.steering import Steering, steering_of
 from sim.scenario.analysis.traffic import TrafficFlows
-from sim.systems.scaling.aws_lambda import _REQUESTS_PER_S, function_services
+from sim.systems.scaling.aws_lambda import REQUESTS_PER_S, function_services
 
 NOWHERE = -1
 ROUNDING = 1e-9
@@ -66,7 +66,7 @@ class BalancerFlow:
     routing: np.ndarray | None = None
     """Each instance's share of the calls if callers prefer some instances, with shape (sources, instances). None if
     only the load balancer decides."""
-    _steering: Steering = field(default=Steering(), kw_only=True)
+    steering: Steering = field(default=Steering(), kw_only=True)
 
 
 @dataclass(slots=True)
@@ -119,17 +119,17 @@ class Stations:
     def demands(self) -> np.ndarray:
         """Return each station's demand in seconds per request, with shape (stations, sources), balanced as at low
         load."""
-        return self._demands_with({})
+        return self.demands_with({})
 
-    def _demands_with(self, spread: Mapping[int, np.ndarray]) -> np.ndarray:
+    def demands_with(self, spread: Mapping[int, np.ndarray]) -> np.ndarray:
         """Return `demands` if some channels, given by their numbers, have other shares than at low load."""
         found = self.fixed.copy()
         for number, channel in enumerate(self.channels):
-            rows, demands = self._used_stations(channel, spread.get(number, self.even_shares(channel)))
+            rows, demands = self.used_stations(channel, spread.get(number, self.even_shares(channel)))
             found[rows] += demands
         return found
 
-    def _used_stations(self, channel: BalancerFlow, spread: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    def used_stations(self, channel: BalancerFlow, spread: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
         """Return the indices of the stations that a load balancer's traffic uses, and their `channel_demands`."""
         used = list(self.by_service[channel.service].station_demands(channel))
         rows = np.array(sorted({row for stations, _ in used for row in stations.tolist()}), dtype=int)
@@ -139,7 +139,7 @@ class Stations:
         return rows, demands
 
     def compared_instance_count(self, channel: BalancerFlow) -> int:
-        return channel._steering.compared
+        return channel.steering.compared
 
 
 def build_stations(
@@ -238,9 +238,9 @@ def _consumer_stations(flows: ModelFlows) -> Iterator[tuple[QueueingStation, np.
                 if group:
                     steps = next(endpoint.steps for endpoint in reader.endpoints if endpoint.name == edge.callee[1])
                     once_s = times.mean_steps_duration_s(
-                        edge.service, steps, how._batch_size, region=edge.policy._to_region
+                        edge.service, steps, how.batch_size, region=edge.policy.to_region
                     )
-                slots = how._slots / how._most_batches if how._most_batches else how._batch_size  # of one run
+                slots = how._slots / how.most_batches if how.most_batches else how.batch_size  # of one run
                 held += np.nan_to_num(traffic.attempts_per_request(number), nan=0.0) * once_s * slots
         consumers = most // max(how._slots for _, how in readers.values())
         yield QueueingStation("queue", queue, most), held * consumers * busiest_consumer_share(flows, queue, consumers)
@@ -290,7 +290,7 @@ def _function_stations(
             held += _safe_product(visits, float(times.residence[name].mean.mean()))
             calls += visits
         yield QueueingStation("pool", service.name, service.most), held
-        yield QueueingStation("rate limit", service.name, _REQUESTS_PER_S * service.most), calls
+        yield QueueingStation("rate limit", service.name, REQUESTS_PER_S * service.most), calls
 
 
 def _balancer_channels(
@@ -298,7 +298,7 @@ def _balancer_channels(
 ) -> list[BalancerFlow]:
     found: dict[tuple[str, ...], BalancerFlow] = {}
     is_even = all(times.routing.is_evenly_distributed(edge.callee, edge.policy) for edge in traffic.edges)
-    uneven_shares = None if is_even else _attempt_shares_by_edge(model, traffic, times)
+    uneven_shares = None if is_even else attempt_shares_by_edge(model, traffic, times)
 
     def reach(number: int) -> np.ndarray | None:
         edge = traffic.edges[number]
@@ -324,15 +324,15 @@ def _balancer_channels(
             each = sources, len(services[edge.service].instances)
             nothing = np.zeros(sources), np.zeros(sources), np.zeros(each), np.zeros(each)
             steering = _steering_of_edge(model, traffic, times, number, services[edge.service])
-            found[key] = BalancerFlow(edge.service, edge.policy.balance, *nothing, reach(number), _steering=steering)
+            found[key] = BalancerFlow(edge.service, edge.policy.balance, *nothing, reach(number), steering=steering)
         found[key].attempts += flow
-        found[key].core_s += _safe_product(flow, handlers[edge.callee]._cpu_s_of(edge.policy))
+        found[key].core_s += _safe_product(flow, handlers[edge.callee].cpu_s_of(edge.policy))
         if not edge.policy.in_transaction:  # else it uses the worker of its transaction
-            found[key].held_s += _safe_product(flow[:, None], times._residence_of(edge.callee, edge.policy).mean)
+            found[key].held_s += _safe_product(flow[:, None], times.residence_of(edge.callee, edge.policy).mean)
         if edge.service in unbuffered:
             found[key].held_s += _safe_product(flow[:, None], _body_transfers_s(model, traffic, times, number))
         for reached, operation in handlers[edge.callee].disk:
-            busy_s = _disk_busy_s(operation, times.locations[edge.service].disks)
+            busy_s = disk_busy_s(operation, times.locations[edge.service].disks)
             found[key].disk_s += _safe_product(flow[:, None], reached * busy_s)
         if edge.callee in copies:
             once_s = transfer_s(copies[edge.callee] * times.sizes[edge.callee][0], times.locations[edge.service].disks)

@@ -16,7 +16,7 @@ from sim.core.grid import TextTable, split_to_width, to_rich
 from sim.core.numbers import format_configured_duration
 from sim.core.station_kinds import resource_kind
 from sim.core.units import format_bit_rate, format_size
-from sim.model.network.links import _default_buffer_bytes, _latency_text
+from sim.model.network.links import default_buffer_bytes, latency_text
 from sim.scenario.analysis import words
 from sim.scenario.analysis.system_text import print_system
 
@@ -198,7 +198,7 @@ def _link_table(found: Explanation) -> TextTable:
     has_buffers = any(link.bandwidth_bps and link.buffer_bytes for link in found.links)
     columns = {
         "link" if found.routed else "between": lambda row: row[0],
-        "latency": lambda row: _latency_text(row[1].latency_s, row[1].estimated_range_s),
+        "latency": lambda row: latency_text(row[1].latency_s, row[1].estimated_range_s),
         "bandwidth": (lambda row: _bandwidth_text(row[1].bandwidth_bps)) if bandwidths else None,
         "sharing": (lambda row: row[1].sharing if row[1].bandwidth_bps else "–") if has_first_come else None,
         "buffer": (lambda row: _buffer_text(row[1])) if has_buffers else None,
@@ -214,7 +214,7 @@ def _bandwidth_text(bandwidth_bps: float | None) -> str:
 def _buffer_text(link: LinkProperties) -> str:
     if link.bandwidth_bps is None or link.sharing != "fair":
         return "–"
-    return format_size(link.buffer_bytes or _default_buffer_bytes(link.bandwidth_bps), 3)
+    return format_size(link.buffer_bytes or default_buffer_bytes(link.bandwidth_bps), 3)
 
 
 def _print_lines(console: Console, lines: Iterable[str]) -> None:

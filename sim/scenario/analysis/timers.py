@@ -198,7 +198,7 @@ class Timers:
             return [*having] if key == "retry" else [*having[:1]]
 
         for key in TIME_LIMIT_KEYS:
-            yield _timer(key, policy._time_limits.get(key), _DURATION, deciding(key))
+            yield _timer(key, policy.time_limits.get(key), _DURATION, deciding(key))
         if policy.retry:
             yield _timer("retry.attempts", policy.retry.attempts, _COUNT, deciding("retry"))
             yield _timer("retry.backoff", policy.retry.initial_s, _DURATION, deciding("retry"))

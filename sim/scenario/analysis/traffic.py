@@ -45,10 +45,10 @@ class TrafficFlows:
         """Visits per request, with shape (sources, endpoints); NaN for a source whose requests recurse endlessly."""
         self.endless: dict[str, list[EndpointName]] = {}
         """For each traffic source, the endpoints on call cycles that its requests never leave."""
-        self._edges_of_endpoint: list[list[int]] = [[] for _ in handlers]
-        self._edges_of_source: list[list[int]] = [[] for _ in names]
+        self.edges_of_endpoint: list[list[int]] = [[] for _ in handlers]
+        self.edges_of_source: list[list[int]] = [[] for _ in names]
         for number, caller in enumerate(self._caller_of):
-            own = self._edges_of_source[self._source_of[number]] if caller < 0 else self._edges_of_endpoint[caller]
+            own = self.edges_of_source[self._source_of[number]] if caller < 0 else self.edges_of_endpoint[caller]
             own.append(number)
         for source in range(len(names)):
             self._solve_visit_ratios(source)
@@ -73,11 +73,11 @@ class TrafficFlows:
             return own
         return np.asarray(self.visits[:, self._caller_of[number]] * amount)
 
-    def _attempts_of_source(self, source: int) -> dict[int, float]:
+    def attempts_of_source(self, source: int) -> dict[int, float]:
         """Return the attempts per request of one source along each edge that has any, in the order of `edges`."""
-        attempts = {number: self.edges[number].attempts for number in self._edges_of_source[source]}
+        attempts = {number: self.edges[number].attempts for number in self.edges_of_source[source]}
         for endpoint in self._reached_endpoints(source):
-            for number in self._edges_of_endpoint[endpoint]:
+            for number in self.edges_of_endpoint[endpoint]:
                 attempts[number] = self.visits[source, endpoint] * self.edges[number].attempts
         return {number: amount for number, amount in attempts.items() if amount > 0.0}
 
@@ -92,15 +92,15 @@ class TrafficFlows:
     def _reached_endpoints(self, source: int) -> dict[int, dict[int, float]]:
         """Return the endpoints that a source reaches, in order, each with the attempts of one execution by callee."""
         calls: dict[int, dict[int, float]] = {}
-        pending = list(self._attempts_by_callee(self._edges_of_source[source]))
+        pending = list(self._attempts_by_callee(self.edges_of_source[source]))
         while pending:
             if (endpoint := pending.pop()) not in calls:
-                calls[endpoint] = self._attempts_by_callee(self._edges_of_endpoint[endpoint])
+                calls[endpoint] = self._attempts_by_callee(self.edges_of_endpoint[endpoint])
                 pending += calls[endpoint]
         return dict(sorted(calls.items()))
 
     def _solve_visit_ratios(self, source: int) -> None:
-        entry, calls = self._attempts_by_callee(self._edges_of_source[source]), self._reached_endpoints(source)
+        entry, calls = self._attempts_by_callee(self.edges_of_source[source]), self._reached_endpoints(source)
         reached = list(calls)
         if len(reached) > _MOST_DENSE_ENDPOINTS and (visits := _acyclic_visits(entry, calls)):
             self.visits[source, reached] = [visits[endpoint] for endpoint in reached]

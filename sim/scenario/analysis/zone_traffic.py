@@ -19,7 +19,7 @@ class _Volumes(NamedTuple):
     across_regions_bytes: float
 
 
-def _volumes_by_source(model: Model) -> dict[str, _Volumes]:
+def volumes_by_source(model: Model) -> dict[str, _Volumes]:
     """Return the data that crosses zones, by traffic class.
 
     What goes to the edge is egress, and is not counted. Nor is what goes to a provider in the same region.
@@ -27,14 +27,14 @@ def _volumes_by_source(model: Model) -> dict[str, _Volumes]:
     with np.errstate(invalid="ignore", over="ignore"):
         analysis = analyse_model(model)
         paths = analysis.times.paths
-        nodes = [node for node in model.nodes if not node._is_edge]
+        nodes = [node for node in model.nodes if not node.is_edge]
 
         def differ(area_by_site: dict[str, str]) -> np.ndarray:
             areas = np.array([area_by_site.get(site, "") for site in paths.all[: paths.ends]])
             return np.asarray((areas[:, None] != areas) & (areas != "") & (areas[:, None] != ""))
 
         far = differ({node.site: node.region or "" for node in nodes})
-        near = differ({node.site: node.zone for node in nodes if not node._is_managed}) & ~far
+        near = differ({node.site: node.zone for node in nodes if not node.is_managed}) & ~far
         found = {}
         for number, source in enumerate(model.sources):
             bits = bits_between_sites(analysis.model, analysis.traffic, analysis.times, number)

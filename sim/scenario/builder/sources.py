@@ -12,7 +12,7 @@ from typing import Any
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.paths import portable_path
 from sim.model.forms.scalar import IncludedText, to_inline_yaml
-from sim.scenario.loader import Scenario, _apply_evidence_overrides
+from sim.scenario.loader import Scenario, apply_evidence_overrides
 from sim.scenario.sections.document import EVIDENCE, FILE_ONLY
 from sim.scenario.variants.dropped_keys import dropped_key_notes
 from sim.scenario.variants.patch import apply_override, apply_variant, read_overrides, read_variants
@@ -26,7 +26,7 @@ def editable_document(scenario: Scenario) -> tuple[dict[str, Any], Path]:
     source = scenario.file
     if source is None or scenario.derived or source.is_foreign:
         raise DsimError(f"{scenario.name}: a derived or untrusted scenario cannot be edited; load its file")
-    evidence, changes, _ = _apply_evidence_overrides(source.document.tree, read_overrides(scenario.overrides))
+    evidence, changes, _ = apply_evidence_overrides(source.document.tree, read_overrides(scenario.overrides))
     tree = copy_tree(without_keys(source.document.tree, *EVIDENCE))
     for change in changes:
         expected = _variant_trees(tree)

@@ -15,7 +15,7 @@ from sim.scenario.builder.methods import SystemMethods
 from sim.scenario.builder.sources import editable_document, graph_document, with_changes
 from sim.scenario.calls.endpoints import MAIN
 from sim.scenario.editing.editing import text_for_other_folder
-from sim.scenario.loader import Scenario, ScenarioLike, _load_document, scenario_of
+from sim.scenario.loader import Scenario, ScenarioLike, load_document, scenario_of
 from sim.scenario.sections.services import EVERY_CALLEE
 from sim.scenario.yaml.python_messages import system_message
 from sim.scenario.yaml.python_values import METHODS, document_text, plain_value
@@ -92,7 +92,7 @@ class System(SystemMethods):
                 target = next(iter(self._document.get("services") or self._document["stores"]))
                 example = f'traffic("users", to="{target}", arrivals=poisson("100/s"))'
                 raise ScenarioErrors([f"the system has no traffic; add e.g. {example}"])
-        return _load_document(self.to_dict(), self._folder, system_message)
+        return load_document(self.to_dict(), self._folder, system_message)
 
     def __repr__(self) -> str:
         counts = (f"{key}: {len(self._document[key])}" for key in METHODS if self._document.get(key))

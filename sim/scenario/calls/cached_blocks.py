@@ -36,7 +36,7 @@ class CachedBlockResolver:
             raise MistakesError([problem] if self._callees.findings.can_judge(("stores", form.store)) else [])
         number = self._numbers.setdefault(id(form), len(self._numbers) + 1)
         table = form.table or f"block {number} of {self._service}"
-        block: Step = self._scope._on_shard(form.store, lambda store: self._block(form, store, table))
+        block: Step = self._scope.on_shard(form.store, lambda store: self._block(form, store, table))
         return block
 
     def _block(self, form: CachedSettingsForm, store: str, table: str) -> CachedBlock:
@@ -65,7 +65,7 @@ def check_refills(callees: EndpointDirectory, faults: Sequence[Fault], findings:
     for form, block in callees.cached_blocks:
         if block.hits is not None and block.refill_s is not None:
             text = f"no fault restarts {form.store}; write e.g. restart: {block.ask.service}-1 in failures"
-            findings._record_visible_effect(form, ("refills_in",), any(fault.kills for fault in faults), text)
+            findings.record_visible_effect(form, ("refills_in",), any(fault.kills for fault in faults), text)
 
 
 def check_cached_blocks(
@@ -75,7 +75,7 @@ def check_cached_blocks(
     if not callees.cached_blocks or len(findings) or findings.removed:
         return
     handlers = handlers_of(services)
-    keyed = {id(one.step) for source in sources if source._has_keys for one in steps_with_keys(source, handlers)}
+    keyed = {id(one.step) for source in sources if source.has_keys for one in steps_with_keys(source, handlers)}
     text = "every request has a unique key; write e.g. key: zipf(10000) in traffic, or here hits: 85%"
     reused = {form.store for form, block in callees.cached_blocks if id(block) in keyed}
     for form, block in callees.cached_blocks:

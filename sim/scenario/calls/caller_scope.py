@@ -66,7 +66,7 @@ class CallerScope:
         regions: RegionResolver,
     ) -> None:
         self._costs, self.regions = costs, regions
-        self._contention, self._cpu_wait = contention, cpu_wait
+        self.contention, self.cpu_wait = contention, cpu_wait
         self.name = name
         self._databases = databases
         self._open_transactions: list[str] = []
@@ -89,7 +89,7 @@ class CallerScope:
         for form in forms:
             try:
                 step = self.regions.resolve(form, self._resolve_step)
-                result += scaled_steps(step, self.caller, self._contention, self._cpu_wait)
+                result += scaled_steps(step, self.caller, self.contention, self.cpu_wait)
                 result += self._item_costs(form)
             except (MistakeError, MistakesError) as error:
                 self.findings.add_error(form, error)
@@ -102,7 +102,7 @@ class CallerScope:
         """Yield the steps for the key `each`, which is scaled and split like the time beside it."""
         if isinstance(form, CpuForm | IoForm) and form.each:
             one = (Cpu if isinstance(form, CpuForm) else Io)(Constant(form.each))
-            for step in scaled_steps(one, self.caller, self._contention, self._cpu_wait):
+            for step in scaled_steps(one, self.caller, self.contention, self.cpu_wait):
                 assert isinstance(step, Cpu | Io)
                 yield PerItem(step.work.mean(), True) if isinstance(step, Cpu) else PerItem(step.wait.mean(), False)
 
@@ -115,7 +115,7 @@ class CallerScope:
             raise MistakeError(
                 "makes calls with a shared cache, which only a call step can use; write cache: none there"
             )
-        return self.regions.on_copy(stores[0], lambda copy: self._on_shard(copy, partial(self._cached_call, step)))
+        return self.regions.on_copy(stores[0], lambda copy: self.on_shard(copy, partial(self._cached_call, step)))
 
     def _cached_call(self, step: Call, store: str) -> Step:
         params = step.policy.filters["cache"][0].params
@@ -125,10 +125,10 @@ class CallerScope:
         protection = CacheProtection.from_parameters(params)
         return Cached(*parts) if protection is None else ProtectedCached(*parts, protection)
 
-    def _cached_block(self, form: CachedSettingsForm) -> Step:
+    def cached_block(self, form: CachedSettingsForm) -> Step:
         return self._blocks.resolve(form)
 
-    def _with_server_cpu(self, call: Call, work: Distribution, form: Form, each_s: float = 0.0) -> Call:
+    def with_server_cpu(self, call: Call, work: Distribution, form: Form, each_s: float = 0.0) -> Call:
         return self._costs.resolve(call, CallCost(work, each_s), form)
 
     def direct_policy(self, store: str, endpoint: str) -> CallPolicy:
@@ -141,7 +141,7 @@ class CallerScope:
     def shards_of(self, name: str) -> tuple[str, ...]:
         return self.callees.shard_maps[name].shards if name in self.callees.shard_maps else ()
 
-    def _on_shard(self, name: str, step_for: Callable[[str], Step]) -> Step:
+    def on_shard(self, name: str, step_for: Callable[[str], Step]) -> Step:
         return self._shards.by_key(name, step_for)
 
     def decision_steps(self, store: str) -> tuple[Step, ...]:
@@ -154,7 +154,7 @@ class CallerScope:
     def queue(self, reference: str) -> tuple[str, str]:
         return self.callees.resolve_queue(reference)
 
-    def _check_job(self, broker: str, queue: str, job: str) -> None:
+    def check_job(self, broker: str, queue: str, job: str) -> None:
         self.callees.check_job(broker, queue, job)
 
     def channel(self, name: str) -> tuple[str, str, tuple[Any, ...]]:
@@ -172,7 +172,7 @@ class CallerScope:
             policy = replace(policy, _from_region=self.regions.branch)
         if table := self._keys.table_in(service):
             policy = replace(policy, _table=table)
-        if service not in self._connected_stores:
+        if service not in self.connected_stores:
             return policy
         held = self.policies.for_call(self.name, self.caller, service, "write", CallPolicyForm()).filters.get("limit")
         if held and policy.filters.get("limit") == held:  # it would wait for the slot of its own transaction
@@ -185,13 +185,13 @@ class CallerScope:
         return replace(policy, transport=Ideal(), by_connection=False, in_transaction=True)
 
     @property
-    def _connected_stores(self) -> tuple[str, ...]:
+    def connected_stores(self) -> tuple[str, ...]:
         """The databases to which an enclosing step holds a connection."""
         return *self._open_transactions, *self._held_connections
 
-    def _on_one_connection(self, store: str, resolve: Callable[[], Step]) -> Step:
+    def on_one_connection(self, store: str, resolve: Callable[[], Step]) -> Step:
         write = self.policy(store, "write", CallPolicyForm())
-        if store in self._connected_stores or not (_has_pool(write) or write.filters.get("limit")):
+        if store in self.connected_stores or not (_has_pool(write) or write.filters.get("limit")):
             return resolve()
         self._held_connections.append(store)
         try:

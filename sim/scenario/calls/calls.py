@@ -93,7 +93,7 @@ class CallPolicyResolver:
         layers = [block.form for block in blocks if block.form is not None]
         self._layers.setdefault((("services", name), (service, endpoint)), []).extend(reversed(layers))
         policy, ignored = self._merge_blocks(blocks, [service])
-        policy = with_pools_of_processes(policy, caller._process_count)
+        policy = with_pools_of_processes(policy, caller.process_count)
         self.resolved.append(LayeredCall(("services", name), (service, endpoint), policy, blocks, ignored))
         if any("health" in layer.model_fields_set for layer in layers):
             source_layer = _last_layer_with("health", layers)
@@ -213,7 +213,7 @@ class CallPolicyResolver:
                 if key in layer.model_fields_set
             ]
             # The caller gets no bytes from such a library, only its result.
-            policy = replace(policy, timeout_s=policy._attempt_limit_s, read_timeout_s=None)
+            policy = replace(policy, timeout_s=policy.attempt_limit_s, read_timeout_s=None)
         policy = replace(policy, balance=self._repeat_weights_for_all_instances(policy.balance, service))
         if mismatch := self._length_mismatch(policy.balance, service):
             name, given, expected = mismatch
@@ -327,7 +327,7 @@ def _without_replaced_limits(policy: CallPolicy, blocks: Sequence[PolicyBlock]) 
     if "read_timeout" in overridden:
         policy = replace(policy, read_timeout_s=None)
     if "total_timeout" in overridden and (policy.total_timeout_s or 0.0) <= (policy.timeout_s or math.inf):
-        policy = replace(policy, total_timeout_s=None, _timeout_limits_download=True)
+        policy = replace(policy, total_timeout_s=None, timeout_limits_download=True)
     return policy
 
 
@@ -339,7 +339,7 @@ def callees_in(steps: Iterable[Step]) -> Iterator[EndpointName]:
     """Yield the endpoints that these steps call, or to which their calls are mirrored."""
     for call in calls_in(steps):
         yield call.callee
-        yield from call.policy._mirrored_to
+        yield from call.policy.mirrored_to
 
 
 def iter_calls_with_policies(

@@ -46,11 +46,11 @@ class EndpointDirectory:
         """The names under `keys` of all traffic classes."""
         self.processes = [name for name, form in services.items() if form.process]
         self.effect_names: tuple[str, ...] = ()
-        self._consumers: dict[str, dict[str, str]] = {}
+        self.consumers: dict[str, dict[str, str]] = {}
         """By the key under `consume`: each consumer, with the `endpoint` that it names, if any."""
         for name, form in services.items():
             for reference, settings in form.consume.items():
-                self._consumers.setdefault(reference, {})[name] = settings.get("endpoint", "")
+                self.consumers.setdefault(reference, {})[name] = settings.get("endpoint", "")
         self.cached_blocks: list[tuple[CachedSettingsForm, CachedBlock]] = []
         """The cached blocks that have been resolved, each with its form."""
         self._endpoints = {name: dict.fromkeys(names, EndpointParts(())) for name, (names, _) in answering.items()}
@@ -80,7 +80,7 @@ class EndpointDirectory:
 
     def _consumers_of(self, broker: str, queue: str) -> dict[str, str]:
         def naming(store: str) -> dict[str, str]:
-            return self._consumers.get(store, {}) | self._consumers.get(f"{store}.{queue}", {})
+            return self.consumers.get(store, {}) | self.consumers.get(f"{store}.{queue}", {})
 
         if (store := self.written_name(broker)) not in self.copies:
             return naming(broker)
@@ -170,11 +170,11 @@ class EndpointDirectory:
 
 def declared_endpoints(form: ServiceForm) -> dict[str, EndpointParts]:
     """Return the endpoints of a service, whether written as `endpoints`, as `steps`, or inline."""
-    endpoints = dict.fromkeys(form._endpoint_names, EndpointParts(()))
+    endpoints = dict.fromkeys(form.endpoint_names, EndpointParts(()))
     if form.endpoints is not None:
         return endpoints | form.endpoints
     if form.steps is not None:
-        return endpoints | dict.fromkeys([MAIN] if form._steps_are_main else endpoints, EndpointParts(form.steps))
+        return endpoints | dict.fromkeys([MAIN] if form.steps_are_main else endpoints, EndpointParts(form.steps))
     inline = [(key, getattr(form, key)) for key in INLINE if getattr(form, key) is not None]
     parts = EndpointParts(tuple(STEP_FORMS[key].model_construct(**{key: value}) for key, value in inline))
     return dict.fromkeys(endpoints, parts)

@@ -30,7 +30,7 @@ class _ForwardedSizes:
         self._known: dict[tuple[int, Direction], Size | None] = {}
 
     def resized(self, service: Service) -> Service:
-        if not any(endpoint._forwarded for version in service._versions for endpoint in version.endpoints):
+        if not any(endpoint._forwarded for version in service.versions for endpoint in version.endpoints):
             return service
         version = service.version and self.resized(service.version)
         return replace(service, endpoints=tuple(map(self._resized_endpoint, service.endpoints)), version=version)

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain
 
-from sim.core.names import _FlowName
+from sim.core.names import FlowName
 from sim.model import ChannelWorkerPool, Endpoint, Model, Service
 from sim.model.messaging import Consumption
 from sim.model.reporting.flows import flows_of
@@ -32,7 +32,7 @@ def with_job_kinds(
     published: dict[EndpointName, set[str]] = {}
     for call in (call for service in services for call in calls_in(service.steps)):
         if call.service in callees.brokers:
-            published.setdefault(call.callee, set()).add(call.policy._job)
+            published.setdefault(call.callee, set()).add(call.policy.job)
     called_by_traffic = {reference for traffic in form.traffic.values() for reference in traffic.to}
 
     def resolve(service: str, one: Consumption) -> Iterator[Consumption]:
@@ -42,7 +42,7 @@ def with_job_kinds(
         kinds = next((published[queue] for queue in ((one.broker, one.queue), *alike) if queue in published), {UNNAMED})
         jobs = tuple((job, job if job in callees.endpoints(service) else one.endpoint) for job in sorted(kinds) if job)
         if one.endpoint or (UNNAMED not in kinds and names.isdisjoint(called_by_traffic)):
-            yield replace(one, endpoint=one.endpoint or jobs[0][1], _jobs=jobs)
+            yield replace(one, endpoint=one.endpoint or jobs[0][1], jobs=jobs)
             return
         text = f"{service} has several endpoints; rename the one that handles messages to {MAIN}, or write "
         written = form.services[service]
@@ -57,7 +57,7 @@ def with_job_kinds(
     ]
 
 
-def flows_in(model: Model) -> list[_FlowName]:
+def flows_in(model: Model) -> list[FlowName]:
     """Return the flows that a claim about a model can name."""
     return flows_of(model.services, model.sources, relay_endpoints(model.services) if model.effects else ())
 
@@ -75,7 +75,7 @@ def check_batches(form: ScenarioForm, services: Sequence[Service], findings: Fin
     handlers = {
         (service.name, part.name): part.steps
         for service in services
-        for version in service._versions
+        for version in service.versions
         for part in chain[Endpoint | ChannelWorkerPool](version.endpoints, version.workers)
     }
     for service in services:

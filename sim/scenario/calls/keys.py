@@ -60,7 +60,7 @@ class KeyResolver:
         names = self._callees.key_names
         if settings.by is None and kind == "lock" and settings.key in names and settings.rows is None:
             store = (self._scope.shards_of(settings.store) or [settings.store])[0]
-            return settings.key if settings._asks_for_rows or self._scope.has_transactions(store) else None
+            return settings.key if settings.asks_for_rows or self._scope.has_transactions(store) else None
         if settings.by is not None and settings.by not in names:
             text = unknown("key", settings.by, names, f"write e.g. keys: {{{settings.by}: zipf(1000)}} in traffic")
             raise MistakesError([InputProblem(("by",), text)] if self._callees.findings.can_judge(("traffic",)) else [])

@@ -15,14 +15,14 @@ def with_pools_of_processes(policy: CallPolicy, processes: int) -> CallPolicy:
     The sum is exact while no process has more calls than slots. Beyond that it is optimistic, because a real process
     cannot borrow the free slots of another.
     """
-    if not policy._is_pool_per_process or processes == 1:
+    if not policy.is_pool_per_process or processes == 1:
         return policy
     filters = {
         stage: tuple(_summed_limit(use, processes) if stage == "limit" else use for use in uses)
         for stage, uses in policy.filters.items()
     }
     transport = _summed_connections(tcp, processes) if isinstance(tcp := policy.transport, Tcp) else tcp
-    return replace(policy, filters=filters, transport=transport, _pool_count=processes)
+    return replace(policy, filters=filters, transport=transport, pool_count=processes)
 
 
 def _summed_limit(limit: PluginChoice, processes: int) -> PluginChoice:

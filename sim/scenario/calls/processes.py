@@ -57,8 +57,8 @@ class ProcessResolver:
             _with_statement_calls(tuple(filter(None, calls)), self._callees.stores),
             process=form.process,
             endpoint=coroutine,
-            cpu_scale=form.cpu_scale * share * scope._contention,
-            wait_scale=form.cpu_scale * (1.0 - share + share * scope._cpu_wait),
+            cpu_scale=form.cpu_scale * share * scope.contention,
+            wait_scale=form.cpu_scale * (1.0 - share + share * scope.cpu_wait),
             message_cpu_s=form.message_cpu,
             tick_s=0.0 if form.scheduler else TICK_S,
             declared=declared,
@@ -72,7 +72,7 @@ class ProcessResolver:
         callers = sum(len(callees.endpoints(name)) + 1 for name in callees.processes)
         if coroutine == BACKGROUND or callers * len(found) <= MOST_CALLS:
             return found
-        return [callee for callee in found if callee[0] in (*declared, *self._scope._connected_stores)]
+        return [callee for callee in found if callee[0] in (*declared, *self._scope.connected_stores)]
 
     def _needs_declaration(self, callee: EndpointName) -> bool:
         store, endpoint = self._callees.stores.get(callee[0]), callee[1]

@@ -15,7 +15,7 @@ from sim.model.forms.policy import DEFAULT_BALANCE
 from sim.model.jobs import MAX_BATCH_SIZE, ItemBatch
 from sim.model.limits.limit import bounded
 from sim.model.machines import Threads
-from sim.model.messaging import MOST_PREFETCH, BrokerRules, Consume, Consuming, Consumption, _Prefetching
+from sim.model.messaging import MOST_PREFETCH, BrokerRules, Consume, Consuming, Consumption, Prefetching
 from sim.model.regional_copies import in_region
 from sim.model.steps.call import Call
 from sim.model.steps.enqueue import Enqueue
@@ -78,7 +78,7 @@ def _for_shard(consumed: Consumption, service: str, callees: EndpointDirectory) 
     if getattr(how, "group", None):
         how = replace(how, group=how.group + service.removeprefix(shard_map.name))
     share = float(shard_map.data_shares()[shard_map.shards.index(service)])
-    return replace(consumed, how=how, _shard_of=shard_map.name, _share=share)
+    return replace(consumed, how=how, shard_of=shard_map.name, _share=share)
 
 
 def _consumer_settings(
@@ -93,7 +93,7 @@ def _consumer_settings(
     _note_unused_profile_keys(form, reference, [key for key in values if key not in keys], broker, findings)
     own = {key: _in_words_of(keys[key], value) for key, value in values.items() if key in keys}
     how = consuming.made("", _defaults_for_batches(form, own.get("batch"), keys) | own)
-    if isinstance(how, _Prefetching):
+    if isinstance(how, Prefetching):
         how = _sized_for_workers(form, how, "prefetch" in own)
         _check_job_settings(form, reference, own, findings)
     if errors := list(how.contradictions(own)):
@@ -130,16 +130,16 @@ def _worker_count(form: ServiceForm) -> int | None:
     return pool.workers if isinstance(pool, Threads) else None
 
 
-def _sized_for_workers(form: ServiceForm, how: _Prefetching, has_prefetch: bool) -> _Prefetching:
+def _sized_for_workers(form: ServiceForm, how: Prefetching, has_prefetch: bool) -> Prefetching:
     """Apply `prefetch_per_worker`, and make room for the running jobs that are already acknowledged."""
     if _is_function(form):
         return how
     workers, is_early, changes = _worker_count(form), how.ack == "before", dict[str, Any]()
     if is_early:
-        changes["_acknowledged"] = workers * how._batch_size if workers else MOST_PREFETCH
+        changes["_acknowledged"] = workers * how.batch_size if workers else MOST_PREFETCH
     if workers and how.prefetch_per_worker is not None and not has_prefetch:
         each = max(how.prefetch_per_worker, 0 if is_early else 1)  # an unacknowledged job needs a slot while it runs
-        changes["prefetch"] = min(each * workers * how._batch_size, MOST_PREFETCH)
+        changes["prefetch"] = min(each * workers * how.batch_size, MOST_PREFETCH)
     return replace(how, **changes)
 
 
@@ -208,8 +208,8 @@ def _with_consumers(form: ScenarioForm, broker: Service, services: Sequence[Serv
             findings.add(form, ("stores", broker.name), f"queue {endpoint.name}: {text}{example}", ("services",))
         endpoints.append(_with_deliveries(endpoint, consumers, broker.broker))
         _check_shards_consume_alone(form, consumers, findings)
-        if shards := [s.name for s, one in consumers if one._shard_of and not one.how.group_of(s.name)]:
-            rules = rules._split_queue(endpoint.name, shards)
+        if shards := [s.name for s, one in consumers if one.shard_of and not one.how.group_of(s.name)]:
+            rules = rules.split_queue(endpoint.name, shards)
             if endpoint.name in last_resorts:
                 text = f"dead letters are not divided among shards; consume {endpoint.name} in a service without shards"
                 findings.add(form, ("services", shards[0], "consume"), text)
@@ -223,7 +223,7 @@ def _check_shards_consume_alone(
     """Refuse a sharded service that competes with another service for messages, or of which a shard consumes none."""
     groups: dict[str, dict[str, list[str]]] = {}
     for service, one in consumers:
-        written = one._shard_of or service.name
+        written = one.shard_of or service.name
         group = one.how.group_of(service.name).removesuffix(service.name.removeprefix(written))
         groups.setdefault(group, {}).setdefault(written, []).append(service.name)
     for members in groups.values():
@@ -237,17 +237,17 @@ def _check_shards_consume_alone(
 
 
 def _delivery_policy(consumed: Consumption) -> CallPolicy:
-    return replace(DELIVERY_POLICY, _to_region=consumed._region) if consumed._region else DELIVERY_POLICY
+    return replace(DELIVERY_POLICY, to_region=consumed._region) if consumed._region else DELIVERY_POLICY
 
 
 def _with_deliveries(
     endpoint: Endpoint, consumers: Sequence[tuple[Service, Consumption]], broker: BrokerRules
 ) -> Endpoint:
     # A region may start without instances, which its autoscaler adds later.
-    counts = [(len(one._consumers_among(service.instances)) or 1, one.how) for service, one in consumers]
+    counts = [(len(one.consumers_among(service.instances)) or 1, one.how) for service, one in consumers]
     shares = broker.deliveries(endpoint.name, counts)
     shares = [
-        ((one._share if one._shard_of else share) / one.how._batch_size, most)
+        ((one._share if one.shard_of else share) / one.how.batch_size, most)
         for (_, one), (share, most) in zip(consumers, shares, strict=True)
     ]
     calls = [Call(service.name, one.endpoint, _delivery_policy(one)) for service, one in consumers]
@@ -255,10 +255,10 @@ def _with_deliveries(
     by_job = tuple(
         (job, Call(service.name, handler, _delivery_policy(one)), *share)
         for (service, one), share in zip(consumers, shares, strict=True)
-        for job, handler in one._jobs
+        for job, handler in one.jobs
     )
     steps = (
-        replace(step, deliveries=deliveries, _job_deliveries=by_job) if isinstance(step, Enqueue) else step
+        replace(step, deliveries=deliveries, job_deliveries=by_job) if isinstance(step, Enqueue) else step
         for step in endpoint.steps
     )
     return replace(endpoint, steps=tuple(steps))

@@ -30,20 +30,20 @@ class ServerCpuResolver:
     """
 
     def __init__(self, forms: Mapping[str, ServiceForm], contention: Callable[[str], float]) -> None:
-        self._forms, self._contention = forms, contention
+        self._forms, self.contention = forms, contention
         self._costs: list[CallCost] = []
         self._uses: list[tuple[Form, EndpointName]] = []
 
     def resolve(self, call: Call, cost: CallCost, form: Form) -> Call:
         """Return a call that has a cost at its server. Its mirrored copies are the same request, and have it too."""
         policy = call.policy
-        self._uses += [(form, callee) for callee in (call.callee, *policy._mirrored_to)]
+        self._uses += [(form, callee) for callee in (call.callee, *policy.mirrored_to)]
         if mirror := policy.mirror:
             policy = replace(policy, mirror=replace(mirror, policy=self._costed(mirror.policy, mirror.service, cost)))
         return replace(call, policy=self._costed(policy, call.service, cost))
 
     def _costed(self, policy: CallPolicy, service: str, cost: CallCost) -> CallPolicy:
-        factor = self._forms[service].cpu_scale * self._contention(service) if service in self._forms else 1.0
+        factor = self._forms[service].cpu_scale * self.contention(service) if service in self._forms else 1.0
         cost = cost if factor == 1.0 else CallCost(Scaled(cost.work, factor), cost.each_s * factor)
         if cost not in self._costs:
             self._costs.append(cost)

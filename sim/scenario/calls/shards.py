@@ -63,12 +63,12 @@ class ShardResolver:
 
         def resolved() -> Step:
             step = resolve(form)
-            return replace(step, _moves_within=name) if moves and isinstance(step, Transaction | Idempotent) else step
+            return replace(step, moves_within=name) if moves and isinstance(step, Transaction | Idempotent) else step
 
         self._transactions = [*outer, shard] if is_database else outer
         try:
             if is_database and form.kind != "lock":  # a lock always holds a connection
-                return cast(Step, self._scope._on_one_connection(shard, resolved))
+                return cast(Step, self._scope.on_one_connection(shard, resolved))
             return resolved()
         finally:
             self._transactions = outer
@@ -131,7 +131,7 @@ class ShardResolver:
             callee = self._scope.callee(form.callee)
         call = Call(*callee, self._without(self._scope.policy(*callee, form), form, "cache"))
         if form.server_cpu is not None:
-            call = self._scope._with_server_cpu(call, form.server_cpu, form)
+            call = self._scope.with_server_cpu(call, form.server_cpu, form)
         return call
 
     def _broadcast(self, form: FanOutForm, call: Call, width: int) -> Broadcast:

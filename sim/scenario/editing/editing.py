@@ -176,8 +176,8 @@ def _value_to_write(form: ScenarioForm, key: str, text: str) -> Any:
     value, service = parse_value(text, key), form.services.get(key.removeprefix("services.").removesuffix(".instances"))
     if service is None or not isinstance(value, int) or not isinstance(service.given.get("instances"), Mapping):
         return value
-    regions = region_of_each(service._counts_by_region, value)
-    return {region: regions.count(region) for region in service._counts_by_region}
+    regions = region_of_each(service.counts_by_region, value)
+    return {region: regions.count(region) for region in service.counts_by_region}
 
 
 def with_overrides(scenario: Scenario, variant: str, changes: Mapping[str, str]) -> Scenario:

@@ -70,7 +70,7 @@ def absence_text(matrix: LatencyMatrix, absent: Iterable[Area], areas: Iterable[
 def _areas(network: NetworkForm, model: Model) -> set[Area]:
     zone_of = {node.site: node.zone for node in model.nodes}
     region_of = {node.zone: node.region for node in model.nodes if node.region} | network.region_by_zone
-    region_of |= {site: region for source in model.sources for site, region in source._regions_by_site.items()}
+    region_of |= {site: region for source in model.sources for site, region in source.regions_by_site.items()}
     zones = {zone_of.get(site, site) for pair in model.network.links for site in pair} - {DEFAULT_ZONE}
     return {(zone, region_of[zone]) if zone in region_of else (zone,) for zone in zones}
 

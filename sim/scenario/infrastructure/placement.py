@@ -90,7 +90,7 @@ class Placement:
             return self._create_own_instances(name, form, form.instance_bounds[1])
         request = requested_cores(form.cores)
         needed = request if self.start_slots.waits_for_room(name) else 0.0
-        if form._counts_by_region:
+        if form.counts_by_region:
             hosts = self._choose_regional_hosts(name, form, form.initial_instances, needed)
         else:
             nodes, first_zones = self._eligible_nodes(form), self._first_zones_of(form)
@@ -100,7 +100,7 @@ class Placement:
         return self._build_instances(name, form, hosts)
 
     def _create_own_instances(self, name: str, form: ServiceForm, count: int) -> tuple[Instance, ...]:
-        choose = self._choose_regional_hosts if form._counts_by_region else self._choose_hosts
+        choose = self._choose_regional_hosts if form.counts_by_region else self._choose_hosts
         return self._build_instances(name, form, choose(name, form, count))
 
     def _build_instances(self, name: str, form: ServiceForm, hosts: Iterable[Node]) -> tuple[Instance, ...]:
@@ -123,7 +123,7 @@ class Placement:
         """Return the node of each further instance. The first `pods` are spread as if all of them ran, because
         calculations and `start_instance` use those. The others fill up the `slots` of each node."""
         nodes, first_zones = self.start_slots.nodes_of(form), self._first_zones_of(form)
-        regions: Sequence[str | None] = form._regions_of_instances(pods) if form._counts_by_region else [None] * pods
+        regions: Sequence[str | None] = form.regions_of_instances(pods) if form.counts_by_region else [None] * pods
         choices = {
             region: spread(
                 [Candidate(node, self.load[node.name]) for node in nodes if region in (None, node.region)],
@@ -169,7 +169,7 @@ class Placement:
         workers = {node.name for form in pods for pool in form.nodes or () for node in self.pools.get(pool, ())}
         if not workers:
             hosts = (self.nodes[one.node] for name in self._services for one in self.instances[name])
-            workers = {one.name for one in hosts if one.zone != DEFAULT_ZONE and not (one._is_edge or one._is_managed)}
+            workers = {one.name for one in hosts if one.zone != DEFAULT_ZONE and not (one.is_edge or one.is_managed)}
         workers -= self.start_slots.later
         return tuple(replace(node, is_worker=True) if node.name in workers else node for node in self.nodes.values())
 
@@ -179,12 +179,12 @@ class Placement:
 
     def _choose_regional_hosts(self, name: str, form: ServiceForm, count: int, request: float = 0.0) -> list[Node]:
         """Choose the hosts of a service that has a `region`, or a number of instances for each region."""
-        counts = form._counts_by_region
+        counts = form.counts_by_region
 
         def key_of(region: str) -> Location:
             return ("region",) if form.region else ("instances", region)
 
-        wanted = [ServerRegion(region, key_of(region)) for region in form._regions_of_instances(count)]
+        wanted = [ServerRegion(region, key_of(region)) for region in form.regions_of_instances(count)]
         try:
             self._check_regions([ServerRegion(region, key_of(region)) for region in counts])
             if form.nodes is None:
@@ -254,9 +254,9 @@ class Placement:
         elif not isinstance(settings, PlacedStore):
             return []
         elif key != "nodes":
-            wanted = [] if has_nodes else settings._auxiliary_regions(count)
+            wanted = [] if has_nodes else settings.auxiliary_regions(count)
         else:
-            wanted = settings._server_regions(count, list(self._zones_by_region))
+            wanted = settings.server_regions(count, list(self._zones_by_region))
         if wanted:
             self._check_regions(wanted)
         return wanted
@@ -282,7 +282,7 @@ class Placement:
             settings = self._stores.get(store) if key == "nodes" else None
             hosts = self._create_server_hosts(name, count, wanted or assumed, settings)
             if assumed:
-                self.replace_nodes(replace(host, _has_assumed_region=True) for host in hosts)
+                self.replace_nodes(replace(host, has_assumed_region=True) for host in hosts)
         else:
             with inside(key):
                 read_each(pools, self._check_pool)
@@ -304,7 +304,7 @@ class Placement:
         nodes = self.pools[pool]
         zones = zone_of_each([region] * len(nodes), self._zones_by_region)
         self.replace_nodes(
-            replace(node, zone=zone, site=self.sites.host_position(zone).site, region=region, _has_assumed_region=True)
+            replace(node, zone=zone, site=self.sites.host_position(zone).site, region=region, has_assumed_region=True)
             for node, zone in zip(nodes, zones, strict=True)
         )
 
@@ -317,7 +317,7 @@ class Placement:
         self, name: str, count: int, wanted: Sequence[ServerRegion], store: System | None
     ) -> list[Node]:
         """Create a host for each server, with the cores of its `store`. Auxiliary servers have none."""
-        cores, is_managed = (store.cores or 1.0, store._is_managed) if isinstance(store, PlacedStore) else (1.0, False)
+        cores, is_managed = (store.cores or 1.0, store.is_managed) if isinstance(store, PlacedStore) else (1.0, False)
         if wanted:
             hosts = self._create_regional_hosts(name, wanted, cores, self._leader_zone(name), is_managed=is_managed)
         else:
@@ -425,7 +425,7 @@ class Placement:
         self.sites.region_of |= dict(zip(zones, regions, strict=True))
         self.sites.places_by_region = True
         hosts = self._create_dedicated_hosts(name, zones, cores)
-        self.nodes |= {host.name: replace(host, _is_edge=is_edge, _is_managed=not is_edge) for host in hosts}
+        self.nodes |= {host.name: replace(host, is_edge=is_edge, is_managed=not is_edge) for host in hosts}
         return [self.nodes[host.name] for host in hosts]
 
     def _create_dedicated_hosts(self, name: str, zones: Sequence[str], cores: float) -> list[Node]:

@@ -61,12 +61,12 @@ def _check_disk_is_used(form: ScenarioForm, group: str, asked: set[str], finding
     where = ("nodes", group, "disk")
     if not asked:
         text = f"nothing on {group} has a disk step; remove it, or write e.g. steps: [{{disk: 4kB}}]"
-        findings._record_visible_effect(form, where, False, text)
+        findings.record_visible_effect(form, where, False, text)
         return
     for key in form.nodes[group].given["disk"]:
         need, action = ("sync", "flushes") if key == "fsync" else ("bytes", "moves bytes")
         example = "write {disk: sync}" if key == "fsync" else "write e.g. {disk: 4kB}"
-        findings._record_visible_effect(
+        findings.record_visible_effect(
             form, (*where, key), need in asked, f"no disk step on {group} {action}; remove it, or {example}"
         )
 
@@ -123,12 +123,12 @@ def check_clocks(form: ScenarioForm, services: Sequence[Service], placement: Pla
         if any(isinstance(step, Behaviour) for step in walk_steps(service.steps)):
             reading.update(groups)
         policies = [call.policy for call in calls_in(service.steps)]
-        if any(p._time_limits or p.retry is not None for p in policies):
+        if any(p.time_limits or p.retry is not None for p in policies):
             timed.update(groups)
     for group, pool in form.nodes.items():
         if pool.clock is not None and pool.clock.drift:
             text = f"no service on {group} has a timeout, a deadline or a retry for its calls, or a behaviour"
-            findings._record_visible_effect(form, ("nodes", group, "clock", "drift"), group in timed | reading, text)
+            findings.record_visible_effect(form, ("nodes", group, "clock", "drift"), group in timed | reading, text)
         if pool.clock is not None and pool.clock.offset_s:
             text = f"no service on {group} has a behaviour, so nothing reads the wall clock"
-            findings._record_visible_effect(form, ("nodes", group, "clock", "offset"), group in reading, text)
+            findings.record_visible_effect(form, ("nodes", group, "clock", "offset"), group in reading, text)

@@ -58,7 +58,7 @@ class StandbySlotPlanner:
 
     def nodes_of(self, service: ServiceForm) -> list[Node]:
         nodes = [node for pool in service.nodes or () for node in self._pools.get(pool, ())]
-        counts = service._counts_by_region
+        counts = service.counts_by_region
         return [node for node in nodes if not counts or counts.get(node.region or "")]
 
     def is_drained(self, service: ServiceForm) -> bool:
@@ -70,7 +70,7 @@ class StandbySlotPlanner:
     def is_stateful(self, name: str) -> bool:
         """Return whether a service is a StatefulSet: it says so, or it is rolled out as one."""
         rollouts = (rollout for rollout in self._form.rollouts.values() if rollout.service == name)
-        return self._form.services[name].stateful or any(STRATEGIES[one.by.name]._keeps_identity for one in rollouts)
+        return self._form.services[name].stateful or any(STRATEGIES[one.by.name].keeps_identity for one in rollouts)
 
     def is_rescheduled(self, name: str) -> bool:
         """Return whether Kubernetes would replace a service's pods on other nodes, if theirs were lost."""
@@ -107,7 +107,7 @@ class StandbySlotPlanner:
         """Return how many of the `pods` of one version each node may have to hold."""
         service = self._form.services[name]
         nodes, slots = self.nodes_of(service), Counter[str]()
-        by_region = Counter(service._regions_of_instances(pods)) if service._counts_by_region else {None: pods}
+        by_region = Counter(service.regions_of_instances(pods)) if service.counts_by_region else {None: pods}
         takes_time_to_stop = version.stop is not None or bool(version.drain)
         for region, count in by_region.items():
             own = [node for node in nodes if region in (None, node.region)]
@@ -171,7 +171,7 @@ class StandbySlotPlanner:
 
     def _by_region(self, group: ScalableNodeGroup) -> list[ScalableNodeGroup]:
         """Split a group whose nodes or pods are scaled in each region, so that it grows where the pods are pending."""
-        if not (group.growth.per or any(self._form.services[name]._scaled_regions for name in group.services)):
+        if not (group.growth.per or any(self._form.services[name].scaled_regions for name in group.services)):
             return [group]
         return [
             replace(group, nodes=tuple(node for node in group.nodes if node.region == region), _region=region or "")

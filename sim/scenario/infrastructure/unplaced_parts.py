@@ -112,7 +112,7 @@ def move_near_peers(
         users = [source for source in sources if any(target.service in parts for target in source.targets)]
         if area := _shared_area(sites, [placement.nodes[name] for name in others], users):
             site = sites.site_near(area)
-            placement.replace_nodes(replace(placement.nodes[name], site=site, _near=area) for name in nodes)
+            placement.replace_nodes(replace(placement.nodes[name], site=site, near=area) for name in nodes)
     if all(node.site != DEFAULT_ZONE for node in placement.nodes.values()):
         sites.vacate_default_zone()
 
@@ -122,13 +122,13 @@ def _shared_area(sites: ZoneSites, peers: Sequence[Node], users: Sequence[Source
 
     Users count as peers only where they are beside nodes. The edge is with the users.
     """
-    areas = {node._near or node.zone for node in peers if not node._is_edge}
+    areas = {node.near or node.zone for node in peers if not node.is_edge}
     areas |= {source.zone for source in users if source.zone and source.zone in sites.sites_with_nodes}
     if len(areas) == 1:
         return min(areas - {DEFAULT_ZONE}, default=None)
     regions = {area if area in sites.form.network.regions else sites.region_of.get(area) for area in areas}
     outer_regions = {region for source in users for region, _ in source.regions}
-    outer_regions |= {node.region for node in peers if node._is_edge and node.region}
+    outer_regions |= {node.region for node in peers if node.is_edge and node.region}
     return regions.pop() if len(regions) == 1 and outer_regions - regions else None
 
 

@@ -175,5 +175,5 @@ def _callers_with_sites(
             yield source.name, [source.zone], sorted({target.service for target in source.targets})
     for service in services:
         calls = declared_calls_in(service.steps)
-        callees = {callee for call in calls for callee, _ in (call.callee, *call.policy._mirrored_to)}
+        callees = {callee for call in calls for callee, _ in (call.callee, *call.policy.mirrored_to)}
         yield service.name, sites[service.name], sorted(callees)

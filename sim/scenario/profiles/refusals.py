@@ -14,7 +14,7 @@ from sim.model.forms import MistakeError, show, suggestion
 from sim.model.forms.base import validate_form
 from sim.model.forms.spellings import means_disabled
 from sim.scenario.findings import path_without_variant_prefix
-from sim.scenario.notes import Caveat, _Clarification
+from sim.scenario.notes import Caveat, Clarification
 from sim.scenario.profiles.catalog import profile_chain
 from sim.scenario.schema import schema
 from sim.scenario.sections.call_layers import LayeredCall
@@ -56,7 +56,7 @@ def _refusals(path: KeyPath, value: object, rules: Iterable[tuple[str, AcceptedF
         if _ends_with(path, pattern) and _breaks(rule, value):
             setting = ".".join(path) if isinstance(value, Mapping) else f"{'.'.join(path)}: {show(value)}"
             text = f"{setting} cannot be configured in the real product, because {rule.because}"
-            yield _Clarification(text, "", "It is simulated as it is written")
+            yield Clarification(text, "", "It is simulated as it is written")
 
 
 def _inherited_values(call: LayeredCall) -> Iterator[tuple[KeyPath, object]]:
@@ -79,7 +79,7 @@ def _rules_for_unknown_keys(form: ScenarioForm) -> Iterator[Caveat]:
             known, last = _all_key_names(), pattern.rpartition(".")[2]
             if not any(fnmatchcase(key, last) for key in known):
                 text = f"profiles.{name}.accepts.{pattern} has no effect, since no key is called {last}"
-                yield _Clarification(text, "", f"Correct it, or remove it{suggestion(last, known)}")
+                yield Clarification(text, "", f"Correct it, or remove it{suggestion(last, known)}")
 
 
 @cache

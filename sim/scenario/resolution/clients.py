@@ -38,7 +38,7 @@ def with_connection_keys(sources: Sequence[Source]) -> tuple[Source, ...]:
     users = {source.name: source.arrivals.users for source in sources if isinstance(source.arrivals, Closed)}
     return tuple(
         replace(source, keys=UniformKeys(users[source.over]))
-        if source._is_keyed_by_connection and source.over in users
+        if source.is_keyed_by_connection and source.over in users
         else source
         for source in sources
     )
@@ -54,10 +54,10 @@ def _errors(source: Source, held: Mapping[str, Source]) -> Iterator[tuple[str, s
         yield "long_lived", f"needs a number of clients, and the lifetime of a connection as `think`; write {example}"
     if source.long_lived and len(_services_of(source)) > 1:
         yield "to", "long-lived connections must lead to one service; give each service its own traffic class"
-    if source._is_keyed_by_connection and not source.over:
+    if source.is_keyed_by_connection and not source.over:
         yield "key", "got connection, but these requests use no long-lived connection; add over: with such a class"
     elif (
-        source._is_keyed_by_connection
+        source.is_keyed_by_connection
         and (carrier := held.get(source.over or ""))
         and (source.regions or carrier.regions)
     ):

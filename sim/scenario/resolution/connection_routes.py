@@ -42,7 +42,7 @@ def with_upstreams(form: ScenarioForm, services: Sequence[Service], source: Sour
         findings.add(form, ("traffic", source.name, "long_lived", "backend"), text, ("services",))
         return source
     long_lived = source.long_lived._replace(upstreams=found[0][1:])
-    return replace(source, long_lived=long_lived, _names_backend=settings.backend is not None)
+    return replace(source, long_lived=long_lived, names_backend=settings.backend is not None)
 
 
 def _is_function(form: ScenarioForm, service: str) -> bool:

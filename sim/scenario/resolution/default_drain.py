@@ -53,7 +53,7 @@ def with_default_drain(model: Model, used: Collection[EndpointName]) -> Model:
 def _with_time_for_jobs(model: Model) -> Model:
     """Return the model with a drain in which its scheduled jobs finish, including their queued work."""
     plan, needed_s = model.run, 0.0
-    for source in (source for source in model.sources if source._is_scheduled):
+    for source in (source for source in model.sources if source.is_scheduled):
         work_s = min(_job_work_s(model, source), MOST_REPEATS * _job_work_s(model, source, can_fail=False))
         start_s = source.arrivals.at_s if isinstance(source.arrivals, OneJob) else plan.duration_s
         if start_s <= plan.duration_s:
@@ -79,7 +79,7 @@ def _job_work_s(model: Model, source: Source, *, can_fail: bool = True) -> float
     with np.errstate(invalid="ignore", over="ignore"):
         times = UncontendedLatency(model, failing)
         for number, edge in enumerate(traffic.edges):
-            own_s = times._residence_of(edge.callee, edge.policy).mean.max(initial=0.0)
+            own_s = times.residence_of(edge.callee, edge.policy).mean.max(initial=0.0)
             is_root = traffic.source_index_of_edge(number) is not None
             callers = times.client_locations(source) if is_root else times.locations[edge.client]
             own_s += times.transmissions_s(callers, edge.callee, edge.policy).max(initial=0.0)

@@ -34,7 +34,7 @@ def with_default_schedulers(
         later_spare = later.spare if later else ()
         own = replace(service, spare=service.spare[: len(service.spare) - len(later_spare)])
         if not forms_of(service.name)[number].scheduler:
-            steps = replace(running[service.name]._versions[number], version=None).steps
+            steps = replace(running[service.name].versions[number], version=None).steps
             own = with_default_scheduler(own, steps, nodes, has_lockstep=has_lockstep)
         return replace(own, spare=own.spare + later_spare, version=later)
 

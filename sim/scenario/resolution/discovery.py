@@ -128,8 +128,8 @@ def _zones_with_services(form: ScenarioForm) -> set[str]:
     for service in form.services.values():
         if service.nodes:
             zones.update(zone for pool in service.nodes if pool in form.nodes for zone in form.nodes[pool].zones)
-        elif service._counts_by_region:
-            zones.update(zone for region in service._counts_by_region for zone in form.network.regions.get(region, ()))
+        elif service.counts_by_region:
+            zones.update(zone for region in service.counts_by_region for zone in form.network.regions.get(region, ()))
         else:
             zones.add(service.zone or DEFAULT_ZONE)
     return zones
@@ -167,7 +167,7 @@ def regional_entry_services(form: ScenarioForm) -> set[str]:
         name
         for name, service in form.services.items()
         if group_of(form.given, name) in called
-        or (group_of(form.given, name) in origins and (service.nodes or service._spans_regions))
+        or (group_of(form.given, name) in origins and (service.nodes or service.spans_regions))
     }
     return called & form.services.keys()
 

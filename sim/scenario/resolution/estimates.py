@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from sim.model import Model, Network
-from sim.model.network.links import _latency_text
+from sim.model.network.links import latency_text
 from sim.scenario.findings import Findings
 from sim.scenario.sections.document import ScenarioForm
-from sim.scenario.variants.unknowns import KEY, Unknown, _read_entry
+from sim.scenario.variants.unknowns import KEY, Unknown, read_entry
 from sim.scenario.yaml.reader import parse_yaml_value
 
 ROUTE_FACTOR = "network.route_factor"
@@ -30,7 +30,7 @@ def route_factor_unknowns(form: ScenarioForm, model: Model, declared: Sequence[U
     estimator = form.network.estimator
     phrases = "about: the latency estimated from distance, narrow: measured round-trip times"
     text = f"{{pessimistic: {estimator.high}, optimistic: {estimator.low}, {phrases}}}"
-    return (_read_entry(ROUTE_FACTOR, parse_yaml_value(text, "", path=(KEY, ROUTE_FACTOR))[0]),)
+    return (read_entry(ROUTE_FACTOR, parse_yaml_value(text, "", path=(KEY, ROUTE_FACTOR))[0]),)
 
 
 def estimate_caveats(model: Model) -> Iterator[str]:
@@ -38,5 +38,5 @@ def estimate_caveats(model: Model) -> Iterator[str]:
     estimated = {pair: link for pair, link in model.network.links.items() if link.estimated_range_s}
     if estimated:
         (a, b), link = max(estimated.items(), key=lambda item: item[1].latency.mean())
-        latency = _latency_text(link.latency.mean(), link.estimated_range_s)
+        latency = latency_text(link.latency.mean(), link.estimated_range_s)
         yield f"latencies come from distances; the longest, from {a} to {b}, is {latency} one way"

@@ -53,7 +53,7 @@ def fault_targets(
     dialled = {callee for _, (callee, _), policy in made if isinstance(policy.transport, Tcp)}
     client_groups = [group for source in sources for group in source.client_groups]
     clients_in = {
-        group.name: _client_location(group._from_site or group.site, group.region, placement.sites)
+        group.name: _client_location(group.from_site or group.site, group.region, placement.sites)
         for group in client_groups
         if group.site and group.site != network._outside_site
     }
@@ -156,7 +156,7 @@ def _resolve_failure(
         findings.record_setting_effect(failure, ("common_cause",), is_shared, text)
     for strike in strikes:
         is_open = isinstance(strike.fault, Impairment | LinkFault | ClockJump) or any_custom([strike.fault])
-        record = findings._record_visible_effect if is_open and strike.is_felt else findings.record_setting_effect
+        record = findings.record_visible_effect if is_open and strike.is_felt else findings.record_setting_effect
         record(failure, strike.where, not strike.idle, strike.idle)
     return strikes
 

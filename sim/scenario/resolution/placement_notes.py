@@ -11,7 +11,7 @@ from sim.core.words import listed
 from sim.model import Model, Node
 from sim.model.machines import SLACK
 from sim.scenario.infrastructure.unplaced_parts import unplaced_nodes
-from sim.scenario.notes import Caveat, _Clarification
+from sim.scenario.notes import Caveat, Clarification
 from sim.scenario.resolution.discovery import declared_registries
 from sim.scenario.sections.document import ScenarioForm
 from sim.scenario.sections.machines import DEFAULT_ZONE
@@ -48,7 +48,7 @@ def placement_notes(variants: Mapping[str, tuple[ScenarioForm, Model]]) -> Itera
         keys = dict.fromkeys(place.key for places in found.values() for place in places)
         if "nodes" in keys and any(form.network.regions for form, _ in variants.values()):
             keys["region"] = None
-        yield _Clarification("; ".join(clauses), "", f"To choose a place, write {listed(keys, 'or')}")
+        yield Clarification("; ".join(clauses), "", f"To choose a place, write {listed(keys, 'or')}")
 
 
 def overbooked_nodes(model: Model) -> Iterator[Caveat]:
@@ -79,7 +79,7 @@ def _assumed_places(form: ScenarioForm, model: Model) -> Iterator[_AssumedPlace]
 
     The file does not mention a store's auxiliary services, so these are included only if a zone or region fails.
     """
-    zones = {node.zone for node in model.nodes if not (node._is_edge or node._is_managed)}
+    zones = {node.zone for node in model.nodes if not (node.is_edge or node.is_managed)}
     zones |= form.network.region_by_zone.keys()
     zones |= {source.from_.zone for source in form.traffic.values() if source.from_ and source.from_.zone}
     if len(zones - {DEFAULT_ZONE}) < 2:
@@ -87,10 +87,10 @@ def _assumed_places(form: ScenarioForm, model: Model) -> Iterator[_AssumedPlace]
     failing = {fault.target for fault in model.faults if fault.takes_down and fault.target_kind in ("zone", "region")}
     unplaced = set() if DEFAULT_ZONE in failing else unplaced_nodes(form, model.nodes)
     for part, hosts in _hosts_by_part(form, model).items():
-        if assumed := [node for node in hosts if node._has_assumed_region and node.region]:
+        if assumed := [node for node in hosts if node.has_assumed_region and node.region]:
             yield _AssumedPlace(part, _region_label(assumed), "", "nodes")
         elif outside := [node for node in hosts if node.name in unplaced]:
-            near = outside[0]._near or ("every region" if len(form.network.regions) > 1 else "")
+            near = outside[0].near or ("every region" if len(form.network.regions) > 1 else "")
             yield _AssumedPlace(part if len(outside) == len(hosts) else f"some of {part}", "", near, "nodes")
     if unplaced and failing:
         yield from _unplaced_auxiliaries(form, model)
@@ -98,7 +98,7 @@ def _assumed_places(form: ScenarioForm, model: Model) -> Iterator[_AssumedPlace]
 
 def _region_label(nodes: Sequence[Node]) -> str:
     """Return the region of some nodes, with their zone if they share one, since its outage would stop them all."""
-    is_in_one_zone = len({node.zone for node in nodes}) == 1 and not nodes[0]._is_managed
+    is_in_one_zone = len({node.zone for node in nodes}) == 1 and not nodes[0].is_managed
     return f"{nodes[0].region} (zone {nodes[0].zone})" if is_in_one_zone else str(nodes[0].region)
 
 
@@ -121,4 +121,4 @@ def _unplaced_auxiliaries(form: ScenarioForm, model: Model) -> Iterator[_Assumed
         for auxiliary in replace(store, name=name)._auxiliary_services():
             key, host = f"{auxiliary.role}_nodes", hosts.get(auxiliary.name)
             if hasattr(store, key) and host and host.zone == DEFAULT_ZONE and hosts[name].zone != DEFAULT_ZONE:
-                yield _AssumedPlace(f"{group_of(form.given, name)}-{auxiliary.role}", "", host._near, key)
+                yield _AssumedPlace(f"{group_of(form.given, name)}-{auxiliary.role}", "", host.near, key)

@@ -21,7 +21,7 @@ def with_regional_scalers(form: ScenarioForm, findings: Findings) -> ScenarioFor
     services = {
         name: _with_counts(form, name, service, findings)
         for name, service in form.services.items()
-        if service._is_scaled_per_region
+        if service.is_scaled_per_region
     }
     nodes = {
         name: _with_added_nodes(form, pool, findings)
@@ -48,7 +48,7 @@ def _with_counts(form: ScenarioForm, name: str, service: ServiceForm, findings: 
         if most is not None and count > most:
             text = f"got {count} in {region}; must be at most {most}, the max of its autoscaler in each region"
             findings.add(service, ("instances",), text)
-        elif count < least and not service._counts_by_region:  # divided evenly, so no region is above the minimum
+        elif count < least and not service.counts_by_region:  # divided evenly, so no region is above the minimum
             text = f"its autoscaler starts with min: {least} in each region; remove it, or lower min"
             findings.record_setting_effect(service, ("instances",), False, text)
         elif count < least:
@@ -66,8 +66,8 @@ def _with_counts(form: ScenarioForm, name: str, service: ServiceForm, findings: 
 
 def _written_counts(form: ScenarioForm, service: ServiceForm) -> dict[str, int]:
     """Return the initial instances in each region of a service. A plain number is divided evenly."""
-    if service._counts_by_region:
-        return {region: count for region, count in service._counts_by_region.items() if count}
+    if service.counts_by_region:
+        return {region: count for region, count in service.counts_by_region.items() if count}
     zones = [zone for pool in service.nodes or () if pool in form.nodes for zone in node_zones(form.nodes[pool])]
     zones += [service.zone] if service.zone else []
     region_of = form.network.region_by_zone

@@ -190,7 +190,7 @@ def resolve_registries(
             added.lookups += [(server.name, client) for server in own for client in concerned]
         if not is_registry:
             text = f"no service uses it; remove it, or write e.g. {registry.use()}"
-            findings._record_visible_effect(form, at, bool(users) or name in called, text)
+            findings.record_visible_effect(form, at, bool(users) or name in called, text)
     kinds = {name: kind for name, kind in registry_kinds(form).items() if name not in outside and kind != STATIC}
     if fixed := regional_entry_services(form) - kinds.keys():  # users enter these at the nearest region too
         added.components.append(Static(name=STATIC, registered=tuple(sorted(fixed))))
@@ -335,7 +335,7 @@ def _check_registry_effects(form: ScenarioForm, called: set[str], kinds: Mapping
         if {is_unlisted_provider(form.services[name]) for name in called & form.services.keys()} == {True}:
             text = "it lists no provider, and no other service is called"
         is_used = bool(called & {*(kinds.keys() & default.services), default.name})
-        findings._record_visible_effect(form, ("registry",), is_used, text)
+        findings.record_visible_effect(form, ("registry",), is_used, text)
     entries = regional_entry_services(form)
     for name, service in form.services.items():
         if service.readiness_probe is not None:
@@ -399,7 +399,7 @@ def find_cached_endpoints(services: Sequence[Service], sources: Sequence[Source]
             pending += [call.callee for call in calls_in(step.steps)]
     callees: dict[EndpointName, list[EndpointName]] = {}
     for service in services if pending else ():
-        for endpoint in (endpoint for version in service._versions for endpoint in version.endpoints):
+        for endpoint in (endpoint for version in service.versions for endpoint in version.endpoints):
             callees.setdefault((service.name, endpoint.name), []).extend(c.callee for c in calls_in(endpoint.steps))
     found: set[EndpointName] = set()
     while pending:

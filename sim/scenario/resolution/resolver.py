@@ -239,7 +239,7 @@ def _resolve_model(shards: ShardPlan, variant: str, findings: Findings, risks: N
         probes=(*added.probes, *(probe for health in checks for probe in health.probes)),
         checks=applicable_invariants(form, services),
         _regional_copies=shards.copies,
-        _public_entries=tuple(sorted(public_entries(form))),
+        public_entries=tuple(sorted(public_entries(form))),
         long_run=form.run.long_run,
     )
     if model._regional_copies and not findings.removed:  # an incomplete model cannot be analysed
@@ -250,7 +250,7 @@ def _resolve_model(shards: ShardPlan, variant: str, findings: Findings, risks: N
     model = with_default_schedulers(model, services, versions.forms_of, used)
     versions.check_changes(model.services)
     if code_controls_cluster(model):
-        findings._allow_for_custom_code()
+        findings.allow_for_custom_code()
     if "drain" not in form.run.model_fields_set and not findings.removed:  # an incomplete model cannot be analysed
         model = with_default_drain(model, used)
     calls = iter_calls_with_policies(model.services, model.sources)
@@ -295,14 +295,14 @@ def _resolve_service(name: str, scope: CallerScope, placement: Placement, sessio
         budget=form.disruption_budget,
         waits_for_room=standby is not None and placement.start_slots.waits_for_room(name),
         is_rescheduled=placement.start_slots.is_rescheduled(name),
-        _is_stateful=placement.start_slots.is_stateful(name),
+        is_stateful=placement.start_slots.is_stateful(name),
         bandwidth_bps=form.bandwidth,
         buffering=form.buffering,
         streams_uploads=form.streams_uploads,
         proxy_buffer_bytes=form.proxy_buffer,
         max_request_bytes=form.max_request_size,
-        _counts_by_region=form._counts_by_region,
-        _scaled_regions=form._scaled_regions,
+        counts_by_region=form.counts_by_region,
+        scaled_regions=form.scaled_regions,
         when_caller_leaves=form.when_caller_leaves,
     )
 
@@ -355,9 +355,9 @@ def _resolve_autoscalers(form: ScenarioForm, placement: Placement) -> Iterator[C
     yield from placement.start_slots.node_autoscalers()
     for name, service in form.services.items():
         if service.autoscale is not None and (service.is_elastic or service.autoscale.name == "lambda"):
-            for region in service._scaled_regions:
+            for region in service.scaled_regions:
                 yield Autoscaling(f"autoscaler of {name} in {region}", name, service.autoscale, region)
-            if not service._scaled_regions:
+            if not service.scaled_regions:
                 yield Autoscaling(f"autoscaler of {name}", name, service.autoscale)
 
 

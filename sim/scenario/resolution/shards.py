@@ -9,9 +9,9 @@ from typing import Any
 
 import numpy as np
 
-from sim.core.names import _ShardName
+from sim.core.names import ShardName
 from sim.core.units import format_duration
-from sim.engine.sampling.eligibility import _mean_rate_per_s
+from sim.engine.sampling.eligibility import mean_rate_per_s
 from sim.model import Component, Service, Source
 from sim.model.forms import unknown
 from sim.model.forms.sharding import Sharding
@@ -91,7 +91,7 @@ class ShardPlan:
                 text = f"{name} has a process, whose own data dsim cannot move; reshard a store that holds the data"
                 add(rollout, ("reshard",), text)
         for name, sharding in declared.items():
-            if (shard := _ShardName.parse(name)) and (shard_map := self.maps.get(shard.group)):
+            if (shard := ShardName.parse(name)) and (shard_map := self.maps.get(shard.group)):
                 section = "services" if name in form.services else "stores"
                 is_alike = type(form.stores.get(name)) is type(form.stores.get(shard.group))
                 if name not in shard_map.shards or sharding or not is_alike:
@@ -121,7 +121,7 @@ def _fill_key_shares(handlers: Handlers, sources: Sequence[Source], duration_s: 
     """Mix the key distributions of the traffic that can reach each sharded step, in proportion to its rates."""
     steps, loads = {}, defaultdict[int, Any](float)
     for source in sources:
-        rate_per_s = _mean_rate_per_s(source, duration_s)
+        rate_per_s = mean_rate_per_s(source, duration_s)
         for target in (target for target in source.targets if rate_per_s * target.weight > 0.0):
             for _, step, keys in steps_with_keys(source, handlers, target):
                 if isinstance(step, ShardedStep):

@@ -55,9 +55,9 @@ def resolve_source(
         )
         findings.record_setting_effect(form, ("locality",), False, text)
         policy = replace(policy, filters={stage: uses for stage, uses in policy.filters.items() if stage != "locality"})
-    if form.long_lived and isinstance(policy.transport, Ideal) and not policy._time_limits:
+    if form.long_lived and isinstance(policy.transport, Ideal) and not policy.time_limits:
         # A reconnect is a dial, which TCP gives up much sooner than a request on an open connection.
-        policy = replace(policy, timeout_s=Tcp()._unanswered_dial_s)
+        policy = replace(policy, timeout_s=Tcp().unanswered_dial_s)
     if shared_caches(policy):
         text = "got shared, which only services can use; write it under calls: of a service"
         findings.add(form, ("cache",), text)
@@ -66,13 +66,13 @@ def resolve_source(
         arrivals=form.arrivals if load == 1.0 else form.arrivals.scaled(load),
         keys=form.main_keys,
         _named_keys=tuple(form.keys.items()),
-        _main_key=form.main_key_name,
-        _has_workload=form.workload is not None,
+        main_key=form.main_key_name,
+        has_workload=form.workload is not None,
         _fields=tuple(form.fields.items()),
         has_tenants=form.tenants is not None,
         long_lived=form.long_lived.resolve() if form.long_lived else None,
         over=form.over,
-        _is_keyed_by_connection=form._is_keyed_by_connection,
+        is_keyed_by_connection=form.is_keyed_by_connection,
         priorities=form.priority,
         labels=form.labels,
         targets=targets,

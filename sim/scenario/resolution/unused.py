@@ -74,9 +74,9 @@ def check_unused_settings(
 def _check_processes(form: ScenarioForm, findings: Findings) -> None:
     """Warn about `pool_per: process` in a caller with one process, and about processes without pools of their own."""
     pooled = set()
-    for call in (call for call in form._layered_calls if call.policy._is_pool_per_process):
+    for call in (call for call in form._layered_calls if call.policy.is_pool_per_process):
         section, name = call.caller
-        has_processes = section == "services" and form.services[str(name)]._process_count > 1
+        has_processes = section == "services" and form.services[str(name)].process_count > 1
         pooled |= {name} if has_processes else set()
         if (block := call.deciding_block("pool_per")) and block.form:
             text = f"{name} is one process; give it workers in concurrency and threads_per_process, or remove it"
@@ -152,7 +152,7 @@ def _check_spares(form: ScenarioForm, findings: Findings) -> None:
     for name, service in form.services.items():
         if service.spare:
             text = f"nothing starts them; write e.g. {AUTOSCALED} instead"
-            findings._record_visible_effect(form, ("services", name, "spare"), service.autoscale is not None, text)
+            findings.record_visible_effect(form, ("services", name, "spare"), service.autoscale is not None, text)
         if service.autoscale is not None:
             text = f"{name} has no spare instances that it could start; write e.g. spare: 4, or remove it"
             findings.record_setting_effect(form, ("services", name, "autoscale"), service.is_elastic, text)
@@ -170,7 +170,7 @@ def _check_starts(
         for key in ("start", "startup_probe", "refills_in"):
             if getattr(service, key) is not None:
                 text = "nothing stops or crashes; remove it, or add failures"
-                findings._record_visible_effect(form, ("services", name, key), begins, text)
+                findings.record_visible_effect(form, ("services", name, key), begins, text)
 
 
 def _check_drains(
@@ -186,7 +186,7 @@ def _check_drains(
         for key in ("drain", "stop"):
             if getattr(service, key) is not None:
                 text = f"nothing tells {name} to stop; remove it, or write e.g. restart: {name}-1 with graceful: true"
-                findings._record_visible_effect(form, ("services", name, key), stops, text)
+                findings.record_visible_effect(form, ("services", name, key), stops, text)
 
 
 def _check_message_sizes(
@@ -210,7 +210,7 @@ def _check_message_sizes(
     external_only = "only traffic without from: calls it, and that uses no network; write from: {zone: …} in traffic"
     reached = {callee for service in services for callee, _ in callees_in(service.steps)}
     reached |= {target.service for source in sources if source.sites or limits_ends for target in source.targets}
-    reached |= {callee for source in sources if source.sites for callee, _ in source.policy._mirrored_to}
+    reached |= {callee for source in sources if source.sites for callee, _ in source.policy.mirrored_to}
     kept = {step.call.service for service in services for step in walk_steps(service.steps) if isinstance(step, Cached)}
     kept |= {
         callee for _, (callee, _), policy in iter_calls_with_policies(services, sources) if _has_sized_cache(policy)
@@ -249,11 +249,11 @@ def _check_caches(
     """Warn about caches that can never hit, because no traffic with request keys reaches them."""
     work = {service.name: tuple(step for workers in service.workers for step in workers.steps) for service in services}
     handlers = {(s.name, endpoint.name): (*endpoint.steps, *work[s.name]) for s in services for endpoint in s.endpoints}
-    keyed = {source.name for source in sources if source._has_keys}
+    keyed = {source.name for source in sources if source.has_keys}
     pending = [
         (target.service, target.endpoint) for source in sources if source.name in keyed for target in source.targets
     ]
-    pending += [copy for source in sources if source.name in keyed for copy in source.policy._mirrored_to]
+    pending += [copy for source in sources if source.name in keyed for copy in source.policy.mirrored_to]
     reached: dict[tuple[str, str], frozenset[tuple[str, str]]] = {}
     while pending:
         handler = pending.pop()
@@ -282,7 +282,7 @@ def _check_timeouts(
     """Warn about `on_timeout` where no call has a timeout or deadline, about retries on connect timeouts where calls
     open no connections, and about `retry_after` where no server sends that header."""
     policies = [policy for _, _, policy in iter_calls_with_policies(services, sources)]
-    ends = any(policy._time_limits for policy in policies)
+    ends = any(policy.time_limits for policy in policies)
     dials = any(isinstance(policy.transport, Tcp) for policy in policies)
     if form.network.subnet:
         text = "no call opens a connection; remove it, or write transport: tcp"
@@ -389,7 +389,7 @@ def _check_network(
             or "transport" in form.network.model_fields_set  # traffic has connections without a location too
         )
         text = "no service calls another, and no traffic has a location; write from: {zone: …} in traffic, or remove it"
-        findings._record_visible_effect(form, ("network",), crossed, text)
+        findings.record_visible_effect(form, ("network",), crossed, text)
 
 
 def _check_zone_links(form: ScenarioForm, placement: Placement, findings: Findings) -> None:
@@ -410,7 +410,7 @@ def _check_convergence(form: ScenarioForm, faults: Sequence[Fault], findings: Fi
     if form.network.convergence and form.network.topology is not None:
         may_change = bool(form.chaos) or any(fault.touches_network for fault in faults)
         text = "no link fails, so no route changes; remove it, or add a failure with link_down"
-        findings._record_visible_effect(form, ("network", "convergence"), may_change, text)
+        findings.record_visible_effect(form, ("network", "convergence"), may_change, text)
 
 
 def _may_have_long_run(form: ScenarioForm, faults: Sequence[Fault]) -> bool:

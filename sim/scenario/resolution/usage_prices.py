@@ -49,9 +49,9 @@ class UsagePrices:
             self._name_unpriced_traffic(has_region_price=region_price is not None)
         if zone_price is None and region_price is None:
             return {}
-        from sim.scenario.analysis.zone_traffic import _volumes_by_source
+        from sim.scenario.analysis.zone_traffic import volumes_by_source
 
-        volumes = _volumes_by_source(self._model)
+        volumes = volumes_by_source(self._model)
         crosses_regions = any(far for _, far in volumes.values())
         crosses_zones = any(near for near, _ in volumes.values()) or (crosses_regions and region_price is None)
         for key, is_used, area in (
@@ -67,8 +67,8 @@ class UsagePrices:
 
     def _name_unpriced_traffic(self, *, has_region_price: bool) -> None:
         hosts = {instance.node for service in self._model.services for instance in service.instances}
-        nodes = [node for node in self._model.nodes if node.name in hosts and not node._is_edge]
-        zones = {(node.region, node.zone) for node in nodes if node.zone != DEFAULT_ZONE and not node._is_managed}
+        nodes = [node for node in self._model.nodes if node.name in hosts and not node.is_edge]
+        zones = {(node.region, node.zone) for node in nodes if node.zone != DEFAULT_ZONE and not node.is_managed}
         areas = ["zones"] if len(zones) > len({region for region, _ in zones}) else []
         areas += ["regions"] if len({node.region for node in nodes if node.region}) > 1 and not has_region_price else []
         if any(section == "services" for (section, _), _, _ in self._calls):
@@ -77,7 +77,7 @@ class UsagePrices:
     def egress(self) -> dict[str, float]:
         """Return the price of one response that goes to users or to a service at the edge (`Billing.egress_prices`)."""
         at_edge = {name for name, service in self._form.services.items() if service.edge}
-        jobs = {source.name for source in self._model.sources if source._is_scheduled}
+        jobs = {source.name for source in self._model.sources if source.is_scheduled}
         leaving = dict.fromkeys(
             (caller, *callee)
             for (section, caller), callee, _ in self._calls
@@ -108,7 +108,7 @@ class UsagePrices:
         """Return the monthly price of the stored data, by service or store."""
         stores = {name: store for name, store in self._form.stores.items() if isinstance(store, PlacedStore)}
         sizes = {name: service.stored for name, service in self._form.services.items() if service.stored}
-        sizes |= {name: one.stored_bytes * one._stored_copies for name, one in stores.items() if one.stored_bytes}
+        sizes |= {name: one.stored_bytes * one.stored_copies for name, one in stores.items() if one.stored_bytes}
         prices = self._prices_by_name("storage", list(sizes), "has no size; write e.g. stored: 2TB in it")
         databases = [
             name for name, one in stores.items() if one._holds_data and not isinstance(one, CacheStore | BrokerStore)

@@ -22,7 +22,7 @@ def used_endpoints(model: Model, written_services: Collection[str]) -> set[Endpo
     pending += [(service.name, pool.name) for service in model.services for pool in service.workers]
     for source in model.sources:
         pending += [(target.service, target.endpoint) for target in source.targets]
-        pending += source.policy._mirrored_to
+        pending += source.policy.mirrored_to
     for (service, name), steps in handlers.items():
         if service not in written_services or any(isinstance(step, RunProcess) for step in walk_steps(steps)):
             pending.append((service, name))
@@ -32,7 +32,7 @@ def used_endpoints(model: Model, written_services: Collection[str]) -> set[Endpo
         if (endpoint := pending.pop()) not in used:
             used.add(endpoint)
             for call in calls_in(handlers.get(endpoint, ())):
-                pending += [call.callee, *call.policy._mirrored_to]
+                pending += [call.callee, *call.policy.mirrored_to]
     return used
 
 

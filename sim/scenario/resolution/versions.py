@@ -8,7 +8,7 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import Any, NamedTuple
 
-from sim.core.names import _version_roles
+from sim.core.names import version_roles
 from sim.core.units import format_duration
 from sim.core.words import listed
 from sim.model import Endpoint, Node, PluginChoice, RunPlan, Service
@@ -51,7 +51,7 @@ class Release(NamedTuple):
 
     @property
     def is_in_place(self) -> bool:
-        return self.form.process is not None and STRATEGIES[self.rollout.by.name]._keeps_identity
+        return self.form.process is not None and STRATEGIES[self.rollout.by.name].keeps_identity
 
     @property
     def ignored_probes(self) -> list[str]:
@@ -73,7 +73,7 @@ class RolloutResolver:
         planned = (one for label, rollout in form.rollouts.items() for one in self._rounds(label, rollout))
         for label, name, rollout in sorted(planned, key=lambda one: one[-1].at):
             if rollout.reshard is None and (version := self._changed_service_form(label, rollout)) is not None:
-                found[label].append(replace(self._add_release(name, rollout, version), _is_repetition=name != label))
+                found[label].append(replace(self._add_release(name, rollout, version), is_repetition=name != label))
         self.rollouts = [rollout for rounds in found.values() for rollout in rounds]
 
     def _rounds(self, label: str, rollout: RolloutForm) -> Iterator[tuple[str, str, RolloutForm]]:
@@ -121,7 +121,7 @@ class RolloutResolver:
         """Note the rollouts that change nothing. The services must already have their default schedulers."""
         for service in services:
             releases = self._releases.get(service.name, ())
-            for release, (old, new) in zip(releases, pairwise(service._versions), strict=False):
+            for release, (old, new) in zip(releases, pairwise(service.versions), strict=False):
                 if len(release.rollout.change.patch) > len(release.ignored_probes):
                     differs = _behaviour_signature(old) != _behaviour_signature(new)
                     text = f"{service.name} already does so; remove it"
@@ -208,7 +208,7 @@ class RolloutResolver:
         form, parts = release.form, declared_endpoints(release.form)
         if form.process:
             parts = dict.fromkeys(self._callees.endpoints(old.name), MISSING_ENDPOINT) | parts
-        roles = dict(zip(_version_roles(number), (release.canary_nodes, release.new_nodes), strict=True))
+        roles = dict(zip(version_roles(number), (release.canary_nodes, release.new_nodes), strict=True))
         return Service(
             old.name,
             bounded(form.concurrency, old.limits),

@@ -76,7 +76,7 @@ def resolve_workloads(
     choices: dict[str, dict[str, PluginChoice]] = {}
     for source in sources:
         if (choice := form.traffic[source.name].workload) and source.targets:
-            service = source.targets[0]._shard_of or source.targets[0].service
+            service = source.targets[0].shard_of or source.targets[0].service
             choices.setdefault(service, {})[source.name] = choice
             try:
                 if (first := next(iter(choices[service].values())).name) != choice.name:

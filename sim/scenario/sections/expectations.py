@@ -16,7 +16,7 @@ from difflib import get_close_matches
 from typing import Annotated, Any, cast
 
 from sim.core.distributions import Parameter
-from sim.core.names import _FlowName, _RegionalUsers
+from sim.core.names import FlowName, RegionalUsers
 from sim.core.units import format_duration
 from sim.core.words import listed
 from sim.engine.measures import CLAIMED, MEASURES, Measure
@@ -72,8 +72,8 @@ class ClaimContext:
     sources: Collection[str] | None
     run: RunPlan | None
     consumers: Collection[str] | None = None
-    flows: Collection[_FlowName] | None = None
-    regional: Collection[_RegionalUsers] = ()
+    flows: Collection[FlowName] | None = None
+    regional: Collection[RegionalUsers] = ()
     """The users of each traffic class in each of its regions, as `feed.eu`."""
 
 
@@ -82,17 +82,17 @@ def subject_error(
     name: str | None,
     sources: Collection[str] | None,
     consumers: Collection[str] | None,
-    flows: Collection[_FlowName] | None = (),
-    regional: Collection[_RegionalUsers] = (),
+    flows: Collection[FlowName] | None = (),
+    regional: Collection[RegionalUsers] = (),
 ) -> str:
     """Return the error for `name.metric` if there is no such traffic class, region, consumer or flow, or else ""."""
     if isinstance(CLAIMED[metric], SelectedMeasure):
         return ""  # only the runs show which calls and resources there are
-    if name and _FlowName.is_reference(name):
+    if name and FlowName.is_reference(name):
         if flows is None:
             return ""
         is_flow = any(flow.is_meant_by(name) for flow in flows)
-        if not is_flow and _RegionalUsers.parse(name).source in (sources or ()) and regional:
+        if not is_flow and RegionalUsers.parse(name).source in (sources or ()) and regional:
             return _region_error(metric, name, regional)
         return _flow_error(name, flows)
     if CLAIMED[metric]._of_consumers:
@@ -117,9 +117,9 @@ def _exists_for(metric: str, *kinds: FlowKind) -> bool:
     return not measure.of_all_work and any(exists_by_period(measure, kind) for kind in kinds)
 
 
-def _region_error(metric: str, reference: str, regional: Collection[_RegionalUsers]) -> str:
+def _region_error(metric: str, reference: str, regional: Collection[RegionalUsers]) -> str:
     """Return the error for a claim about `CLASS.REGION`, or an empty string."""
-    source, region = _RegionalUsers.parse(reference)
+    source, region = RegionalUsers.parse(reference)
     if (source, region) not in regional:
         known = [users.region for users in regional if users.source == source]
         advice = "" if known else f"write e.g. from: {{region: {region}}} in it"
@@ -129,7 +129,7 @@ def _region_error(metric: str, reference: str, regional: Collection[_RegionalUse
     return f"got {metric} for a region, which does not have that measure; write e.g. {reference}.p99"
 
 
-def _flow_error(reference: str, flows: Collection[_FlowName]) -> str:
+def _flow_error(reference: str, flows: Collection[FlowName]) -> str:
     """Return the error for a reference that fits no flow, or several."""
     fitting = [str(flow) for flow in flows if flow.is_meant_by(reference)]
     if len(fitting) > 1:
@@ -256,7 +256,7 @@ def _parse_claim(text: str) -> Claim:
         swapped = f"write {metric}.{source}" if source in CLAIMED else f"write e.g. {_EXAMPLE}"
         known = claim_names() if get_close_matches(metric, YIELDING, cutoff=CLOSE_SPELLING) else CLAIMED
         raise MistakeError(unknown("metric", metric, known, swapped))
-    if metric == DUPLICATES and _FlowName.is_reference(source or ""):  # elsewhere, those are the duplicated effects
+    if metric == DUPLICATES and FlowName.is_reference(source or ""):  # elsewhere, those are the duplicated effects
         metric = YIELDING[metric].name
     _check_kind_of_subject(metric, source, f"{op} {quantity}")
     share_of = _SHARE_OF.fullmatch(quantity)
@@ -276,7 +276,7 @@ def _check_kind_of_subject(metric: str, source: str | None, condition: str) -> N
     if isinstance(measure, SelectedMeasure):
         if measure.example and not source:
             raise MistakeError(f"got {metric} without a subject; write e.g. {measure.example}.{metric} {condition}")
-    elif source and _FlowName.is_reference(source):
+    elif source and FlowName.is_reference(source):
         if not _exists_for(metric, "endpoint", "job"):
             advice = f"write e.g. {source}.p99, or {metric} without a subject"
             raise MistakeError(f"got {metric} for the flow {source}, but flows do not have it; {advice}")
@@ -296,9 +296,9 @@ def _parse_expectation(item: Any, variants: Mapping[str, ClaimContext], explored
         claims = [replace(claim, **given) for claim in parse_claims(form.that)]
         for claim in claims:
             _check_names(claim, form.variant, variants)
-            users = _RegionalUsers.parse(claim.source or "")
+            users = RegionalUsers.parse(claim.source or "")
             is_regional = any(known.flows is None or users in known.regional for known in variants.values())
-            is_flow = _FlowName.is_reference(claim.source or "") and not is_regional
+            is_flow = FlowName.is_reference(claim.source or "") and not is_regional
             if (CLAIMED[claim.metric].whole_run_only or is_flow) and (form.after, form.before) != (None, None):
                 subject = claim.source if is_flow else claim.metric
                 raise MistakeError(f"got {subject}, which is measured only over the whole run; remove after and before")

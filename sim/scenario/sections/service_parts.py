@@ -36,7 +36,7 @@ from sim.model.forms.fields import (
 )
 from sim.model.forms.names import Names
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA, parameters_schema, read_parameters, read_value
-from sim.model.forms.schemas import _DEFAULTS, any_of, choices_schema, one_key_schema, shared_schema
+from sim.model.forms.schemas import DEFAULTS, any_of, choices_schema, one_key_schema, shared_schema
 from sim.model.forms.settings import settings_schema, translate_native_settings
 from sim.model.forms.sizes import MessageSize
 from sim.model.forms.steps import STEPS_SCHEMA, read_steps, step_kind_schemas
@@ -97,7 +97,7 @@ def _consume_schema() -> dict[str, Any]:
 
     schema = parameters_schema(_consume_keys())
     for key in consuming_keys():
-        schema["properties"][key][_DEFAULTS] = lambda key=key: by_broker(key)
+        schema["properties"][key][DEFAULTS] = lambda key=key: by_broker(key)
     return schema
 
 

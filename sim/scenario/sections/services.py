@@ -84,7 +84,7 @@ from sim.scenario.sections.service_parts import (
     WorkersForm,
     read_slowdown,
 )
-from sim.systems.registries.form import _ServiceRegistryField
+from sim.systems.registries.form import ServiceRegistryField
 from sim.systems.scaling import SCALERS
 
 EVERY_CALLEE = "default"
@@ -315,7 +315,7 @@ class ServiceForm(Form):
     backlog: Counted | None = declare_optional(
         "the limit of the accept queue; further handshakes are dropped", 511, left_out="unlimited"
     )
-    registry: _ServiceRegistryField | None = declare_optional(
+    registry: ServiceRegistryField | None = declare_optional(
         "how clients find this service: any kind of registry, or `none` (`static`) for a fixed list of instances",
         "{dns: {ttl: 20s}}",
         left_out="the scenario's, which lists no provider",
@@ -368,26 +368,26 @@ class ServiceForm(Form):
     def instance_bounds(self) -> tuple[int, int]:
         """The minimum and maximum number of instances that may run at once."""
         scaler = self.autoscale.params if self.autoscale else {}
-        regions = len(self._scaled_regions) or 1
+        regions = len(self.scaled_regions) or 1
         least = scaler["min"] * regions if "min" in scaler else self.instances
         return least, scaler["max"] * regions if "max" in scaler else self.instances + self.spare * regions
 
     @property
-    def _is_scaled_per_region(self) -> bool:
+    def is_scaled_per_region(self) -> bool:
         return self.autoscale is not None and self.autoscale.params.get("per") == "region"
 
     @property
-    def _scaled_regions(self) -> tuple[str, ...]:
+    def scaled_regions(self) -> tuple[str, ...]:
         """The regions that each have an autoscaler (`sim.scenario.resolution.regional_scalers`); none without
         `per: region`."""
-        written = self.given.get("instances") if self._is_scaled_per_region else None
+        written = self.given.get("instances") if self.is_scaled_per_region else None
         return tuple(written) if isinstance(written, Mapping) else ()
 
-    def _regions_of_instances(self, count: int) -> list[str]:
+    def regions_of_instances(self, count: int) -> list[str]:
         """Return the region of each of the first `count` instances, if the service is placed by region. Those that
         never stop come first, and those that are off at the start come last."""
-        counts = self._counts_by_region
-        if not self._scaled_regions or self.autoscale is None:
+        counts = self.counts_by_region
+        if not self.scaled_regions or self.autoscale is None:
             return region_of_each(counts, count, always_on=min(self.instance_bounds[0], self.initial_instances))
         params = self.autoscale.params
         slots = [
@@ -403,16 +403,16 @@ class ServiceForm(Form):
         return self.instances if "instances" in self.given else max(self.instance_bounds[0], 1)
 
     @property
-    def _counts_by_region(self) -> dict[str, int]:
+    def counts_by_region(self) -> dict[str, int]:
         """The initial number of instances in each region; empty unless the service is placed by region."""
         if isinstance(written := self.given.get("instances"), Mapping):
             return read_counts_by_region(written)
         return {self.region: self.initial_instances} if self.region else {}
 
     @property
-    def _spans_regions(self) -> bool:
+    def spans_regions(self) -> bool:
         """Whether `instances` puts it into several regions."""
-        return sum(map(bool, self._counts_by_region.values())) > 1
+        return sum(map(bool, self.counts_by_region.values())) > 1
 
     @property
     def is_elastic(self) -> bool:
@@ -443,7 +443,7 @@ class ServiceForm(Form):
         return (*(point for point in self.slowdown if point[0] < most), (most, float(np.interp(most, requests, times))))
 
     @property
-    def _process_count(self) -> int:
+    def process_count(self) -> int:
         """The number of processes among which the workers of an instance are divided."""
         if self.threads_per_process is None or not isinstance(self.concurrency, Threads):
             return 1
@@ -452,7 +452,7 @@ class ServiceForm(Form):
     def problems(self) -> Iterator[InputProblem]:
         yield from self._autoscale_problems()
         for kind, probe in (*self.probes.items(), ("readiness", self.readiness_probe)):
-            names = self._endpoint_names
+            names = self.endpoint_names
             if probe and probe.endpoint and probe.endpoint not in names:
                 yield InputProblem((f"{kind}_probe", "endpoint"), unknown("endpoint", probe.endpoint, names))
         inline = [key for key in INLINE if key in self.given]
@@ -483,16 +483,16 @@ class ServiceForm(Form):
             yield InputProblem(("scheduler",), "an event loop never preempts running work; remove it", is_idle=True)
 
     @property
-    def _steps_are_main(self) -> bool:
+    def steps_are_main(self) -> bool:
         """Whether `steps` is one endpoint. Unless it names a coroutine, it applies to each endpoint of a process."""
         has_coroutines = self.process and PROCESSES[self.process.name].endpoints
         return not has_coroutines or bool(coroutines_in(self.given.get("steps")) - {OWN_ENDPOINT})
 
     @property
-    def _endpoint_names(self) -> list[str]:
+    def endpoint_names(self) -> list[str]:
         coroutines = PROCESSES[self.process.name].endpoints if self.process else ()
         has_steps = not self.process or any(key in self.given for key in ("steps", *INLINE))
-        written = self.endpoints or (["main"] if has_steps and self._steps_are_main else [])
+        written = self.endpoints or (["main"] if has_steps and self.steps_are_main else [])
         return list(dict.fromkeys([*coroutines, *written]))
 
     def _placement_problems(self) -> Iterator[InputProblem]:
@@ -561,11 +561,11 @@ class ServiceForm(Form):
         if self.autoscale is None or "max" not in self.autoscale.params:
             return
         most = self.autoscale.params["max"]
-        least = self.autoscale.params.get("min", 0 if self._is_scaled_per_region else self.instances)
+        least = self.autoscale.params.get("min", 0 if self.is_scaled_per_region else self.instances)
         if least > most:
             place = ("autoscale", *self.given["autoscale"])
             yield InputProblem(place, f"got min: {least} and max: {most}; must have min below max")
-        elif self._is_scaled_per_region:
+        elif self.is_scaled_per_region:
             pass  # the instances are checked once their regions are known
         elif self.initial_instances < least:
             text = f"its autoscaler starts with min: {least}; remove it, or lower min"

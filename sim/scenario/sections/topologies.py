@@ -31,7 +31,7 @@ from sim.model.forms.names import read_vertex
 from sim.model.forms.schemas import Rules, exactly_one_key_rule, one_key_schema
 from sim.model.network.attributes import host_flag, hosts_among, number_pair, place_of
 from sim.model.network.geography import ALONG_EDGES, LatencyEstimator, Place
-from sim.model.network.graphs import _as_network, _ignored_vertex_attributes, _unread_attributes, edges_of
+from sim.model.network.graphs import _unread_attributes, as_network, edges_of, ignored_vertex_attributes
 from sim.model.network.maps import (
     SPEED,
     distinct_names,
@@ -185,7 +185,7 @@ def _read_file(value: Any, info: ValidationInfo) -> nx.Graph:
         raise MistakeError(f"got {show(value)}; must be the path of a graph file, relative to the scenario file")
     path = resolve_allowed_file(value, scenario_folder(info))
     try:
-        graph, skipped = _as_network(read_graph(path))
+        graph, skipped = as_network(read_graph(path))
     except GraphError as error:
         raise MistakeError(str(error)) from None
     if not graph.number_of_edges():
@@ -297,7 +297,7 @@ class GraphForm(LinkKeys):
     def _ignored_parts(self, is_map: bool) -> Iterator[tuple[str, str]]:
         if self.file is not None:
             yield from self.file.graph[_SKIPPED].items()
-            yield from _ignored_vertex_attributes(self.file)
+            yield from ignored_vertex_attributes(self.file)
             yield from _unread_attributes(self.file, is_map=is_map)
 
     def _is_map(self) -> bool:

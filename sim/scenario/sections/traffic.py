@@ -192,7 +192,7 @@ class TrafficForm(CallPolicyForm):
     over: Identifier | None = declare_optional("the `long_lived` class whose connections carry the requests", "sockets")
 
     @property
-    def _is_keyed_by_connection(self) -> bool:
+    def is_keyed_by_connection(self) -> bool:
         return bool(self.given.get("key") == _CONNECTION)
 
     @property
@@ -207,7 +207,7 @@ class TrafficForm(CallPolicyForm):
 
     @property
     def recorded_fields(self) -> tuple[str, ...]:
-        return self.arrivals._field_names if isinstance(self.arrivals, Trace) else ()
+        return self.arrivals.field_names if isinstance(self.arrivals, Trace) else ()
 
     def problems(self) -> Iterator[InputProblem]:
         for name in (name for name in self.recorded_fields if name in self.fields):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from sim.core.names import _ShardName
+from sim.core.names import ShardName
 from sim.model.regional_copies import copy_name
 from sim.scenario.yaml.tree import YamlMapping, copy_tree, value_at, without_keys
 
@@ -54,7 +54,7 @@ def group_of(document: Mapping[str, object], name: str) -> str:
 def add_shard_entry(section: YamlMapping, name: str) -> None:
     """Give a shard an entry of its own that equals its service's or store's, so that an override can change it alone.
     Other names are ignored."""
-    shard = _ShardName.parse(name)
+    shard = ShardName.parse(name)
     if name in section or shard is None or not isinstance(section.get(shard.group), YamlMapping):
         return
     entry = copy_tree(section[shard.group])

@@ -77,7 +77,7 @@ def read_unknowns(tree: YamlMapping, documents: Sequence[YamlMapping]) -> tuple[
     for key, entry in section.items():
         try:
             _check_key(key, names)
-            unknowns.append(_read_entry(key, entry))
+            unknowns.append(read_entry(key, entry))
         except MistakeError as error:
             problems.append((section.marks[key], error.text))
     return tuple(unknowns), problems
@@ -93,7 +93,7 @@ def _check_key(key: str, names: Mapping[str, set[str]]) -> None:
             raise MistakeError(unknown(f"entry of {section}", parts[0], sorted(names[section])))
 
 
-def _read_entry(key: str, entry: Any) -> Unknown:
+def read_entry(key: str, entry: Any) -> Unknown:
     if isinstance(entry, YamlMapping):
         for name, value in entry.items():
             if name not in (*CORNERS, *PHRASES):

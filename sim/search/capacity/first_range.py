@@ -25,7 +25,7 @@ def probe_loads(search: LoadSearch, holds_at: Callable[[float], bool]) -> None:
     """Try the search's first load and the saturation load; then bisect once, or widen until there is a range."""
     outcomes: dict[float, bool] = {}
     load = search._start
-    while len(outcomes) < MOST_RUNS and (load := search._round_to_users(min(load, search.ceiling))) not in outcomes:
+    while len(outcomes) < MOST_RUNS and (load := search.round_to_users(min(load, search.ceiling))) not in outcomes:
         outcomes[load] = holds_at(load)
         holds, fails = bracket(outcomes)
         if holds is None:

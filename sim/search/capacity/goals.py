@@ -11,7 +11,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
 from sim.core.errors import DsimError
-from sim.core.names import _FlowName, _RegionalUsers
+from sim.core.names import FlowName, RegionalUsers
 from sim.core.numbers import format_configured_duration, format_quantity
 from sim.core.words import listed
 from sim.engine.measures import CLAIMED, MeasureInput
@@ -68,8 +68,8 @@ def read_goals(
     sources: Sequence[str],
     variants: Collection[str],
     consumers: Sequence[str] = (),
-    flows: Collection[_FlowName] = (),
-    regional: Collection[_RegionalUsers] = (),
+    flows: Collection[FlowName] = (),
+    regional: Collection[RegionalUsers] = (),
 ) -> tuple[CapacityGoal, ...]:
     """Parse a claim in the syntax of `expect:`, for a variant with these traffic classes. Raises: DsimError."""
     try:
@@ -86,8 +86,8 @@ def _check_searchable(
     sources: Sequence[str],
     variants: Collection[str],
     consumers: Sequence[str],
-    flows: Collection[_FlowName],
-    regional: Collection[_RegionalUsers],
+    flows: Collection[FlowName],
+    regional: Collection[RegionalUsers],
 ) -> None:
     source, measure = claim.source, CLAIMED[claim.metric]
     good = ">" if measure.better == "more" else "<"

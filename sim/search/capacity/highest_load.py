@@ -43,7 +43,7 @@ from sim.search.capacity.load_search import (
     LoadTrial,
 )
 from sim.search.capacity.long_run_loads import goal_budgets, goal_values, proven_load
-from sim.search.capacity.results import Capacities, Capacity, LoadPoint, SearchProgress, _load_factor
+from sim.search.capacity.results import Capacities, Capacity, LoadPoint, SearchProgress, load_factor
 from sim.search.capacity.unknowns import CORNER_EXECUTIONS, POINT_EXECUTIONS, CapacityRange, limit_search_effort
 from sim.search.confirmation import ClaimTrials, JudgedTrial, fresh_seed, runs_to_confirm
 from sim.search.interim import report_interim
@@ -112,9 +112,9 @@ def find_capacity(
             claim,
             [s.name for s in model.sources],
             scenario.variants,
-            model._consumers,
+            model.consumers,
             flows_in(model),
-            model._regional_users,
+            model.regional_users,
         )
         for name, model in models.items()
     }
@@ -335,7 +335,7 @@ class _CapacitySearch:
             highest = max(self.points)
             load, is_limit = Estimate(highest, highest, highest), False
         found = self._capacity(load, is_limit=is_limit)
-        if is_limit and found._is_long_run(found.binding):
+        if is_limit and found.is_long_run(found.binding):
             found = replace(found, load=proven_load(found.curve))
         return self._confirm_capacity(found, replications) if is_limit and not self.is_coarse else found
 
@@ -387,7 +387,7 @@ class _CapacitySearch:
         return replace(
             found,
             load=Estimate(load, min(load, found.load.low), refuted[-1].load),
-            curve=tuple(sorted(curve.values(), key=_load_factor)),
+            curve=tuple(sorted(curve.values(), key=load_factor)),
             confirmation=fresh.confirmation,
             refuted_load=found.load.value,
         )
@@ -400,7 +400,7 @@ class _CapacitySearch:
         """Simulate one load of the capacity search, with the same random numbers as every other load."""
         judged = self.trials.judge(with_plan(self._start_load(load), replications=replications))
         trial, self.points[load] = self._evaluate_load(load, judged)
-        self.search._has_long_runs |= bool(self.points[load].long_run)
+        self.search.has_long_runs |= bool(self.points[load].long_run)
         self.fresh_runs[load] = runs_to_confirm(judged.results.runs, None)
         self.trials.budget.start_pacing()
         return trial
@@ -449,7 +449,7 @@ class _CapacitySearch:
         return self.goals[int(np.argmin(at[:-1]))]
 
     def _fails_at_all_loads_message(self) -> str:
-        trial = min(self.search.trials.values(), key=_load_factor)
+        trial = min(self.search.trials.values(), key=load_factor)
         excess = [sums[0].sum() / max(sums[1].sum(), 1.0) for sums in trial.excess[: len(self.goals)]]
         number = int(np.argmax(excess))
         goal, value = self.goals[number], self.points[trial.load].values[number]
@@ -478,7 +478,7 @@ class _CapacitySearch:
         )
 
     def _holds_at_all_loads_message(self) -> str:
-        most = max(self.points.values(), key=_load_factor)
+        most = max(self.points.values(), key=load_factor)
         text = " and ".join(goal.claim.text for goal in self.goals)
         return (
             f"{self.model.variant}: {text} holds at every load that was tried, up to "

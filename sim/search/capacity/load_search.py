@@ -101,7 +101,7 @@ class LoadSearch:
     replications: int = 0
     """Number of replications that the runs at a load currently need for the search to use their result."""
     _start: float = 0.0
-    _has_long_runs: bool = False
+    has_long_runs: bool = False
     """Whether loads get a long run. Its estimate is not interpolated, so the search narrows a gradual change too."""
     _steps: int = 0
     """Number of narrowing steps so far."""
@@ -154,7 +154,7 @@ class LoadSearch:
         """Return the next load to simulate, or None if the passing and the failing load are close enough."""
         below, above = self.bracketing_trials()
         if below is None and above is None:
-            return self._round_to_users(min(self._start, self.ceiling))
+            return self.round_to_users(min(self._start, self.ceiling))
         if above is None:
             assert below is not None
             return self._higher_load(below)
@@ -174,9 +174,7 @@ class LoadSearch:
         else:
             higher = below.load + max(most / STEPS, below.load * OVERLOAD if below.load >= most else 0.0)
             higher = min(higher, max(self._predicted_failing_load(), below.load * FAR))
-        return max(
-            self._round_to_users(min(higher, self.ceiling)), below.load + 1.0 / self.users if self.users else 0.0
-        )
+        return max(self.round_to_users(min(higher, self.ceiling)), below.load + 1.0 / self.users if self.users else 0.0)
 
     def _predicted_failing_load(self) -> float:
         """Predict, by extrapolation, a load at which the claim only just fails. Loads far beyond the capacity take long
@@ -205,7 +203,7 @@ class LoadSearch:
         least = max(LEAST, 1.0 / self.users if self.users else 0.0)
         if above.load <= least:
             raise ClaimNeverHoldsError
-        return max(self._round_to_users(above.load / 4.0), least)
+        return max(self.round_to_users(above.load / 4.0), least)
 
     def _load_in_bracket(self, below: LoadTrial, above: LoadTrial) -> float | None:
         """Return the next load to try between the passing and the failing one, or None if they are close enough.
@@ -214,8 +212,8 @@ class LoadSearch:
         the excess jumps.
         """
         rise, factor = above.worst_log_excess - below.worst_log_excess, above.load / below.load
-        near = COARSE if self.is_coarse else LONG_RUN_NEAR if self._has_long_runs else NEAR
-        is_gradual = rise <= STEEP and not self._has_long_runs
+        near = COARSE if self.is_coarse else LONG_RUN_NEAR if self.has_long_runs else NEAR
+        is_gradual = rise <= STEEP and not self.has_long_runs
         if factor <= near or (factor <= FAR and (is_gradual or self.replications < self.wanted)):
             return None
         level = 0.4 * STEEP if above.worst_log_excess > -below.worst_log_excess else -0.4 * STEEP
@@ -228,9 +226,9 @@ class LoadSearch:
             )
             load = interpolate_crossing_load(loads, heights, level)
         edge = (above.load - below.load) * 0.05
-        load = self._round_to_users(min(max(load, below.load + edge), above.load - edge))
+        load = self.round_to_users(min(max(load, below.load + edge), above.load - edge))
         return load if below.load < load < above.load else None
 
-    def _round_to_users(self, load: float) -> float:
+    def round_to_users(self, load: float) -> float:
         """Round a load factor so that it gives a whole number of users, if all traffic is closed-loop."""
         return max(round(load * self.users), 1) / self.users if self.users else load

@@ -120,7 +120,7 @@ class Capacity(_PrintsAnswer):
     """The number of runs after which the budget or Ctrl-C ended the search, or 0. `load` is then the highest load that
     held, its upper bound the lowest that failed, and nothing is confirmed."""
 
-    def _is_long_run(self, goal: CapacityGoal | NoBacklogGrowthGoal) -> bool:
+    def is_long_run(self, goal: CapacityGoal | NoBacklogGrowthGoal) -> bool:
         """Return whether a condition was judged over months of faults at any load."""
         claims = [one.claim for point in self.curve for one in point.long_run]
         return isinstance(goal, CapacityGoal) and goal.claim in claims
@@ -155,7 +155,7 @@ class Capacity(_PrintsAnswer):
     def at(self) -> LoadPoint:
         """Return the measurements at the highest simulated load that met the claim, up to the capacity's upper
         bound."""
-        return max((point for point in self.curve if point.holds and point.load <= self.load.high), key=_load_factor)
+        return max((point for point in self.curve if point.holds and point.load <= self.load.high), key=load_factor)
 
 
 @dataclass(frozen=True, repr=False)
@@ -212,5 +212,5 @@ def _scale_estimate(estimate: Estimate, factor: float) -> Estimate:
     return Estimate(estimate.value * factor, estimate.low * factor, estimate.high * factor, estimate.reason)
 
 
-def _load_factor(point: LoadPoint | LoadTrial) -> float:
+def load_factor(point: LoadPoint | LoadTrial) -> float:
     return point.load

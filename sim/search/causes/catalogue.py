@@ -85,7 +85,7 @@ def catalogue() -> dict[str, Remedy]:
 def remedy_for(step: Step, settings: Mapping[str, Setting]) -> Remedy | None:
     """Return the entry that admits a change of a resource, or None if it only serves to test a cause."""
     mechanism, text = step.candidate.mechanism, " ".join(overrides([step]))
-    if not mechanism._is_built_in:
+    if not mechanism.is_built_in:
         return OWN_CHOICE
     own = [remedy for remedy in catalogue().values() if mechanism.name in remedy.mechanisms]
     moved = [(settings[key], value) for key, value in changed_values(step.relaxation.changes) if key in settings]

@@ -52,7 +52,7 @@ def describe_fix(trials: FixTrials, plan: Plan, replications: Sequence[int]) -> 
     )
     effect = change_clause(harm.label, harm.text(before), harm.text(after), rises=after > before)
     text = f"With {fix.remedy}, {effect} ({counted(fix.runs, 'paired run')})"
-    return replace(fix, sentence=". ".join(filter(None, [text, fix._drawbacks, *scorecard.sentences])))
+    return replace(fix, sentence=". ".join(filter(None, [text, fix.drawbacks, *scorecard.sentences])))
 
 
 def _price(trials: FixTrials, plan: Plan, replications: Sequence[int]) -> tuple[str, ...]:

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from statistics import fmean
 
-from sim.answer.causes.harm import Backlog, _ListedHarm
+from sim.answer.causes.harm import Backlog, ListedHarm
 from sim.core.address_space.limits import MemoryLimitError
 from sim.core.errors import DsimError
 from sim.scenario.choices import changed_facts
@@ -106,5 +106,5 @@ class FixTrials:
         """Whether the harm is to jobs, whose latency counts until they are done."""
         scopes = self.reruns.actual.runs[self.reruns.typical].scopes
         harm = self.reruns.harm
-        is_repeated = isinstance(harm, _ListedHarm) and harm.concern.metric == "doubled"
+        is_repeated = isinstance(harm, ListedHarm) and harm.concern.metric == "doubled"
         return (is_repeated or isinstance(harm, Backlog)) and any(scope.kind == "done" for scope in scopes)

@@ -6,8 +6,8 @@ import math
 from collections.abc import Iterator, Sequence
 
 from sim.accounting.account import Account
-from sim.accounting.mechanisms.lifecycle import _autoscaled, _change_autoscaler
-from sim.accounting.mechanisms.messaging import _subscriptions
+from sim.accounting.mechanisms.lifecycle import autoscaled, change_autoscaler
+from sim.accounting.mechanisms.messaging import subscriptions
 from sim.accounting.phrases import counted, names
 from sim.accounting.resource import HELD, Changes, Relaxation
 from sim.accounting.settings import Edge
@@ -122,12 +122,12 @@ def concurrency_cap(account: Account, group: Group) -> Iterator[Relaxation]:
     # A cap on the harmed requests' own path only moves their queue, unless the server refuses the excess.
     callers -= set() if refused else set(group.paths[0])
     for share in CAP_SHARES:
-        for caller, _, parameters, used in _autoscaled(account):
+        for caller, _, parameters, used in autoscaled(account):
             cap = max(int(share * min(connections or used, used)), parameters.get("min", 1), 1)
             if caller in callers and cap < used:
                 text = f"at most {counted(cap, 'instance')} of {caller}"
-                yield Relaxation(text, _change_autoscaler(account, caller, {"max": cap}))
-        for one in (one for one in _subscriptions(account) if one.service in callers and not one.topic):
+                yield Relaxation(text, change_autoscaler(account, caller, {"max": cap}))
+        for one in (one for one in subscriptions(account) if one.service in callers and not one.topic):
             each = connections / len(account.instances(one.service)) if connections else math.inf
             if 0 < (cap := int(share * min(each, one.settings.at_once))) < one.settings.at_once:
                 yield Relaxation(f"a prefetch of {cap:,} in {one.service}", one.change(prefetch=cap))

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from sim.accounting.account import Account
 from sim.accounting.holders import main_holder
-from sim.accounting.mechanisms.locks import _calls_before_lock
+from sim.accounting.mechanisms.locks import calls_before_lock
 from sim.accounting.phrases import calls, names
 from sim.accounting.registry import Candidate
 from sim.accounting.resource import Relaxation
@@ -77,14 +77,12 @@ def calls_outside_lock(account: Account, holder: Holder) -> Iterator[Relaxation]
     locks = [one for one in _held_locks(account, holder) if one[1].kind == "lock" or not account.model.effects]
     if locks and (edges := _held_calls(account, holder)):
         text = f"the calls to {names(edge.to.service for edge in edges)} outside the {locks[0][1].kind}"
-        yield Relaxation(text, _calls_before_lock(holder.owner, locks).changes)
+        yield Relaxation(text, calls_before_lock(holder.owner, locks).changes)
 
 
 def shorter_timeout(account: Account, holder: Holder) -> Iterator[Relaxation]:
     timeout_s = PATIENCE_SHARE * account._patience_s
-    edges = [
-        edge for edge in _held_calls(account, holder) if (edge.policy._attempt_limit_s or math.inf) > 2 * timeout_s
-    ]
+    edges = [edge for edge in _held_calls(account, holder) if (edge.policy.attempt_limit_s or math.inf) > 2 * timeout_s]
     if edges and account.has_harmful_fault:  # without a fault, it would only turn ordinary calls into failures
         timeout = round_duration(timeout_s)
         yield Relaxation(f"a timeout of {timeout} for {calls(edges)}", account.calls.change(edges, "timeout", timeout))

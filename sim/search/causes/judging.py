@@ -76,7 +76,7 @@ def _resources(model: Model) -> dict[str, float]:
 
     The groups under `nodes` count whole, since an idle node is paid for too. The users' DNS is outside the system.
     """
-    public = set(model._public_entries)
+    public = set(model.public_entries)
     outside = {member for one in model.directories if public.intersection(one.services) for member in one.members}
     hosts = Counter(
         one.node

@@ -160,7 +160,7 @@ def optional_call(account: Account, group: Group) -> Iterator[Relaxation]:
         store = account.form.stores.get(group.places[0])
         is_extra = "memory" in store.parameters if store else len(set(called_services(list(step.siblings)))) > 1
         if own and is_extra and not _writes(account, own) and not step.step.get("optional"):
-            timeout = round_duration(min(account._patience_s / 4, own[0].policy._attempt_limit_s or math.inf))
+            timeout = round_duration(min(account._patience_s / 4, own[0].policy.attempt_limit_s or math.inf))
             changes |= {f"{step.key}.optional": True} | (
                 {} if group.how == "dead" else {f"{step.key}.timeout": timeout}
             )

@@ -24,7 +24,7 @@ def describe_reruns(reruns: Reruns, decisive: Sequence[Counterfactual]) -> tuple
     for system in dict.fromkeys([*decisive, *reruns._measured]):
         if system.runs and (changes := tuple(changed_keys(actual.form.given, system.form.given, settings))):
             before = fmean(reruns.amounts[number] for number in system.runs)
-            after = fmean(reruns._own_amount(system, number) for number in system.runs)
+            after = fmean(reruns.own_amount(system, number) for number in system.runs)
             figures = reruns.harm.label.removeprefix("the "), reruns.harm.text(before), reruns.harm.text(after)
             found.append(Rerun(changes, *figures, len(system.runs), system in decisive, _remark(reruns, system)))
     return tuple(found)

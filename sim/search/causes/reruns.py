@@ -15,7 +15,7 @@ import numpy as np
 from sim.accounting.registry import Candidate
 from sim.accounting.resource import Relaxation
 from sim.answer.causes.harm import NOTABLE_SHARE, Harm
-from sim.answer.diagnosis import Diagnosis, _account_of, _ranked
+from sim.answer.diagnosis import Diagnosis, account_of, ranked
 from sim.answer.why.groups import on_chain
 from sim.core.errors import DsimError
 from sim.engine.fault_free import FaultFreeRun, without_disturbances
@@ -101,7 +101,7 @@ class Reruns:
         self.actual = Counterfactual((), scenario, model, {run.replication: run for run in runs}, diagnosis._on_chain)
         self.actual.outline = outline
         self.amounts = {run.replication: self.harm.amount(run, outline) for run in runs}
-        self.typical = diagnosis._typical.replication
+        self.typical = diagnosis.typical.replication
         """The replication on which every candidate is tried first."""
         self._known: dict[frozenset[str], Counterfactual | None] = {frozenset(): self.actual}
         self._whole: dict[Counterfactual, Counterfactual] = {}
@@ -186,12 +186,12 @@ class Reruns:
         It is charged like any rerun, so that the answer does not depend on which figures were shown before.
         """
         twin = self.actual.runs[replication].fault_free
-        if not isinstance(twin, FaultFreeRun) or twin._known_run is None:
+        if not isinstance(twin, FaultFreeRun) or twin.known_run is None:
             return None
         calm = without_disturbances(twin.model)
-        return twin._known_run if _is_same_system(calm, model, calm.run) else None
+        return twin.known_run if _is_same_system(calm, model, calm.run) else None
 
-    def _own_amount(self, system: Counterfactual, replication: int) -> float:
+    def own_amount(self, system: Counterfactual, replication: int) -> float:
         """Return the harm in one replication, whatever other harm there is."""
         run, actual = self.run(system, replication), self.actual.runs[replication]
         self._measured[system] = None
@@ -202,7 +202,7 @@ class Reruns:
 
     def amount(self, system: Counterfactual, replication: int) -> float:
         """Return the harm in one replication, which is simulated if necessary."""
-        amount = self._own_amount(system, replication)
+        amount = self.own_amount(system, replication)
         run, actual, failures = system.runs[replication], self.actual.runs[replication], Harm()
         may_fail = any(step.candidate.resource.costs_availability for step in system.steps)
         if may_fail or run.duration_s < actual.duration_s:
@@ -220,8 +220,8 @@ class Reruns:
         if system.candidates is None:
             self.amount(system, self.typical)
             results = Results({self.variant: system.outline}, list(system.runs.values()), 0.0, scenario=system.scenario)
-            account = _account_of(results, system.scenario, self.variant, self.harm)
-            system.candidates = on_chain(account, _ranked(account))
+            account = account_of(results, system.scenario, self.variant, self.harm)
+            system.candidates = on_chain(account, ranked(account))
         return system.candidates
 
 

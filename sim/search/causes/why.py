@@ -9,7 +9,7 @@ from statistics import fmean
 
 from sim.accounting.registry import Candidate
 from sim.answer.causes.cause import Factor, RootCause
-from sim.answer.causes.harm import Harm, _harm_to_data, _other_harm
+from sim.answer.causes.harm import Harm, harm_to_data, other_harm
 from sim.answer.diagnosis import Diagnosis, needs_reruns
 from sim.answer.findings.queues import summarize_queues
 from sim.answer.findings.trends import deadlock_sentence, find_backlog_growth
@@ -96,16 +96,16 @@ def prove_cause(
         return diagnosis.cause
     if (causes := search.find_causes()).steps:
         cause, outline = _confirmed_cause(diagnosis, search, causes), results.models[variant]
-        other = _other_harm(outline, runs)
+        other = other_harm(outline, runs)
         harms = [
             other if other and other.concern.group == "data" else None,
-            _harm_to_data(outline, runs, diagnosis.queues),
+            harm_to_data(outline, runs, diagnosis.queues),
         ]
         for harm in {one.label: one for one in harms if one and one.label != search.reruns.harm.label}.values():
             cause = _with_harm_to_data(cause, diagnosis, harm, search, simulate)
     else:
         cause = diagnosis.observed
-        cause = FixSearch(search.reruns, diagnosis._chains, [], [], usual, search.seeks_alternatives).add_to(cause)
+        cause = FixSearch(search.reruns, diagnosis.chains, [], [], usual, search.seeks_alternatives).add_to(cause)
         cause = replace(cause, tried=describe_reruns(search.reruns, ()))
         if cause.tried:
             text = f". {rerun_sentences(cause.tried[:_MOST_IN_SENTENCE])}"
@@ -126,12 +126,12 @@ def _with_harm_to_data(
     reruns = Reruns(diagnosis, simulate, _scores_fixes=search.reruns._scores_fixes)
     proof = CauseSearch(reruns, max(search.usual_runs / 6, 0.5), 0).find_mechanism()
     if proof.steps and not cause.fixes:
-        fixed = FixSearch(reruns, diagnosis._chains, [], [proof], 0).add_to(replace(cause, no_fix=""))
+        fixed = FixSearch(reruns, diagnosis.chains, [], [proof], 0).add_to(replace(cause, no_fix=""))
         cause = fixed if fixed.fixes else cause
     search.reruns.count += reruns.count
-    run = first._typical if harm.amount(first._typical, first.results.models[first.variant]) else diagnosis._typical
-    observed = replace(diagnosis._chains, run=run).tell([step.candidate for step in proof.steps[:1]])
-    if run is not first._typical:
+    run = first.typical if harm.amount(first.typical, first.results.models[first.variant]) else diagnosis.typical
+    observed = replace(diagnosis.chains, run=run).tell([step.candidate for step in proof.steps[:1]])
+    if run is not first.typical:
         note = f" (in run {run.replication + 1})"
         observed = tuple(replace(one, sentence=one.sentence + note, replication=run.replication) for one in observed)
     text = "".join(f". {one.text}" for one in observed)
@@ -171,13 +171,13 @@ def _confirmed_cause(diagnosis: Diagnosis, search: CauseSearch, causes: Counterf
     culprits = _culprits(symptom, [factor for factor in factors if factor.role in ("cause", "trigger")])
     on_path = [symptom.chain.index(name, 1) for name in culprits if name in symptom.chain[1:]]
     calm = reruns.build(triggers) if triggers and not faults else None
-    observed = diagnosis._chains.tell([one for one, _ in confirmed], calm.runs.get(reruns.typical) if calm else None)
+    observed = diagnosis.chains.tell([one for one, _ in confirmed], calm.runs.get(reruns.typical) if calm else None)
     decisive = [causes, design, *contributors]
     path, share = symptom.chain[: max(on_path) + 1] if on_path else (), 1.0 - reruns.remaining(causes)
     found = RootCause("", culprits, path, share, True, True, tuple(factors), observations=observed)
     triggers += [system.steps[0] for system in faults]
     proofs = [design if design.steps else causes, *contributors]
-    found = FixSearch(reruns, diagnosis._chains, triggers, proofs, usual_runs, search.seeks_alternatives).add_to(found)
+    found = FixSearch(reruns, diagnosis.chains, triggers, proofs, usual_runs, search.seeks_alternatives).add_to(found)
     tried = describe_reruns(reruns, decisive)
     evidence = rerun_sentences([one for one in tried if one.is_decisive])
     sentence = ". ".join([*(one.text for one in observed), evidence])

@@ -21,7 +21,7 @@ from sim.scenario.loader import Overrides, ScenarioLike, load_untrusted_text
 from sim.scenario.variants.patch import override_texts
 from sim.search.challenges.class_results import ClassResults, grade_submissions
 from sim.search.challenges.definition import ChallengeDefinition, read_challenge
-from sim.search.challenges.grading import Grade, GradedTest, _OnTest, grade_text, grading_seed
+from sim.search.challenges.grading import Grade, GradedTest, OnTest, grade_text, grading_seed
 from sim.search.challenges.lab_grading import grade_in_subprocess
 from sim.search.challenges.links import is_link, read_solution
 from sim.search.challenges.predictions import PredictionCheck, check_prediction
@@ -162,7 +162,7 @@ class Challenge(NotebookDisplay):
         return grade_text(self.definition, text, name, seed, check_workers(workers, executor), progress, on_test)
 
     def _grade_lab(
-        self, solution: str | Path | None, seed: int | None, progress: Callable[[str], None], on_test: _OnTest
+        self, solution: str | Path | None, seed: int | None, progress: Callable[[str], None], on_test: OnTest
     ) -> Grade:
         code = self.definition.code if solution is None else read_solution(solution)
         name = self._solution_file if solution is None or is_link(solution) else str(solution)

@@ -28,7 +28,7 @@ from sim.search.system import LintedSystem
 KEYS = ("title", "topic", "task", "goal", "budget", "may_change", "faults", "hints", "prediction", "scenario")
 _ALL_KEYS = (*KEYS, "difficulty", "code", "search", "explanation")
 _SEARCHED_AS = dict.fromkeys(("crash", "node_crash", "zone_outage"), "crash") | {"partition": "partition"}
-_DIFFICULTIES = ("easy", "medium", "hard")
+DIFFICULTIES = ("easy", "medium", "hard")
 FAULT_KEYS = ("kind", "target", "level", "for")
 PREDICTION_KEYS = ("question", "metric", "explanation")
 LEVEL_IS_OPTIONAL = frozenset({"stall", "crash", "hang", "node_crash", "zone_outage", "partition", "drain"})
@@ -66,8 +66,8 @@ class ChallengeDefinition:
     difficulty: str = ""
     code: str = ""
     """The Python code to start from, if the challenge is a lab."""
-    _file_text: str = ""
-    _search_faults: tuple[str, ...] = ()
+    file_text: str = ""
+    search_faults: tuple[str, ...] = ()
     """The kinds of fault with which a lab's grading searches for a counterexample."""
     explanation: str = ""
     """Why the intended solution works. A grade shows it once the challenge is solved."""
@@ -80,7 +80,7 @@ def catalog_files() -> dict[str, Path]:
 
 
 @cache
-def _bundled_files() -> dict[str, Path]:
+def bundled_files() -> dict[str, Path]:
     """Return the files of the catalog, followed by those of the labs."""
     return catalog_files() | _files_in("labs")
 
@@ -91,19 +91,19 @@ def _files_in(folder: str) -> dict[str, Path]:
 
 def read_challenge(given: str | Path) -> ChallengeDefinition:
     """Read a challenge of the catalog by its name, or a challenge file. Raises: DsimError."""
-    name, path = (given, _bundled_files()[given]) if given in _bundled_files() else (Path(given).stem, Path(given))
+    name, path = (given, bundled_files()[given]) if given in bundled_files() else (Path(given).stem, Path(given))
     if not path.exists():
         advice = "give a name that dsim challenge lists, or the path of a challenge file"
-        raise DsimError(f"{unknown('challenge', str(given), _bundled_files())}; {advice}")
-    return _parse_challenge(read_scenario(path), str(path), str(name))
+        raise DsimError(f"{unknown('challenge', str(given), bundled_files())}; {advice}")
+    return parse_challenge(read_scenario(path), str(path), str(name))
 
 
-def _parse_challenge(text: str, file: str, name: str) -> ChallengeDefinition:
+def parse_challenge(text: str, file: str, name: str) -> ChallengeDefinition:
     tree, problems = read_tree(text, file)
     if problems:
         raise ScenarioErrors([mark.message_prefix(file) + text for mark, text in problems])
     with placeholder_process() if "code" in tree else nullcontext():
-        return replace(_ChallengeReader(tree, file).read_definition(name), _file_text=text)
+        return replace(_ChallengeReader(tree, file).read_definition(name), file_text=text)
 
 
 @dataclass(frozen=True)
@@ -150,7 +150,7 @@ class _ChallengeReader:
             code,
             explanation=self._parse_entry("explanation", _parse_text) if "explanation" in self.tree else "",
         )
-        return replace(definition, _search_faults=self._parse_entry("search", partial(_parse_search, definition)))
+        return replace(definition, search_faults=self._parse_entry("search", partial(_parse_search, definition)))
 
     def _parse_code(self, start: LintedSystem, value: Any) -> str:
         for key in ("may_change", "prediction"):
@@ -195,8 +195,8 @@ def _parse_text(value: Any, key: str = "") -> str:
 
 
 def _parse_difficulty(value: Any) -> str:
-    if value not in _DIFFICULTIES:
-        raise MistakeError(f"got {show(value)}; must be one of {', '.join(_DIFFICULTIES)}")
+    if value not in DIFFICULTIES:
+        raise MistakeError(f"got {show(value)}; must be one of {', '.join(DIFFICULTIES)}")
     return str(value)
 
 
@@ -205,10 +205,10 @@ def _parse_search(lab: ChallengeDefinition, value: Any) -> tuple[str, ...]:
         return tuple(sorted({_SEARCHED_AS[fault.kind] for fault in lab.faults if fault.kind in _SEARCHED_AS}))
     if not lab.code:
         raise MistakeError("applies only to a lab, which has code; remove it")
-    from sim.search.counterexamples.search import _read_kinds
+    from sim.search.counterexamples.search import read_kinds
 
     try:
-        return tuple(_read_kinds(value))
+        return tuple(read_kinds(value))
     except DsimError as error:
         raise MistakeError(str(error).removeprefix("faults: ")) from None
 

@@ -66,15 +66,15 @@ class GradedTest:
     """The command that repeats the runs of the test."""
     _overrides: tuple[str, ...] = ()
     """The changes of the solution that repeat the test, if it failed."""
-    _worst_run: int = 0
+    worst_run: int = 0
     _steps: tuple[str, ...] = ()
     """The faults and operations of a shrunk counterexample, in the order of time."""
     _tables: tuple[TextTable, ...] = field(default=(), compare=False, repr=False)
     """The tables When and Resources, and the breakdown, if the test failed."""
-    _over_months: tuple[ClaimJudgement, ...] = field(default=(), compare=False, repr=False)
+    over_months: tuple[ClaimJudgement, ...] = field(default=(), compare=False, repr=False)
 
 
-_OnTest = Callable[[GradedTest], None]
+OnTest = Callable[[GradedTest], None]
 """Is called with each test as soon as it has ended."""
 
 
@@ -147,7 +147,7 @@ def grade_text(
     seed: int,
     workers: Workers,
     progress: Callable[[str], None],
-    on_test: _OnTest = lambda test: None,
+    on_test: OnTest = lambda test: None,
 ) -> Grade:
     """Grade the text of a solution. One that is invalid or exceeds a limit is rejected; no error is raised for it."""
     grade = Grade(challenge.name, name, seed, _explanation=challenge.explanation)
@@ -231,7 +231,7 @@ def _test_over_months(challenge: ChallengeDefinition, trials: FaultTrials, calm:
     long_run = trials.budget.long_run(trial_model(system.scenario, system.variant, faults, seed=trials.seed), claims)
     judged = _judge_claims(with_long_run(trials.results_of(calm), long_run), claims)
     is_passed = all(map(claim_holds, judged))
-    test = GradedTest(TEST_NAME, is_passed, _measured_text(judged), long_run.simulations, _over_months=tuple(judged))
+    test = GradedTest(TEST_NAME, is_passed, _measured_text(judged), long_run.simulations, over_months=tuple(judged))
     return test if is_passed else replace(test, cause=causes_text(long_run), command=join_command(_run_command(trials)))
 
 

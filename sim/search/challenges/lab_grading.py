@@ -23,8 +23,8 @@ from sim.core.errors import DsimError
 from sim.core.grid import TextTable
 from sim.core.shell import quote_argument
 from sim.engine import prepare
-from sim.search.challenges.definition import ChallengeDefinition, _parse_challenge
-from sim.search.challenges.grading import Grade, GradedTest, _OnTest, grade_text
+from sim.search.challenges.definition import ChallengeDefinition, parse_challenge
+from sim.search.challenges.grading import Grade, GradedTest, OnTest, grade_text
 from sim.search.challenges.lab_code import execute_solution
 from sim.search.challenges.submissions import MAX_CHARACTERS
 
@@ -41,7 +41,7 @@ def grade_code(
     name: str,
     seed: int,
     progress: Callable[[str], None],
-    on_test: _OnTest = lambda test: None,
+    on_test: OnTest = lambda test: None,
 ) -> Grade:
     """Grade a solution in this process. One that raises an exception is rejected."""
     from sim.search.challenges.lab_search import search_tests
@@ -64,14 +64,14 @@ def grade_code(
 
 
 def grade_in_subprocess(
-    lab: ChallengeDefinition, code: str, name: str, seed: int, on_test: _OnTest = lambda test: None
+    lab: ChallengeDefinition, code: str, name: str, seed: int, on_test: OnTest = lambda test: None
 ) -> Grade:
     """Grade a solution in a new process with an empty working directory. What it prints is discarded."""
     refuse_if_confined(f"the code of {name}")
     prepare()  # compile time does not count against the limit
     paths = os.pathsep.join(filter(None, [str(PACKAGE.parent), os.environ.get("PYTHONPATH")]))
     with TemporaryDirectory(prefix="dsim-lab-") as folder:
-        task = [lab._file_text, lab.name, code, name, seed, MAX_STALL_S]
+        task = [lab.file_text, lab.name, code, name, seed, MAX_STALL_S]
         Path(folder, TASK_FILE).write_text(json.dumps(task), "utf-8")
         with subprocess.Popen(
             [sys.executable, "-P", "-m", __name__],
@@ -96,7 +96,7 @@ def grade_in_subprocess(
     return Grade(lab.name, name, seed, problems=(f"{name}: {problem}",))
 
 
-def _follow_tests(process: subprocess.Popen[bytes], file: Path, on_test: _OnTest) -> int:
+def _follow_tests(process: subprocess.Popen[bytes], file: Path, on_test: OnTest) -> int:
     """Report each test that the process appends to the file, and return its exit status."""
     reported, status = 0, None
     while status is None:
@@ -128,7 +128,7 @@ def _main() -> None:
             print(json.dumps(asdict(test)), file=stream)
 
     restart_timer()
-    grade = grade_code(_parse_challenge(text, lab_name, lab_name), code, name, seed, restart_timer, append_test)
+    grade = grade_code(parse_challenge(text, lab_name, lab_name), code, name, seed, restart_timer, append_test)
     result.write_text(json.dumps(asdict(grade)), "utf-8")
 
 

@@ -25,7 +25,7 @@ def search_tests(lab: ChallengeDefinition, file: str, seed: int, progress: Calla
     sought = [name for name, measure in guarantees().items() if measure.claim in forbidden]
     if not sought:
         return []
-    system, kinds = load_submission(lab.scenario_text, file, lab.start, ()), lab._search_faults
+    system, kinds = load_submission(lab.scenario_text, file, lab.start, ()), lab.search_faults
     result = Campaign(Planner(system), sought, kinds, (), seed, RunBudget(MOST_RUNS, 1, progress), MOST_COST).run()
     if result.is_interrupted:
         raise KeyboardInterrupt

@@ -13,7 +13,7 @@ from sim.scenario.editing.overrides import as_assignments
 from sim.scenario.links import DAMAGED, MARK, pack_link, unpack_link
 from sim.scenario.yaml.files import SUFFIXES, read_scenario
 from sim.scenario.yaml.reader import read_tree
-from sim.search.challenges.definition import _bundled_files
+from sim.search.challenges.definition import bundled_files
 
 LINK_SUFFIXES = (".txt", ".url", ".webloc", ".html", ".htm")
 """The kinds of file in a folder of solutions that are searched for a link."""
@@ -25,7 +25,7 @@ def challenge_link(given: str, name: str, site: str) -> str:
     """Return a link that carries a challenge of the catalog or of a file. Raises: DsimError."""
     if not re.fullmatch(r"https?://[^\s/?#]+\S*", site):
         raise DsimError("share: add the address of a site that dsim site wrote, such as https://example.org/dsim/")
-    file = {"name": f"{name}.yaml", "text": read_scenario(_bundled_files().get(given, given)), "changes": []}
+    file = {"name": f"{name}.yaml", "text": read_scenario(bundled_files().get(given, given)), "changes": []}
     folder = re.sub(r"(/(index|play)\.html|/)?([?#].*)?$", "", site, count=1)
     return f"{folder}/play.html{FILE_MARK}{pack_link({'file': file})}"
 

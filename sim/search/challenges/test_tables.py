@@ -12,7 +12,7 @@ from sim.answer.tables.breakdown_tables import rows_table
 from sim.answer.tables.breakdowns import MOST_ROWS, NEGLIGIBLE
 from sim.core.errors import DsimError
 from sim.core.grid import TextTable
-from sim.core.names import _RegionalUsers
+from sim.core.names import RegionalUsers
 from sim.experiment.results import Results
 from sim.experiment.selection.breakdown.cohorts import PERCENTILE
 from sim.experiment.selection.selection import Selection
@@ -26,7 +26,7 @@ def failure_tables(overview: Overview, failed: Sequence[Claim]) -> tuple[TextTab
 
 def _selection_of(results: Results, subject: str) -> Selection:
     """Return the traffic class, the flow or the regional users that a claim names."""
-    source, region = _RegionalUsers.parse(subject)
+    source, region = RegionalUsers.parse(subject)
     is_regional = region and source in results.sources
     return results.select(flow=source, region=region) if is_regional else results.select(flow=subject)
 

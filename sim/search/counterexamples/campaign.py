@@ -43,7 +43,7 @@ class Campaign:
         exempt = {store.name for store in planner.system.model.directories if set(store.members) <= set(spared)}
         self._outage_limits_s = {name: one for name, one in (outage_limits_s or {}).items() if name not in exempt}
         self._planner, self._guarantees, self._kinds, self._seed = planner, guarantees, kinds, seed
-        self._budget, self._most_runs, self._most_cost = budget, budget.limit, most_cost
+        self._budget, self.most_runs, self._most_cost = budget, budget.limit, most_cost
         self._batches = Batches(planner, guarantees, spared, budget.workers)
         self._runs = Runs(planner, self._batches, self._report)
         self._confirmer = Confirmer(self._runs, guarantees)
@@ -63,7 +63,7 @@ class Campaign:
         try:
             for trial in self._explore():
                 self._examine(trial)
-                if self._runs.count >= self._most_runs or time.perf_counter() > ends_s:
+                if self._runs.count >= self.most_runs or time.perf_counter() > ends_s:
                     break
         except KeyboardInterrupt:
             is_interrupted = True
@@ -79,7 +79,7 @@ class Campaign:
         pilots = run_pilots(runs, self._seed)
         self._latency_s = pilots.latency_s
         random = seeded_random(self._seed, 0, "counterexamples")
-        explored = Exploration(self._planner, random, self._kinds, pilots, self._most_runs, self._outage_limits_s)
+        explored = Exploration(self._planner, random, self._kinds, pilots, self.most_runs, self._outage_limits_s)
         self._exploration = explored
         explored.settle_s = min(explored.settle_s, confirmer.settle_s)
         explored.live_within_s = min(FIRST_LIVE_WITHIN_S, confirmer.live_within_s) if confirmer.checks_liveness else 0.0
@@ -91,7 +91,7 @@ class Campaign:
             spent_s = time.perf_counter() - started_s
             explored.note_spent(max(spent_s / self._budget.seconds, runs.cost / self._most_cost))
             size = min(max(int(GENERATION_SHARE * explored.runs), SMALLEST_GENERATION), LARGEST_GENERATION)
-            size = max(min(size, self._most_runs - runs.count), 1)
+            size = max(min(size, self.most_runs - runs.count), 1)
             drawn = [explored.next_job(can_script=runs.can_script) for _ in range(size)]
             for (run_class, _), trial in zip(drawn, runs.explore([job for _, job in drawn]), strict=True):
                 explored.learn(run_class, trial)
@@ -153,7 +153,7 @@ class Campaign:
             longer = trial.plan._replace(settle_s=verdict.plan.settle_s, live_within_s=verdict.plan.live_within_s)
             start = self._runs.attempt(longer)
         is_small = len(self._found[-1].operations) <= FEW_OPERATIONS or not self._runs.can_script
-        self._most_runs = min(self._most_runs, self._runs.count + (0 if is_small else RUNS_FOR_A_SMALLER_ONE))
+        self.most_runs = min(self.most_runs, self._runs.count + (0 if is_small else RUNS_FOR_A_SMALLER_ONE))
         self._activity = "searching for a smaller counterexample"
 
     # The result

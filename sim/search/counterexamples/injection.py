@@ -112,7 +112,7 @@ class Injector(Interceptor):
         return bool(drawn)
 
     def _at(self, time_s: float, function: Callable[[_Episode], None], episode: _Episode) -> None:
-        self._env._urgent_event(time_s).callbacks.append(lambda _: function(episode))
+        self._env.urgent_event(time_s).callbacks.append(lambda _: function(episode))
 
     def _start(self, episode: _Episode) -> None:
         episode.undo = episode.fault.resolved.start(self._cluster)
@@ -157,7 +157,7 @@ class Injector(Interceptor):
         groups = {"victim": [victim], "others": others, "all": [victim, *others]}
         for name in groups["victim" if alone else weighted(random, weights.STOPPED_GROUPS)]:
             if not self._is_active(name) and (life := self._runtime.hosts[name].life):
-                kept = weighted(random, weights.KEPT_UNSYNCED_PERCENTS) if life.disk._unsynced else 0
+                kept = weighted(random, weights.KEPT_UNSYNCED_PERCENTS) if life.disk.unsynced else 0
                 yield name, faults.crash(name, kept) if kind == "crash" else faults.pause(name)
 
     def _stores(self) -> list[str]:

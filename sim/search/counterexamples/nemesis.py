@@ -94,7 +94,7 @@ class Nemesis:
 
     def _on_turn(self, name: str) -> None:
         life, hits = self._runtime.hosts[name].life, self._hits
-        if life and self._runtime.scheduler.turns in life.disk._step_ends:
+        if life and self._runtime.scheduler.turns in life.disk.step_ends:
             self.counts[UNSYNCED] += 1
             self._trigger(UNSYNCED, name)
         if not hits:

@@ -48,7 +48,7 @@ def workloads_of(model: Model) -> list[ServiceWorkload]:
 
 
 def processes_of(model: Model) -> list[RunProcess]:
-    steps = (step for service in model.services for one in service._versions for step in walk_steps(one.steps))
+    steps = (step for service in model.services for one in service.versions for step in walk_steps(one.steps))
     return [step for step in steps if isinstance(step, RunProcess)]
 
 
@@ -104,7 +104,7 @@ class Planner:
         changes["run.duration"] = duration_text(plan.duration_s)
         if plan.load != 1.0:
             changes["run.load"] = f"{100 * plan.load * system.form.run.load:g}%"
-        changes |= system._without_faults(keep_rollouts=plan.rollouts_at_s is not None)
+        changes |= system.without_faults(keep_rollouts=plan.rollouts_at_s is not None)
         changes |= {key: "null" for key in ("run.window", "run.record") if system.value_in_file(key)}
         if plan.rollouts_at_s is not None:
             earlier_s = min(one.at for one in system.form.rollouts.values()) - plan.rollouts_at_s

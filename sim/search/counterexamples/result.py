@@ -21,7 +21,7 @@ from sim.model import Model
 from sim.scenario import Scenario
 from sim.scenario.editing.overrides import option_values, set_options
 from sim.search.counterexamples.trials import EXCEPTION, Trial
-from sim.search.decisions.breaking_points import _finding_text
+from sim.search.decisions.breaking_points import finding_text
 from sim.systems.workloads.history import Operation
 
 MOST_STEPS_SHOWN, MOST_LINES_SHOWN = 30, 12
@@ -171,7 +171,7 @@ class Counterexamples(NotebookDisplay):
             for found in self.findings:
                 title = found.text.partition("\n")[0]
                 claims = [claim.text for one in found.scenario.expectations for claim in one.claims]
-                text = _finding_text(found.scenario, found._model.variant, title, claims, Path(folder))
+                text = finding_text(found.scenario, found._model.variant, title, claims, Path(folder))
                 (partial / "counterexample.yaml").write_text(text, "utf-8", newline="\n")
         return [Path(folder) / "counterexample.yaml" for _ in self.findings]
 

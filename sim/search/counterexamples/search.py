@@ -97,7 +97,7 @@ def break_(
     most_cost = (
         math.inf if math.isfinite(limit.seconds) else DEFAULT_COST * parse_budget(budget, is_unit_optional=True).work
     )
-    kinds, spared = _read_kinds(faults), _read_exempt(exempt or (), system.model)
+    kinds, spared = read_kinds(faults), _read_exempt(exempt or (), system.model)
     limits_s = outage_limits_s(system) if faults is None else {}
     return Campaign(Planner(system), sought, kinds, spared, seed, limit, most_cost, limits_s).run()
 
@@ -128,7 +128,7 @@ def _words(given: str | Sequence[str]) -> list[str]:
     )
 
 
-def _read_kinds(faults: str | Sequence[str] | None) -> list[str]:
+def read_kinds(faults: str | Sequence[str] | None) -> list[str]:
     aliases = {fate: kind for kind, fate in FATES.items()}
     kinds = [aliases.get(word, word) for word in _words(FAULT_KINDS if faults is None else faults)]
     if kinds != ["none"] and (wrong := [kind for kind in kinds if kind not in FAULT_KINDS]):

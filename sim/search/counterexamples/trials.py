@@ -98,7 +98,7 @@ class Runner:
     def run(self, model: Model, plan: Plan, schedule: FaultSchedule | None = None) -> Trial:
         """Simulate the model of a plan. With a schedule, the returned plan has what the nemesis has done."""
         simulation = Simulation(model)
-        runtime, cluster = simulation.behaviours._runtime_on_demand(), simulation.cluster
+        runtime, cluster = simulation.behaviours.runtime_on_demand(), simulation.cluster
         runtime.network.messages_to_keep, delays_s = 0, list[float]()
         runtime.scheduler.delays_s, runtime.captures = delays_s, self._captures
         expiries = runtime.network.commands.expiries = KeyExpiries()
@@ -150,7 +150,7 @@ class Runner:
             operations = None if plan.operations is None else tuple(one for one, _ in sent)
             trial.plan = plan._replace(faults=nemesis.injector.faults, operations=operations)
             nemesis.counts.update(self.hits)
-            nemesis.counts.update(WALL_CLOCK for host in runtime.hosts.values() if host.process_clock._is_wall_read)
+            nemesis.counts.update(WALL_CLOCK for host in runtime.hosts.values() if host.process_clock.is_wall_read)
             trial.kinds, trial.counts = nemesis.injector.kinds, nemesis.counts
         self.sharing_warnings.update(runtime.network.reports.sharing_warnings())
         self.hits.clear()
@@ -159,7 +159,7 @@ class Runner:
     def _simulate(
         self, simulation: Simulation, workloads: Sequence[WorkloadRun], is_scripted: bool
     ) -> list[CheckOutcome]:
-        env, runtime = simulation.env, simulation.behaviours._runtime_on_demand()
+        env, runtime = simulation.env, simulation.behaviours.runtime_on_demand()
 
         def stop_if_checked() -> None:
             if all(run.is_finished for run in workloads):
@@ -168,7 +168,7 @@ class Runner:
         def run_and_check() -> Any:
             stopped = simulation._stop_reason(simulation._run_to_end())
             outcomes = [one for run in workloads for one in run.checker.outcomes() if one.guarantee in self.guarantees]
-            runtime._kill()
+            runtime.kill()
             if runtime.scheduler.error:
                 raise runtime.scheduler.error
             return [*outcomes, CheckOutcome("", 0, stopped)] if stopped else outcomes

@@ -49,7 +49,7 @@ class JudgedDesign:
     """The claims that were judged over months of faults, because the runs see too few of those."""
 
     @property
-    def _open_claims(self) -> list[ClaimJudgement]:
+    def open_claims(self) -> list[ClaimJudgement]:
         """The long-run claims whose interval includes their limit, unless the design fails anyway."""
         return [one for one in self.long_run if one.status == "undecided" and self.status == "undecided"]
 
@@ -93,10 +93,10 @@ class Advice(NotebookDisplay):
     @property
     def _undecided(self) -> JudgedDesign | None:
         """The cheapest design that the long run neither proves nor refutes, or None."""
-        return min((one for one in self.designs if one._open_claims), key=lambda one: one.cost, default=None)
+        return min((one for one in self.designs if one.open_claims), key=lambda one: one.cost, default=None)
 
     def _undecided_text(self, design: JudgedDesign) -> str:
-        return f"{self._design_text(design)}, with {'; '.join(map(claim_sentence, design._open_claims))}"
+        return f"{self._design_text(design)}, with {'; '.join(map(claim_sentence, design.open_claims))}"
 
     @property
     def sentences(self) -> list[str]:

@@ -167,7 +167,7 @@ class _ConfirmedSearch:
 
     def find(self, start: Design, *, try_first: bool = False) -> None:
         """Search from `start`. With `try_first`, that design wins without a search if it is confirmed."""
-        self.trials.budget._report_answer = self._report_best
+        self.trials.budget.report_answer = self._report_best
         try:
             if try_first and self.trials.passing([start]) and self._confirm(start):
                 self.winner, self.is_complete = start, True
@@ -186,7 +186,7 @@ class _ConfirmedSearch:
     def _report_best(self) -> None:
         trials, text = self.trials, "no design has met the claim"
         if passing := [design for design, trial in trials.trials.items() if trials.passes(trial)]:
-            best = reduce(lambda best, design: design if self._search._is_better(design, best) else best, passing)
+            best = reduce(lambda best, design: design if self._search.is_better(design, best) else best, passing)
             changes = ", ".join(f"{key}={value}" for key, value in design_overrides(trials.variables, best).items())
             text = f"the cheapest design that met the claim is {changes or 'that of the file'}"
         report_interim(f"with {trials.corner} values, {text}" if trials.corner else text, trials.corner or "")
@@ -243,7 +243,7 @@ class _ConfirmedSearch:
     def judged_designs(self) -> tuple[JudgedDesign, ...]:
         """Return the simulated designs: those that pass, the best first, and then the others by their excess."""
         ranked, trials = self._search.ranked(), self.trials.trials
-        judged = [design for design, trial in trials.items() if design not in ranked and self.trials._is_judged(trial)]
+        judged = [design for design, trial in trials.items() if design not in ranked and self.trials.is_judged(trial)]
         others = sorted(judged, key=lambda design: trials[design].excess)
         return tuple(map(self._judged, (*ranked, *others)))
 

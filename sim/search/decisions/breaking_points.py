@@ -227,7 +227,7 @@ class BreakingPoints(NotebookDisplay):
         )
         found = [f"{self.runs:,} runs. Faults begin at {start}, and the claim is judged from {warmup} to {end}"]
         arrivals = [source.arrivals for source in system.model.sources]
-        omitted = list(system._without_faults())
+        omitted = list(system.without_faults())
         omitted += ["load spikes"] if any(isinstance(one, Spike) for one in arrivals) else []
         if omitted:
             found.append(f"The file's own {listed(omitted)} are left out")
@@ -260,7 +260,7 @@ class BreakingPoints(NotebookDisplay):
         is_lasting = finding.collapsed_runs and finding.plan
         claims = [self.claim, *([f"recovery < {ascii_duration(finding.observed_s)}"] if is_lasting else [])]
         title = finding.describe_harm(self.claim)
-        return _finding_text(scenario.changed(finding.changes, [variant]), variant, title, claims, folder)
+        return finding_text(scenario.changed(finding.changes, [variant]), variant, title, claims, folder)
 
     def save(self, folder: str | Path) -> list[Path]:
         """Write one scenario per finding into a new or empty folder, and return their paths. Raises: DsimError."""
@@ -275,7 +275,7 @@ class BreakingPoints(NotebookDisplay):
         return [Path(folder) / name for name in texts]
 
 
-def _finding_text(scenario: Scenario, variant: str, title: str, claims: Sequence[str], folder: Path) -> str:
+def finding_text(scenario: Scenario, variant: str, title: str, claims: Sequence[str], folder: Path) -> str:
     """Return one variant with its overrides as a scenario of its own, to be saved in `folder`."""
     assert scenario.file is not None
     tree = LintedSystem(scenario, variant, "").yaml_tree

@@ -59,18 +59,18 @@ class DesignSearch:
         while left:
             best = left[0]
             for design in left:
-                best = design if self._is_better(design, best) else best
+                best = design if self.is_better(design, best) else best
             left.remove(best)
             ranked.append(best)
         return ranked
 
-    def _is_better(self, design: Design, other: Design) -> bool:
+    def is_better(self, design: Design, other: Design) -> bool:
         """Compare by cost, then by the distance from the claim's limit, then by the number of changes to the file."""
         one, two = self.trials.trials[design], self.trials.trials[other]
         if one.cost.is_below(two.cost) or two.cost.is_below(one.cost):
             return one.cost.is_below(two.cost)
         runs = min(len(one.excesses), len(two.excesses))
-        own, theirs = (trial._excess_in(runs) + NEGLIGIBLE_EXCESS for trial in (one, two))
+        own, theirs = (trial.excess_in(runs) + NEGLIGIBLE_EXCESS for trial in (one, two))
         if min(own, theirs) < CLEAR_GAIN * max(own, theirs):
             return own < theirs
         return self._change_count(design) < self._change_count(other)
@@ -87,20 +87,20 @@ class DesignSearch:
         The prediction corrects for the luck of that run, which `best` shares.
         """
         new = [design for design in designs if design not in self._visited and not self.larger_failures(design)]
-        trials, luck = self.trials.trials, self._excess(best) - self.trials.trials[best]._excess_in(1)
+        trials, luck = self.trials.trials, self._excess(best) - self.trials.trials[best].excess_in(1)
         left = [design for design in self.trials.probe(new) if not self.trials.is_settled_failure(trials[design])]
-        predicted = {design: trials[design]._excess_in(1) + luck for design in left}
+        predicted = {design: trials[design].excess_in(1) + luck for design in left}
         return {design: excess for design, excess in predicted.items() if excess < PROMISING * self.trials.threshold}
 
     def _best_improvement(self, best: Design, candidates: Sequence[Design]) -> Design | None:
         """Race the promising candidates in the order of their first runs, and return the first that is better."""
         promising = self._promising(best, candidates)
-        left = [design for design in promising if self._is_better(design, best)]
+        left = [design for design in promising if self.is_better(design, best)]
         while left:
             found = left[0]
             for design in left:
-                found = design if self._is_better(design, found) else found
-            if self.trials.passing([found]) and self._is_better(found, best):
+                found = design if self.is_better(design, found) else found
+            if self.trials.passing([found]) and self.is_better(found, best):
                 return found
             left.remove(found)
         return None
@@ -135,7 +135,7 @@ class DesignSearch:
 
     def _first_excess(self, design: Design) -> float:
         trial = self.trials.trials.get(design)
-        return trial._excess_in(1) if trial and not trial.is_rejected else math.inf
+        return trial.excess_in(1) if trial and not trial.is_rejected else math.inf
 
     def _shrink(self, best: Design, divisor: float) -> Design | None:
         """Reduce each capacity by up to its `divisor`th part, and combine the reductions that do the least harm."""

@@ -97,7 +97,7 @@ class DesignTrial:
     """Why a run failed although it met the claims, such as `it does not recover`."""
     _readings: VariantReadings | None = field(default=None, kw_only=True, repr=False)
     """The figures of the first run, which all designs make on the same requests."""
-    _beyond_runs: Sequence[Claim] = field(default=(), kw_only=True)
+    beyond_runs: Sequence[Claim] = field(default=(), kw_only=True)
     """The claims for which the runs see too few faults."""
     _long_run: tuple[ClaimJudgement, ...] = field(default=(), kw_only=True)
     """The judgements of those claims, once the design has had its long run."""
@@ -110,15 +110,15 @@ class DesignTrial:
 
     @property
     def excess(self) -> float:
-        return self._excess_in(len(self.excesses))
+        return self.excess_in(len(self.excesses))
 
-    def _excess_in(self, runs: int) -> float:
+    def excess_in(self, runs: int) -> float:
         """Return the mean excess of the first runs, or that of the long run if it is larger."""
         in_runs = statistics.fmean(self.excesses[:runs]) if self.excesses else math.inf
         return max([in_runs, *(long_run_excess(judged).value for judged in self._long_run)])
 
     @property
-    def _is_open_in_long_run(self) -> bool:
+    def is_open_in_long_run(self) -> bool:
         """Whether a long-run interval includes the limit of its claim. No further run can decide that."""
         return any(judged.status == "undecided" for judged in self._long_run)
 
@@ -200,8 +200,8 @@ class DesignTrials:
                     trial.unmeasured = _unmeasured_claim_reason(self.claims, runs, trial.outline)
                     results = Replications({runs[0].variant: trial.outline}, runs, 0.0)
                     trial._readings = read_variant(results, runs[0].variant)
-                    trial._beyond_runs = long_run_claims(self.claims, trial.model, runs)
-                    trial._waiting = results if trial._beyond_runs else None
+                    trial.beyond_runs = long_run_claims(self.claims, trial.model, runs)
+                    trial._waiting = results if trial.beyond_runs else None
                 trial.excesses += [self.excess_of(run, trial) for run in runs]
 
             self.budget.run([trial.model for trial in undecided], range(first, stop), take, self.reserve)
@@ -213,7 +213,7 @@ class DesignTrials:
         if trial._waiting is None or not self._awaits_long_run(trial):
             return
         results = with_long_run(trial._waiting, self.budget.long_run(trial.model, self.claims, reserve=self.reserve))
-        trial._long_run = tuple(judge_claim(results, claim, results.variants[0]) for claim in trial._beyond_runs)
+        trial._long_run = tuple(judge_claim(results, claim, results.variants[0]) for claim in trial.beyond_runs)
         trial._waiting = None
 
     def passes(self, trial: DesignTrial) -> bool:
@@ -228,7 +228,7 @@ class DesignTrials:
 
     def is_settled_failure(self, trial: DesignTrial) -> bool:
         """Return whether more runs cannot make the trial pass."""
-        is_raced = len(trial.excesses) == LOOKS[-1] or trial._is_open_in_long_run
+        is_raced = len(trial.excesses) == LOOKS[-1] or trial.is_open_in_long_run
         return self.fails_clearly(trial) or (is_raced and not self.passes(trial))
 
     def excess_of(self, run: Run, trial: DesignTrial) -> float:
@@ -236,15 +236,15 @@ class DesignTrials:
         if run.stopped is not None or run.violations:
             return MAX_EXCESS
         claims = self.claims
-        if trial._beyond_runs and not is_undisturbed(run, trial.model, trial.outline):
-            claims = [claim for claim in claims if claim not in trial._beyond_runs]
+        if trial.beyond_runs and not is_undisturbed(run, trial.model, trial.outline):
+            claims = [claim for claim in claims if claim not in trial.beyond_runs]
         used = max((used_share(*claim_budget(claim, run, trial.outline)) for claim in claims), default=0.0)
         worst = trial.stability.worst([run])
         if used < 1.0 <= worst.excess:
             trial.instability = worst.text
         return max(used, COLLAPSE if worst.is_collapse else worst.excess)
 
-    def _is_judged(self, trial: DesignTrial) -> bool:
+    def is_judged(self, trial: DesignTrial) -> bool:
         """Return whether a trial's excess is known. It is not if the budget ended before its run or its long run."""
         return bool(trial.excesses) and not self._awaits_long_run(trial)
 
@@ -252,7 +252,7 @@ class DesignTrials:
         return trial._waiting is not None and not trial.is_rejected and trial.excess < self.threshold
 
     def _is_decided(self, trial: DesignTrial) -> bool:
-        return self.passes(trial) or self.fails_clearly(trial) or trial._is_open_in_long_run
+        return self.passes(trial) or self.fails_clearly(trial) or trial.is_open_in_long_run
 
     def _try_counterexample(self, trials: Sequence[DesignTrial], seed: int, replication: int) -> None:
         def take(index: int, runs: list[Run]) -> None:

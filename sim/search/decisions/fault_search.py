@@ -125,7 +125,7 @@ class _FaultSearch:
         budget.start_pacing()
         if self.reference.collapsed_runs:
             return
-        budget.activity, budget._report_answer = "screening faults", self._report_smallest
+        budget.activity, budget.report_answer = "screening faults", self._report_smallest
         self.untried = single_disturbances(trials.system, trials.timeline)
         self.untried = self._screen(self.untried, math.ceil(SCREENING_SHARE * budget.limit) - budget.spent)
         if not self._harmful_plans(is_collapse=True):

@@ -206,7 +206,7 @@ def plan_overrides(system: LintedSystem, plan: FaultPlan, timeline: Timeline) ->
         for key, time_s in times.items()
         if time_s != getattr(current, f"{key}_s") or system.value_in_file(f"run.{key}") in (None, "auto")
     }
-    changes |= system._without_faults()
+    changes |= system.without_faults()
     if system.model.long_run == "always" or any(source.slo_period_s for source in system.model.sources):
         changes["run.long_run"] = "none"  # so that a command that repeats the trial judges its runs too
     for name, traffic in system.form.traffic.items():

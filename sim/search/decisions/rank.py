@@ -93,7 +93,7 @@ def rank_numbers(
     scenario = scenario_of(scenario)
     name = variant or scenario.baseline
     model = trial_model(scenario, name, seed=seed)
-    measure, source = read_metric(metric, [entry.name for entry in model.sources], model._consumers)
+    measure, source = read_metric(metric, [entry.name for entry in model.sources], model.consumers)
     if runs.limit < 3 * PAIRED_RUNS:
         raise DsimError(f"budget: got {budget}; must be at least {3 * PAIRED_RUNS} runs")
     study = _SensitivityStudy(scenario, name, runs.settle_warmup(model), measure, source, runs)

@@ -119,7 +119,7 @@ def _read_variable(key: str, given: Any, system: LintedSystem, varied: Mapping[s
         service = system.services[path[1]]
         current = str(len(service.instances))
         needed = math.ceil(service.most * system.utilization(service.name) / TARGET_UTILIZATION)
-        regions = len(service._scaled_regions) or 1
+        regions = len(service.scaled_regions) or 1
         linked, most = _autoscaler_minimum(system, service.name, key.rpartition(".")[0], varied)
     try:
         values = _default_values(path[-1], current, needed, most) if given is None else _given_values(key, given)

@@ -65,8 +65,8 @@ def assumptions_behind_suspicion(system: LintedSystem, suspicion: LintSuspicion 
     callers = {*subjects, *(call.caller for call in calls if not call.is_source)}
     sources = sorted({call.caller for call in calls if call.is_source})
     services = [name for name in system.form.services if name in callers or name in behind]
-    handlers = [name for name in services if any(_is_assumed(system, f"services.{name}", key) for key in HANDLER_KEYS)]
-    traffic = [name for name in sources if _is_assumed(system, f"traffic.{name}", "arrivals")]
+    handlers = [name for name in services if any(is_assumed(system, f"services.{name}", key) for key in HANDLER_KEYS)]
+    traffic = [name for name in sources if is_assumed(system, f"traffic.{name}", "arrivals")]
     unknowns = system.scenario.unknowns_in(system.variant)
     if suspicion is not None:
         others = set(system.services) - behind - set(subjects)
@@ -75,7 +75,7 @@ def assumptions_behind_suspicion(system: LintedSystem, suspicion: LintSuspicion 
     return FindingAssumptions(tuple(handlers), tuple(traffic), unknowns)
 
 
-def _is_assumed(system: LintedSystem, entry: str, field: str) -> bool:
+def is_assumed(system: LintedSystem, entry: str, field: str) -> bool:
     """Return whether the file has this field and any part of it is assumed. A value given by `--set` is not."""
     key, origins = f"{entry}.{field}", system.scenario.origins
     given = set(overridden_keys(read_overrides(system.scenario.overrides)))

@@ -41,7 +41,7 @@ def baseline_changes(system: LintedSystem, length_s: float = LENGTH_S) -> dict[s
         changes = {"run.duration": ascii_duration(length_s), "run.warmup": ascii_duration(_SHORT_WARMUP_S)}
     if (system.form.run.window or 0.0) > WARMUP_S:
         changes["run.window"] = "null"
-    changes |= system._without_faults()
+    changes |= system.without_faults()
     for source in system.model.sources:
         rate_per_s = system.loads.rates_per_s[source.name] / system.form.run.load
         if not isinstance(source.arrivals, STEADY) and rate_per_s > 0.0:
@@ -69,7 +69,7 @@ def prescale_overrides(system: LintedSystem, factor: float) -> dict[str, str]:
 def has_timed_events(system: LintedSystem) -> bool:
     """Return whether the scenario has faults, releases or time-varying traffic."""
     is_steady = all(isinstance(source.arrivals, STEADY) for source in system.model.sources)
-    return bool(system._without_faults()) or not is_steady
+    return bool(system.without_faults()) or not is_steady
 
 
 def unmodified_scenario_trial(

@@ -29,7 +29,7 @@ def no_work_reason(fault: Fault, system: FaultTargetIndex) -> str:
 
 def _has_work(service: Service) -> bool:
     """Return whether a service has steps that take time, or charges for its control plane."""
-    if isinstance(service.log, ReplicatedLog) and service.log._has_given_costs:
+    if isinstance(service.log, ReplicatedLog) and service.log.has_given_costs:
         return True
     if service.broker:
         return not all(isinstance(step, Enqueue) for step in service.steps)

@@ -57,7 +57,7 @@ class Crash(Fault):
         runtime = cluster.components.get("processes") if self.keeps_unsynced else None
         for name, host in runtime.hosts.items() if runtime else ():
             if host.life and self.target == (cluster.node_of(name) if self.target_kind == "node" else name):
-                host.life.disk._keep_unsynced(self.keeps_unsynced)
+                host.life.disk.keep_unsynced(self.keeps_unsynced)
         return cluster.crash(self.target_kind, self.target)
 
     @staticmethod

@@ -56,7 +56,7 @@ class DnsOutageForm(TargetsForm):
         return {"dns_outage": dice.choice(names)} if names else None
 
     def _parts(self, target: str, system: FaultTargetIndex) -> list[str]:
-        return system._shards_or_self(target)
+        return system.shards_or_self(target)
 
     def fault(self, target: str, system: FaultTargetIndex, cause: str) -> DnsOutage:
         if target not in system.services:

@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, ClassVar
 
 from sim.core.words import listed
 from sim.engine.observed.journal import (
-    _STALLED,
     BLOCKED,
     DRAIN,
     DRAIN_BEGUN,
@@ -21,6 +20,7 @@ from sim.engine.observed.journal import (
     EVICTION,
     FOR_EVER,
     FORCED,
+    STALLED,
     UNBLOCKED,
 )
 from sim.model import Fault, Once, Service, Undo
@@ -84,7 +84,7 @@ class DrainOperation:
         )
         self._cluster.record(DRAIN, DRAIN_ENDED, name)
         episodes[[episode[:2] for episode in episodes].index((name, at_s))] = name, at_s, self._env.now
-        self._env._on_episode_edge()
+        self._env.on_episode_edge()
 
     def _drain_remaining(self) -> Process:
         while self._left:
@@ -121,7 +121,7 @@ class DrainOperation:
             if reason != last_reason:
                 self._cluster.record(DRAIN, BLOCKED, name, last_reason := reason)
                 if self._is_stalled(pod.replica_set.service):
-                    self._cluster.record(DRAIN, _STALLED, name)
+                    self._cluster.record(DRAIN, STALLED, name)
             yield self._env.timeout(min(RETRY_S, force_s - self._env.now))
         if last_reason:
             self._cluster.record(DRAIN, UNBLOCKED, name)

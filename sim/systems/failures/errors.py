@@ -21,7 +21,7 @@ from sim.model.forms.schemas import any_of, one_key_schema, one_or_list_schema
 from sim.systems.failures.slow import MachinesOrServicesForm
 from sim.systems.failures.system import AREAS, FaultTargetIndex, GroupName, LeaderName, TargetName
 from sim.systems.failures.target_names import target_schema
-from sim.systems.failures.targets import _read_machine_or_area, make_list_reader
+from sim.systems.failures.targets import make_list_reader, read_machine_or_area
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -32,7 +32,7 @@ _ONE_TARGET = any_of(
 )
 Targets = Annotated[
     tuple[Target, ...],
-    *custom_parser_metadata(make_list_reader(_read_machine_or_area, "target"), one_or_list_schema(_ONE_TARGET)),
+    *custom_parser_metadata(make_list_reader(read_machine_or_area, "target"), one_or_list_schema(_ONE_TARGET)),
 ]
 
 

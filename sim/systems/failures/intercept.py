@@ -60,7 +60,7 @@ class Intercept(Fault):
         with inside(caller_key):
             if caller not in services:
                 raise MistakeError(unknown("instance with a process", caller, services))
-        stores = {name for name, part in system.services.items() if part.broker or name in system._clusters}
+        stores = {name for name, part in system.services.items() if part.broker or name in system.clusters}
         with inside(callee_key):
             if callee not in services and system.service_of.get(callee, callee) not in stores:
                 raise MistakeError(unknown("store or instance with a process", callee, [*services, *sorted(stores)]))

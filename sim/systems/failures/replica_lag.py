@@ -124,7 +124,7 @@ class ReplicaLagForm(TargetsForm):
     by: Duration = require("how much later", "5s")
 
     def _parts(self, target: str | LeaderName, system: FaultTargetIndex) -> list[Any]:
-        return system.roles_by_shard(target) if isinstance(target, LeaderName) else system._shards_or_self(target)
+        return system.roles_by_shard(target) if isinstance(target, LeaderName) else system.shards_or_self(target)
 
     def fault(self, target: str | LeaderName, system: FaultTargetIndex, cause: str) -> Fault:
         if isinstance(target, str):
@@ -147,11 +147,11 @@ class ReplicaLagForm(TargetsForm):
     def idle(self, fault: Fault, system: FaultTargetIndex) -> str:
         store = system.services[fault.target if fault.target_kind == "service" else system.service_of[fault.target]]
         calls = [call for service in system.services.values() for call in calls_in(service.steps)]
-        called = {callee for call in calls for callee in (call.callee, *call.policy._mirrored_to)}
+        called = {callee for call in calls for callee in (call.callee, *call.policy.mirrored_to)}
         for source in system.sources.values():
-            called |= {*((one.service, one.endpoint) for one in source.targets), *source.policy._mirrored_to}
+            called |= {*((one.service, one.endpoint) for one in source.targets), *source.policy.mirrored_to}
         reads = [one.name for one in store.endpoints if one.role]
-        if (store.log and store.log._waits_for_replay) or any((store.name, name) in called for name in reads):
+        if (store.log and store.log.waits_for_replay) or any((store.name, name) in called for name in reads):
             return ""
         return f"nothing reads from the replicas of {store.name}; call {store.name}.{reads[0]}, or remove it"
 

@@ -32,7 +32,7 @@ class RollingRestartForm(FaultForm):
 
     def strikes(self, cause: str, system: FaultTargetIndex) -> list[ResolvedFault]:
         """Return the restarts. As in a rollout, the shards of a service proceed side by side."""
-        services = system._shards_or_self(self.rolling_restart)
+        services = system.shards_or_self(self.rolling_restart)
         return [restart for service in services for restart in self._restarts(service, cause, system)]
 
     def _restarts(self, service: str, cause: str, system: FaultTargetIndex) -> list[ResolvedFault]:

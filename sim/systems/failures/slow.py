@@ -38,7 +38,7 @@ class MachinesOrServicesForm(MachinesForm):
             return [target]
         if system.is_shard(target.name):
             return [TargetName("instance", name) for name in system.instances_of(target.name)]
-        shards = system._shards_or_self(target.name)
+        shards = system.shards_or_self(target.name)
         if shards[0] in system.instances:
             return [target._replace(name=name) for name in shards]
         return super()._parts(target, system)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from typing import Literal, NamedTuple, get_args
 
-from sim.core.names import _ShardName
+from sim.core.names import ShardName
 from sim.core.words import listed
 from sim.model import Instance, Network, Node, Service, Source, TargetKind
 from sim.model.forms import MistakeError, inside
@@ -98,7 +98,7 @@ class FaultTargetIndex:
         self.sources = {source.name: source for source in sources}
         self.network = network or Network()
         self.dialled = frozenset(dialled)
-        self._clusters = dict(clusters or {})
+        self.clusters = dict(clusters or {})
         self._registry_kinds = frozenset(registry_kinds)
         self.wall_clocks, self.clock_readers = frozenset(wall_clocks), sorted(set(clock_readers))
         self._clients_in = dict(clients_in or {})
@@ -144,28 +144,28 @@ class FaultTargetIndex:
     def instances_of(self, name: str) -> list[str]:
         """Return the instances of a service, a store or the registry, including those that may be started later."""
         if name == REGISTRY and name not in self.instances:
-            name = next(iter(self._clusters), name)
-        return [instance.name for shard in self._shards_or_self(name) for instance in self.instances.get(shard, ())]
+            name = next(iter(self.clusters), name)
+        return [instance.name for shard in self.shards_or_self(name) for instance in self.instances.get(shard, ())]
 
     def is_shard(self, name: str) -> bool:
         return self._group_of.get(name, name) != name
 
     def roles_by_shard(self, role: LeaderName) -> list[LeaderName]:
         """Return a role once for each shard of its cluster, because each shard has a leader."""
-        return [role._replace(cluster=shard) for shard in self._shards_or_self(role.cluster)]
+        return [role._replace(cluster=shard) for shard in self.shards_or_self(role.cluster)]
 
-    def _shards_or_self(self, name: str) -> list[str]:
+    def shards_or_self(self, name: str) -> list[str]:
         """Return the shards of a service or store, or its copies in the regions. Any other name stands for itself."""
         parts = [one for one in self.services if self.is_shard(one)]
-        shards = [one for one in parts if name in (self._group_of[one], (_ShardName.parse(one) or [one])[0])]
+        shards = [one for one in parts if name in (self._group_of[one], (ShardName.parse(one) or [one])[0])]
         return shards if shards and name not in self.services else [name]
 
     def cluster(self, leader: LeaderName) -> tuple[str, tuple[str, ...]]:
         """Return the name of a registry, store or service, and its members that can lead. Raises MistakesError."""
         if leader.cluster == REGISTRY:
-            return next(iter(self._clusters.items()))
-        if leader.cluster in self._clusters:
-            return leader.cluster, self._clusters[leader.cluster]
+            return next(iter(self.clusters.items()))
+        if leader.cluster in self.clusters:
+            return leader.cluster, self.clusters[leader.cluster]
         electing = [name for name, service in self.services.items() if _elects_leader(service)]
         if leader.cluster in electing:
             return leader.cluster, tuple(self.instances_of(leader.cluster))
@@ -173,7 +173,7 @@ class FaultTargetIndex:
             if leader.cluster in self.services:
                 advice = f"give it leader_elected, or name an instance such as {leader.cluster}-1"
                 raise MistakeError(f"got {leader.cluster}, which elects no leader; {advice}")
-            raise MistakeError(unknown("cluster", leader.cluster, [REGISTRY, *list(self._clusters)[1:], *electing]))
+            raise MistakeError(unknown("cluster", leader.cluster, [REGISTRY, *list(self.clusters)[1:], *electing]))
 
     def _unknown_target_message(self, target: TargetName, kinds: tuple[TargetKind, ...]) -> str:
         names = set().union(*(self._names[kind] for kind in kinds))
@@ -262,7 +262,7 @@ class FaultTargetIndex:
         found = self._in_area(kind, name)
         is_region = kind == "region"
         hosts = tuple(
-            node.name for node in self.nodes.values() if node.name in found and not (is_region and node._is_edge)
+            node.name for node in self.nodes.values() if node.name in found and not (is_region and node.is_edge)
         )
         if not hosts:
             raise MistakeError(f"got {name}, which has clients but no nodes; must have nodes; remove it")
@@ -303,7 +303,7 @@ class FaultTargetIndex:
             yield hosts.get(caller, nobody), hosts.get(callee, nobody)
         for source in self.sources.values():
             if source.sites:
-                copied = (service for service, _ in source.policy._mirrored_to)
+                copied = (service for service, _ in source.policy.mirrored_to)
                 for callee in (*(target.service for target in source.targets), *copied):
                     yield (
                         frozenset(client_group.name for client_group in source.client_groups),

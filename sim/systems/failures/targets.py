@@ -62,7 +62,7 @@ def _read_area(value: Any) -> GroupName:
         return GroupName(kind, read_identifier(name))
 
 
-def _read_machine_or_area(value: Any) -> TargetName | LeaderName | GroupName:
+def read_machine_or_area(value: Any) -> TargetName | LeaderName | GroupName:
     is_area = isinstance(value, Mapping) and any(key in AREAS for key in value)
     return _read_area(value) if is_area else _read_target(value)
 

@@ -43,11 +43,11 @@ class SequentialStore:
 
     def __init__(self, random: Random, states: int) -> None:
         self._random, self._states, self._latest = random, states, 0
-        self._versions: dict[str, deque[tuple[int, str | None]]] = defaultdict(lambda: deque([(0, None)], states))
+        self.versions: dict[str, deque[tuple[int, str | None]]] = defaultdict(lambda: deque([(0, None)], states))
         self._positions: dict[str, int] = defaultdict(int)
 
     def __call__(self, client: str, request: Json) -> Json:
-        versions = self._versions[_text(request.get("key"))]
+        versions = self.versions[_text(request.get("key"))]
         position = self._random.randint(max(self._positions[client], self._latest - self._states + 1), self._latest)
         before = next(value for written, value in reversed(versions) if written <= position)
         after, response = _apply(before, request)

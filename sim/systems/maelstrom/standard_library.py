@@ -21,7 +21,7 @@ from typing import Any
 
 from sim.core.user_files import package_of, user_error
 from sim.engine.processes.captured import Captures, namespaces_of
-from sim.engine.processes.event_loop import MIN_DELAY_S, UPTIME_S, ProcessLoop, _Task
+from sim.engine.processes.event_loop import MIN_DELAY_S, UPTIME_S, ProcessLoop, Task
 from sim.engine.processes.patches import Patch, patches_for
 from sim.engine.processes.sources import DATETIME64, SOURCES, Refusal
 from sim.systems.maelstrom.node import STATEFUL_PACKAGES, Node
@@ -90,7 +90,7 @@ class NodeLoop(asyncio.SelectorEventLoop):
         return UPTIME_S + self._node.env.now
 
     def create_task(self: Any, coro: Any, **options: Any) -> Any:
-        return _Task(coro, self, **options)
+        return Task(coro, self, **options)
 
     def run_in_executor(self, executor: Any, func: Any, *args: Any) -> Any:  # type: ignore[override]
         future = self.create_future()

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameter
-from sim.core.user_code import _name_of
+from sim.core.user_code import name_of
 from sim.core.user_random import seeded_random
 
 if TYPE_CHECKING:
@@ -43,8 +43,8 @@ class Simulated:
 
     def _scenario_value(self) -> Any:
         if type(self).__init__ is Simulated.__init__ and len(vars(self)) == 1:
-            return {_name_of(type(self)): self._written_arguments()}
-        return _name_of(self)
+            return {name_of(type(self)): self._written_arguments()}
+        return name_of(self)
 
     def _written_arguments(self) -> dict[str, Any]:
         return {

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 from sim import model
 from sim.core.errors import DsimError, PluginError
-from sim.core.user_code import Extension, _name_of, latest
+from sim.core.user_code import Extension, latest, name_of
 from sim.core.user_files import user_error
 from sim.model.forms.fields import declare_optional, make_form_subclass, parameter_field, require
 from sim.systems.failures import FAULT_FORMS, MachinesForm
@@ -42,7 +42,7 @@ class Fault(Simulated, Extension):
         """Called when the fault ends."""
 
     def _scenario_value(self) -> Any:
-        name = _name_of(type(self) if type(self).__init__ is Fault.__init__ else self)
+        name = name_of(type(self) if type(self).__init__ is Fault.__init__ else self)
         return {name: getattr(self, "_targets", None) or getattr(self, "target", [])} | self._written_arguments()
 
     @classmethod

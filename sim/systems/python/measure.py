@@ -35,10 +35,10 @@ class Measure(Extension):
         for key, allowed in ("unit", tuple(measure.LIMITS)), ("better", get_args(measure.Better)):
             if (given := getattr(cls, key)) not in allowed:
                 raise PluginError(f"measure {cls.__name__}: {key}: got {given!r}; must be one of {', '.join(allowed)}")
-        measure.MEASURES[name] = measure.CLAIMED[name] = _PythonMeasure(name, cls)
+        measure.MEASURES[name] = measure.CLAIMED[name] = PythonMeasure(name, cls)
 
 
-class _PythonMeasure(measure.Measure):
+class PythonMeasure(measure.Measure):
     def __init__(self, name: str, kind: Any) -> None:
         self.name, self.claim, self.label = name, name, name.replace("_", " ")
         self.unit, self.better, self._kind = kind.unit, kind.better, kind

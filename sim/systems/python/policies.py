@@ -139,7 +139,7 @@ class _PythonHooks(HookPlugin):
     client_state: ClassVar = {"_object": "i8"}
 
     @classmethod
-    def _params_at(cls, arena: np.ndarray, word: int) -> Mapping[str, Any]:
+    def params_at(cls, arena: np.ndarray, word: int) -> Mapping[str, Any]:
         record = arena[word : word + cls.client_type().itemsize // 8].view(cls.client_type())
         return {key: record[key].item() for key in cls.parameters}
 
@@ -182,7 +182,7 @@ class _BalancerHooks:
         ]
         clients += [(group.name, 0) for group, _ in tables.client_groups]
         name, number = clients[int(np.searchsorted(firsts, channel, side="right")) - 1]
-        params, stream = self._kind._params_at(state["arena"], word), f"balancer:{name}:{service.name}:{self._env.now}"
+        params, stream = self._kind.params_at(state["arena"], word), f"balancer:{name}:{service.name}:{self._env.now}"
         servers = [Server(one.name, n, one.node, zones[one.node]) for n, one in enumerate(service.all_instances)]
         return create(self._kind.definition, params, self._env, stream, client_number=number), servers
 
@@ -231,7 +231,7 @@ class _PythonLimit(_PythonHooks, CompiledLimit):
             word = columns.cell_client[cell]
             if not columns.arena[word]:
                 name = list(env.tables.instance_row)[columns.task_instance[task]]
-                params = cls._params_at(env.tables.state["arena"], word)
+                params = cls.params_at(env.tables.state["arena"], word)
                 limits.append(create(cls.definition, params, env, f"limit:{cls.name}:{name}:{env.now}", instance=name))
                 columns.arena[word] = len(limits)
             return limits[columns.arena[word] - 1]

@@ -117,9 +117,9 @@ class ElectionCandidate(Daemon):
     def _become_leader(self, holding: HeldLock) -> None:
         self.holding = holding
         self._record_election_event("elected", holding)
-        holding.when_lost(self._on_leadership_lost)
+        holding.when_lost(self.on_leadership_lost)
 
-    def _on_leadership_lost(self) -> None:
+    def on_leadership_lost(self) -> None:
         if self.holding is not None:
             holding, self.holding = self.holding, None
             self._record_election_event("lost", holding)

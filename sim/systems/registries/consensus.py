@@ -67,13 +67,13 @@ class ConsensusRegistry(Registry, ValueStore):
         return (Cpu(Constant(self.costs.read_s)),) if self.costs.read_s else ()
 
     @property
-    def _has_given_costs(self) -> bool:
+    def has_given_costs(self) -> bool:
         return bool(self.read_cpu_s or self.watch_cpu_s or self.message_cpu_s)
 
     def costs_in(self, cluster: Cluster) -> MemberCosts:
         """Return the costs of the control plane's work, which is free unless requests read or a cost is given."""
         is_read = any(edge.service == self.name and edge.endpoint != "put" for edge in cluster.env.tables.edges)
-        return self.costs if is_read or self._has_given_costs else MemberCosts()
+        return self.costs if is_read or self.has_given_costs else MemberCosts()
 
     def adapt_to_calls(self, servers: Service, called: Collection[str]) -> Service:
         """Charge for Raft's messages if reads need them."""
@@ -95,5 +95,5 @@ class ConsensusRegistry(Registry, ValueStore):
         servers = with_pinned_leader(
             replace(servers, _leader_candidates=tuple(one.name for one in candidates)), self.leader
         )
-        leaders = servers._initial_leaders
+        leaders = servers.initial_leaders
         return replace(servers, instances=tuple(sorted(servers.instances, key=lambda one: one.name not in leaders)))

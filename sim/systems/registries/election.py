@@ -29,7 +29,7 @@ class Election(Component):
     def start(self, cluster: Cluster) -> None:
         from sim.systems.registries.candidate import ElectionCandidate
 
-        regions = cluster.env.tables.model._instance_regions(self.service)
+        regions = cluster.env.tables.model.instance_regions(self.service)
         instances = [name for name, region in regions.items() if self._region in ("", region)]
         candidates = _Candidates((host, ElectionCandidate(cluster, host, self)) for host in instances)
         cluster.components[self.name] = candidates

@@ -43,20 +43,20 @@ class EnvoyHealthChecker(BalancerHealthChecker):
 
     def __init__(self, cluster: Cluster, host: str, watch: HealthCheckTarget) -> None:
         super().__init__(cluster, host, watch)
-        self._sessions: dict[str, CheckSession] = {}
+        self.sessions: dict[str, CheckSession] = {}
         self._has_started = False
         for view in self.views:
             cluster._on_publish(host, view, self._follow_discovery)
 
     def started(self) -> None:
-        self._sessions, self._has_started = {}, True
+        self.sessions, self._has_started = {}, True
         self.verdicts = {server: self._initial_state() for server in self.servers}
         if self.is_old:
             phase = self.uniform()
             for server in filter(self.knows, self.servers):
                 self.verdicts[server] = HealthState(self.check.rise, self.check.fall)
-                self._sessions[server] = CheckSession(server)
-                self._schedule_check(self._sessions[server], phase * self.check.interval_s)
+                self.sessions[server] = CheckSession(server)
+                self._schedule_check(self.sessions[server], phase * self.check.interval_s)
         self._follow_discovery()
 
     def crashed(self) -> None:
@@ -71,12 +71,12 @@ class EnvoyHealthChecker(BalancerHealthChecker):
             return
         known = {server for view in self.views for server in self.cluster.published(self.host, view)}
         for server in self.servers:
-            if server in known and server not in self._sessions:
-                self._sessions[server] = CheckSession(server)
-                self._schedule_check(self._sessions[server], 0.0)
-            elif server not in known and server in self._sessions:
-                self._cancel_timer(self._sessions[server])
-                del self._sessions[server]
+            if server in known and server not in self.sessions:
+                self.sessions[server] = CheckSession(server)
+                self._schedule_check(self.sessions[server], 0.0)
+            elif server not in known and server in self.sessions:
+                self._cancel_timer(self.sessions[server])
+                del self.sessions[server]
                 self.verdicts[server] = self._initial_state()
         self._publish_ejections()
 
@@ -93,7 +93,7 @@ class EnvoyHealthChecker(BalancerHealthChecker):
             self.issue(self.request, lambda outcome, _: self._end_check(session, outcome), session.server)
 
     def _end_check(self, session: CheckSession, outcome: str) -> None:
-        if self._sessions.get(session.server) is not session:
+        if self.sessions.get(session.server) is not session:
             return
         session.is_checking = False
         state, has_passed = self.verdicts[session.server], outcome == "ok"

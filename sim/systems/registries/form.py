@@ -131,7 +131,7 @@ def _kind_schema(kinds: Mapping[str, type[System]]) -> Schema:
 
 _REGISTRY_SCHEMA = shared_schema("Registry", lambda: _kind_schema(REGISTRIES))
 RegistryField = Annotated[System, *custom_parser_metadata(read_registry, _REGISTRY_SCHEMA)]
-_ServiceRegistryField = Annotated[
+ServiceRegistryField = Annotated[
     System | str, *custom_parser_metadata(_read_service_registry, any_of(choices_schema("none"), _REGISTRY_SCHEMA))
 ]
 StoreField = Annotated[

@@ -47,6 +47,6 @@ class HealthChecks(Component):
                 group for source in sources for group in source.client_groups if watch.client == f"source:{source.name}"
             ]
             hosts = [*(client.name for client in clients), *(group.name for group in groups)]
-            checker = EnvoyHealthChecker if watch.check._is_envoy else BalancerHealthChecker
+            checker = EnvoyHealthChecker if watch.check.is_envoy else BalancerHealthChecker
             checkers += [checker(cluster, host, watch) for host in hosts]
         cluster.components[self.name] = checkers

@@ -62,7 +62,7 @@ class HeldLock(ABC):
 
 
 class Locks(ABC):
-    _has_lost_lease = False
+    has_lost_lease = False
     """Whether the `acquire` that has just returned None failed because its lease had expired."""
 
     @abstractmethod
@@ -102,7 +102,7 @@ class SessionLocks(Locks):
         try:
             attempt.begin(wait_s)
             holding = yield attempt.done
-            self._has_lost_lease = attempt._has_lost_lease
+            self.has_lost_lease = attempt.has_lost_lease
             return holding
         finally:
             if not attempt.done.triggered:
@@ -122,7 +122,7 @@ class LockAttempt(ABC):
         self.name = name
         self.done = locks.cluster.env.event()
         self.holding: SessionHeldLock | None = None
-        self.is_over = self._has_lost_lease = False
+        self.is_over = self.has_lost_lease = False
         self.called_s = host.now
         """Send time of the request that may acquire the lock; used by the invariant checkers."""
         self.renewal_phase = 0.0
@@ -169,7 +169,7 @@ class LockAttempt(ABC):
         """Handle the expiry of the lock's session. The holder learns of the loss only if it asks, so the steps inside a
         `lock` step keep running."""
         if self.holding is None:
-            self._has_lost_lease = not self.is_over
+            self.has_lost_lease = not self.is_over
             self.fail()
         elif not self.holding.is_over:
             self.record("lost", self.holding.order)

@@ -322,7 +322,7 @@ class RaftGroup:
         )
         self._publish_leader([member.host])
 
-    def _on_leadership_lost(self, member: _GroupMember) -> None:
+    def on_leadership_lost(self, member: _GroupMember) -> None:
         """Withdraw a leader that has died or stepped down, unless it has a successor already."""
         self.mark_unwritable(member)
         if member is self._leader:

@@ -132,7 +132,7 @@ class RaftMember(Daemon):
 
     def crashed(self) -> None:
         if self.is_leader:
-            self.group._on_leadership_lost(self)
+            self.group.on_leadership_lost(self)
         self._raft = None
 
     def _reset_volatile_state(self) -> None:
@@ -391,7 +391,7 @@ class RaftMember(Daemon):
         self._role, self._term, self._follows = raft.role, raft.term, raft.leader
         if led and (not raft.is_leader or was_term != raft.term):
             self.group.record("stepped_down", self.host, was_term)
-            self.group._on_leadership_lost(self)
+            self.group.on_leadership_lost(self)
             self.is_ready = False
             self.state_machine.deposed()
         if raft.leader is None and followed is not None:

@@ -70,7 +70,7 @@ class StatefulSet(Strategy):
     """Replaces pods in place: each new pod starts when its predecessor has ended, so one is missing all the time."""
 
     name = "statefulset@1.35"
-    _keeps_identity = True
+    keeps_identity = True
     parameters = {
         "unavailable": Parameter(
             "pods", "pods that may be missing (`maxUnavailable`)", default=1, also=("maxUnavailable",)

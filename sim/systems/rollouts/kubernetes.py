@@ -71,7 +71,7 @@ class RollingUpdate:
 
     def run(self) -> Process:
         self._scheduler.begin_update(self._strategy.new)
-        while not self._strategy._is_superseded:
+        while not self._strategy.is_superseded:
             while self.start_new_pods() or self.stop_old_pods():
                 pass
             if self.is_done:

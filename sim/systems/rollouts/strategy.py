@@ -32,19 +32,19 @@ class Strategy(HookPlugin):
 
     noun = "strategy"
     has_canaries: ClassVar[bool] = False
-    _keeps_identity: ClassVar[bool] = False
+    keeps_identity: ClassVar[bool] = False
     """Whether it updates a StatefulSet, in which the instances of a process keep their names and disks."""
-    _is_superseded = False
+    is_superseded = False
 
     def __init__(self, cluster: Cluster, service: Service, rollout: Rollout) -> None:
         from sim.engine.lifecycle.pods import ReplicaSet  # reading a scenario needs no engine
 
         self.cluster, self.service, self.params = cluster, service.name, rollout.by.params
-        before, version = service._versions[rollout._number - 1 : rollout._number + 1]
-        slots = cluster.pods.current[service.name].slots if version.instances else version._own_spare[before.canaries :]
+        before, version = service.versions[rollout._number - 1 : rollout._number + 1]
+        slots = cluster.pods.current[service.name].slots if version.instances else version.own_spare[before.canaries :]
         self.new = ReplicaSet(service, version, slots)
-        self.canaries = ReplicaSet(service, version, version._own_spare[: before.canaries], is_canary=True)
-        self._equal_versions = [version, *(service._versions[number] for number in rollout._equal_versions)]
+        self.canaries = ReplicaSet(service, version, version.own_spare[: before.canaries], is_canary=True)
+        self.equal_versions = [version, *(service.versions[number] for number in rollout.equal_versions)]
 
     @classmethod
     def mistake(cls, params: Mapping[str, Any]) -> str:
@@ -61,7 +61,7 @@ class Strategy(HookPlugin):
 
     def is_up_to_date(self, pod: Pod) -> bool:
         """Return whether a pod has the new version, or in a rollback still has the restored one."""
-        return any(pod.replica_set.version is version for version in self._equal_versions)
+        return any(pod.replica_set.version is version for version in self.equal_versions)
 
     def delete_canaries(self) -> None:
         for pod in self.cluster.pods.pods_in(self.canaries):
@@ -85,17 +85,17 @@ class Rollout(Component):
     by: PluginChoice
     _number: int = 1
     """The position of its version among those of the service, of which the original is 0."""
-    _equal_versions: tuple[int, ...] = ()
+    equal_versions: tuple[int, ...] = ()
     """In a rollback, the earlier versions that it restores."""
     repeat_s: float | None = None
     """The time to the next release of the same entry. The model has those that begin within the run."""
-    _is_repetition: bool = False
+    is_repetition: bool = False
 
     @property
     def is_disturbance(self) -> bool:
         return True
 
-    def _moved_by(self, shift_s: float) -> Rollout:
+    def moved_by(self, shift_s: float) -> Rollout:
         return replace(self, at_s=self.at_s + shift_s)
 
     def start(self, cluster: Cluster) -> None:
@@ -107,7 +107,7 @@ class Rollout(Component):
         strategy = cluster.components[self.name] = self._create_strategy(cluster, service)
         index, start_s = len(cluster.episodes), self.at_s - cluster.env.skipped_s
         cluster.episodes.append((self.name, start_s, float("inf")))
-        cluster.env._on_episode_edge()
+        cluster.env.on_episode_edge()
         active = cluster.components.setdefault(_ACTIVE, {})
         if self.service in active:
             _supersede(*active[self.service])
@@ -119,10 +119,10 @@ class Rollout(Component):
             yield from strategy.run()
             del active[self.service]
         cluster.episodes[index] = (self.name, start_s, cluster.env.now)
-        cluster.env._on_episode_edge()
+        cluster.env.on_episode_edge()
 
     def _create_strategy(self, cluster: Cluster, service: Service) -> Strategy:
-        before = service._versions[self._number - 1]
+        before = service.versions[self._number - 1]
         if before.canaries:
             row, first = cluster._service_row(self.service), len(service.all_instances) - len(before.new_instances)
             row.canary_start, row.canary_end = first, first + before.canaries
@@ -131,7 +131,7 @@ class Rollout(Component):
 
 def _supersede(strategy: Strategy, process: Any) -> None:
     """End a rollout because the next one of its service begins, which replaces all instances that it leaves."""
-    strategy._is_superseded = True
+    strategy.is_superseded = True
     strategy.record("superseded")
     process.interrupt()
     strategy.cluster.route(strategy.service, 0.0)

@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
     from sim.model import Model, Service
 
-_REQUESTS_PER_S = 10
+REQUESTS_PER_S = 10
 """The request rate that a function admits for each unit of its concurrency limit."""
 _FIRST_POLLERS, _POLLERS_PER_S = 5.0, 5.0
 """How many instances a backlog starts at once, and how many more each second."""
@@ -64,7 +64,7 @@ class Lambda(Scaler):
     @classmethod
     def objection(cls, params: Mapping[str, Any], service: Service) -> str:
         if any(
-            one.how.at_once > one.how._batch_size or max(one.how._lanes, one.how._most_batches) > 1
+            one.how.at_once > one.how.batch_size or max(one.how.lanes, one.how.most_batches) > 1
             for one in service.consumes
         ):
             return "a function's instance handles one message at a time; remove prefetch or consumers from consume"
@@ -72,7 +72,7 @@ class Lambda(Scaler):
             return (
                 f"a function cannot have a rollout, or nodes that are drained or added; remove those of {service.name}"
             )
-        initial = max(service._counts_by_region.values()) if service._scaled_regions else len(service.instances)
+        initial = max(service.counts_by_region.values()) if service.scaled_regions else len(service.instances)
         if initial > max(params["min"], 1):
             return f"a function starts with its min; remove instances, or write min: {initial}"
         return ""
@@ -119,8 +119,8 @@ class Lambda(Scaler):
         from sim.systems.scaling.regional_demand import home_regions
 
         tables, homes = self.cluster.env.tables, home_regions(self.cluster, self.service)
-        numbers = {region: n for n, region in enumerate(tables.services[self.service]._scaled_regions, 1)}
-        slots["region"] = [numbers[region] for region in tables.model._instance_regions(self.service).values()]
+        numbers = {region: n for n, region in enumerate(tables.services[self.service].scaled_regions, 1)}
+        slots["region"] = [numbers[region] for region in tables.model.instance_regions(self.service).values()]
         callers = [*(group.name for group, _ in reversed(tables.client_groups)), *tables.instance_row]
         table = np.array([numbers.get(homes.get(caller, ""), 0) for caller in callers], np.int64)
         slots["homes"] = store_in_arena(tables.state, table) + len(tables.client_groups)
@@ -137,7 +137,7 @@ class Lambda(Scaler):
         """
         from sim.engine.tables.devices import check_table_capacity, store_in_arena
 
-        tables, rate = self.cluster.env.tables, _REQUESTS_PER_S * self.max
+        tables, rate = self.cluster.env.tables, REQUESTS_PER_S * self.max
         state, hooks = tables.state, compiled_hook_addresses(TokenBucket)
         instances = [state.instance[tables.instance_row[name]] for name in self._names]
         service, bucket = state.service[instances[0].service], TokenBucket.image({"rate": rate, "burst": rate}, 1)

@@ -30,12 +30,12 @@ class Backlog:
 
     def __init__(self, cluster: Cluster, service: str) -> None:
         tables = cluster.env.tables
-        self._gauges = tables.state["instance"]
+        self.gauges = tables.state["instance"]
         self._queues = [
             (
                 tables.queue_row[one.backlog(service)],
                 tables.broker_rules_and_tables(one.broker)[0].most_at_once(one.queue),
-                one.how._batch_size,
+                one.how.batch_size,
                 [cluster.hosts.find_host(name) for name in cluster.instances_of(one.broker)],
             )
             for one in consumed_queues(cluster, service)
@@ -47,5 +47,5 @@ class Backlog:
         return sum(
             int(min(math.ceil(length / batch_size), limit))
             for row, limit, batch_size, brokers in self._queues
-            if (length := reported_messages(self._gauges, row)) and any(broker.is_running for broker in brokers)
+            if (length := reported_messages(self.gauges, row)) and any(broker.is_running for broker in brokers)
         )

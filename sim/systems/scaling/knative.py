@@ -95,7 +95,7 @@ class Knative(Scaler):
         self._edges = [edge for edge in to_it if edge not in tables.probe_row.values()]
         """Kernel table indices of the call edges that lead to the scaled service, excluding health probes."""
         self._instances = [tables.instance_row[name] for name in cluster.instances_of(service)]
-        self._region_count = len(tables.services[service]._scaled_regions) or 1
+        self._region_count = len(tables.services[service].scaled_regions) or 1
         self._demand, self._is_unserved = None, False
         if region := region_of_view(cluster):
             from sim.systems.scaling.regional_demand import RegionalDemand  # reading a scenario needs no engine

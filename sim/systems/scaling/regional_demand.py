@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 def home_regions(cluster: Cluster, service: str) -> dict[str, str]:
     """Return the nearest region of a service for each of its callers that has a location."""
     model = cluster.env.tables.model
-    regions = model._instance_regions(service)
+    regions = model.instance_regions(service)
     one_in_each = list({region: name for name, region in reversed(regions.items())}.values())[::-1]
     located = (client for client in cluster.clients_of(service) if _has_location(cluster, client))
     return {one: regions[in_nearest_region(cluster.hosts, model.network, one, one_in_each)[0]] for one in located}

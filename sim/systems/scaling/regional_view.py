@@ -17,7 +17,7 @@ class RegionalView:
 
     def __init__(self, cluster: Cluster, service: str, region: str) -> None:
         self._cluster, self._service, self.region = cluster, service, region
-        regions = cluster.env.tables.model._instance_regions(service)
+        regions = cluster.env.tables.model.instance_regions(service)
         self._own = {name for name, place in regions.items() if place == region}
 
     def __getattr__(self, name: str) -> object:

@@ -115,7 +115,7 @@ class Scaler(HookPlugin):
         """Scale the service to `count` instances, limited by the switched-off instances that it has in reserve. When
         scaling down, the newest instances stop first."""
         region = region_of_view(self.cluster)
-        self.cluster.spares._note_desired(self.service, count if self._desired is None else self._desired, region)
+        self.cluster.spares.note_desired(self.service, count if self._desired is None else self._desired, region)
         self.cluster.pods.resize(self.service, count, region)
 
     def _scale_towards(self, desired: int, count: int) -> None:

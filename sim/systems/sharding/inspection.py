@@ -19,7 +19,7 @@ def log_keys(writer: EventWriter, shard_map: ShardMap, owners: np.ndarray) -> No
     """Log each shard's ranges; or, if keys are hashed, its lowest keys and its share of the hashes."""
     count = key_count(writer)
     keys = np.arange(min(count, SEARCHED_KEYS))
-    homes = owners[np.where(keys < shard_map.dedicated, keys, shard_map._shared_segments(keys))]
+    homes = owners[np.where(keys < shard_map.dedicated, keys, shard_map.shared_segments(keys))]
     for ordinal, shard in enumerate(shard_map.shards):
         is_owned, own_keys = owners == ordinal, [str(key) for key in keys[homes == ordinal]]
         share = float(shard_map.sizes[is_owned].sum())

@@ -15,7 +15,7 @@ from itertools import count, islice
 import numpy as np
 
 from sim.core.compiled.draws import derive
-from sim.core.names import _ShardName
+from sim.core.names import ShardName
 from sim.core.traffic import Keys
 from sim.kernel.rpc.shards import KEY_SALT
 from sim.model.forms.sharding import Sharding
@@ -60,7 +60,7 @@ class ShardMap:
     def shards(self) -> tuple[str, ...]:
         """The names of all shards, including those that are empty until a resharding."""
         total = max(stage.count for stage in self.stages) + self.dedicated
-        return tuple(str(_ShardName(self.name, number)) for number in range(1, total + 1))
+        return tuple(str(ShardName(self.name, number)) for number in range(1, total + 1))
 
     @cached_property
     def positions(self) -> int:
@@ -85,7 +85,7 @@ class ShardMap:
     def owners(self) -> list[np.ndarray]:
         """The ordinal of each segment's shard, in each stage."""
         found, current = [], None
-        homes = self._shared_segments(np.arange(self.dedicated)) - self.dedicated
+        homes = self.shared_segments(np.arange(self.dedicated)) - self.dedicated
         for shared, dedicated in self.members:
             current = self._assign(shared, current)
             found.append(np.concatenate([dedicated, current[homes[len(dedicated) :]], current]).astype(np.int64))
@@ -102,7 +102,7 @@ class ShardMap:
     def _hashed(self, keys: np.ndarray) -> np.ndarray:
         return np.asarray(derive(KEY_SALT, keys.astype(np.uint64)) % np.uint64(self.positions), np.int64)
 
-    def _shared_segments(self, keys: np.ndarray) -> np.ndarray:
+    def shared_segments(self, keys: np.ndarray) -> np.ndarray:
         return np.searchsorted(self.starts, keys if self.by == "range" else self._hashed(keys), "right") - 1
 
     def _assign(self, shards: list[int], before: np.ndarray | None) -> np.ndarray:
@@ -127,14 +127,14 @@ class ShardMap:
         """Return the share of the keys in each row of `Keys.ranges` that each shard has at first: (rows, shards)."""
         return _shares_by_range(self, ranges[:, 1:].tobytes())
 
-    def _count_keys(self, runs: np.ndarray) -> np.ndarray:
+    def count_keys(self, runs: np.ndarray) -> np.ndarray:
         """Return how many keys of each run (first key, length) each shard has at first."""
         found, owners, total = np.zeros((len(runs), len(self.shards))), self.owners[0], len(self.shards)
         for row, (first, size) in zip(found, runs, strict=True):
             low, end = max(int(first), self.dedicated), int(first + size)
             np.add.at(row, owners[int(first) : min(end, self.dedicated)], 1.0)
             if end - low <= MAX_HASHED_KEYS:
-                row += np.bincount(owners[self._shared_segments(np.arange(low, end))], minlength=total)
+                row += np.bincount(owners[self.shared_segments(np.arange(low, end))], minlength=total)
             elif self.by == "range":
                 row += np.bincount(owners, np.diff(np.clip(self.starts, low, end), append=end), total)
             else:
@@ -145,7 +145,7 @@ class ShardMap:
 @lru_cache(maxsize=8)
 def _shares_by_range(shard_map: ShardMap, packed_runs: bytes) -> np.ndarray:
     runs = np.frombuffer(packed_runs).reshape(-1, 2)
-    return np.asarray(shard_map._count_keys(runs) / runs[:, 1:])
+    return np.asarray(shard_map.count_keys(runs) / runs[:, 1:])
 
 
 @lru_cache(maxsize=64)

@@ -68,7 +68,7 @@ class Resharding(Component):
     def is_disturbance(self) -> bool:
         return True
 
-    def _moved_by(self, shift_s: float) -> Resharding:
+    def moved_by(self, shift_s: float) -> Resharding:
         return replace(self, stages=tuple(stage._replace(at_s=stage.at_s + shift_s) for stage in self.stages))
 
     def chunks(self, stage: Stage) -> Iterator[Chunk]:
@@ -120,7 +120,7 @@ class Resharding(Component):
             live, chunks = cluster.component(ROUTER)[self.shard_map.name], list(self.chunks(stage))
             episode, start_s, paused = len(cluster.episodes), env.now, live.paused_calls
             cluster.episodes.append((stage.name, start_s, math.inf))
-            env._on_episode_edge()
+            env.on_episode_edge()
             cluster.record(ROLLOUTS, STARTED, stage.name, _size_text(sum(chunk.size_bytes for chunk in chunks)))
             for chunk in chunks:
                 yield from self._copy(cluster, stage, chunk)
@@ -130,7 +130,7 @@ class Resharding(Component):
                 yield env.timeout(stage.settings.pause_s)
             cluster.record(ROLLOUTS, COMPLETED, stage.name, f"{live.paused_calls - paused} calls were paused")
             cluster.episodes[episode] = (stage.name, start_s, env.now)
-            env._on_episode_edge()
+            env.on_episode_edge()
 
     def _copy(self, cluster: Cluster, stage: Stage, chunk: Chunk) -> Process:
         """Copy a chunk, one batch at a time and no faster than the rate."""

@@ -120,7 +120,7 @@ class ShardRouter(Component):
         live = cluster.components[self.name] = LiveMaps({one.name: LiveMap(tables, one) for one in self.maps})
         counters = store_in_arena(tables.state, np.zeros(2 * len(tables.client_groups), np.int64))
         offsets = {int(name_hash(name)): one.offset for name, one in live.items()}
-        for row in np.flatnonzero(tables.steps["kind"] == hooked._CONTROL_CODE):
+        for row in np.flatnonzero(tables.steps["kind"] == hooked.CONTROL_CODE):
             tables.steps["distribution"][row] = offsets.get(int(tables.steps["salt"][row]), counters)
         _route_traffic(tables, live)
         if self.counts_answers:
@@ -138,7 +138,7 @@ def maps_by_shard(model: Model) -> dict[str, ShardMap]:
 
 def _route_traffic(tables: Any, live: dict[str, LiveMap]) -> None:
     for row, (_, number) in enumerate(tables.client_groups):
-        targets = [(target._shard_of, target.endpoint) for target in tables.model.sources[number].targets]
+        targets = [(target.shard_of, target.endpoint) for target in tables.model.sources[number].targets]
         if any(name for name, _ in targets):
             routes = [(live[target[0]].offset if target[0] else NONE, targets.index(target)) for target in targets]
             source = tables.state["source"][row]

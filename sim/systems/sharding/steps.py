@@ -34,7 +34,7 @@ from sim.systems.stores import shard_routing as routing
 def _emit(program: StepProgramBuilder, operation: int, sharded: str = "", **fields: Any) -> int:
     """Emit an instruction. The router finds it by the name of the `sharded` service, and adds the offset of the map."""
     hook = compiled_hook_addresses(routing.ShardHooks)["enter"]
-    return program.emit(hooked._CONTROL_CODE, sharded, kept=operation, hook=hook, **fields)
+    return program.emit(hooked.CONTROL_CODE, sharded, kept=operation, hook=hook, **fields)
 
 
 @dataclass(frozen=True)

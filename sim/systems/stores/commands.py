@@ -6,7 +6,7 @@ from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.kernel.rpc.caches import find_entry, response_cache_key
 from sim.kernel.rpc.hooked import COMMON_ARGUMENTS, Hook
-from sim.kernel.rpc.versions import _note_stored
+from sim.kernel.rpc.versions import note_stored
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import cache_entries
@@ -80,7 +80,7 @@ def set_entry_lifetime(S, task, entry):
     kept = cache_entries(S)[entry]
     if S.carries_versions:
         kept.version = S.task_versions[task].response
-        _note_stored(S, S.task[task].key, kept.version)
+        note_stored(S, S.task[task].key, kept.version)
     kept.retention = S.edge[S.task[task].edge].retention
     kept.expires = value_expiry_time(S, task) + kept.retention
 
@@ -88,7 +88,7 @@ def set_entry_lifetime(S, task, entry):
 @kernel(i8, STATE, i8)
 def instance_cache_row(S, task):
     """Return the row of the cache table that holds the entries of the task's instance."""
-    return _cache_row_of(S, S.task[task].instance)
+    return cache_row_of(S, S.task[task].instance)
 
 
 @kernel(void, STATE, i8, b1)
@@ -120,12 +120,12 @@ _HOST = "(S.task[row].instance if row >= 0 else -1 - row)"
 
 
 @kernel(i8, STATE, i8, inline=True)
-def _cache_row_of(S, host):
+def cache_row_of(S, host):
     service = S.service[S.instance[host].service]
     return service.cache + host - service.first_instance
 
 
-class _EntryCommand(Command):
+class EntryCommand(Command):
     """Base class of the hooks through which the commands of processes use a server's entries.
 
     For initial data there is no task, and `task` is -1 minus the server's row.

@@ -5,7 +5,7 @@ functions for that record's type. Timers and finished work reach the store's rul
 (`sim.kernel.messaging.queues`), so the store needs a `BrokerRules`.
 
 Messages are subject to network latency, loss and faults, like those of daemons. Lost messages are retransmitted, as in
-TCP. Those that `_schedule_arrival` delivers also share links and interfaces with all other traffic.
+TCP. Those that `schedule_arrival` delivers also share links and interfaces with all other traffic.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ import numpy as np
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.kernel.messaging.queues import pack_broker_and_row, schedule_broker_timer
-from sim.kernel.resources.io_jobs import _start_disk_job, start_io_job
+from sim.kernel.resources.io_jobs import start_disk_job, start_io_job
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.rpc.latency import network_site, sample_zone_latency
 from sim.kernel.state import codes
@@ -73,7 +73,7 @@ def _lossless_delay(S, sender, receiver, key, index):
 
 
 @kernel(i8, STATE, i8, i8, i8, i8, i8, f8, f8, i8, i8)
-def _schedule_arrival(S, broker, sender, receiver, producer, consumer, size_bytes, transit_s, row, value):
+def schedule_arrival(S, broker, sender, receiver, producer, consumer, size_bytes, transit_s, row, value):
     """Schedule a broker's timer for when a message has arrived, which takes `transit_s` on an idle network.
 
     `producer` is the instance that sends it, and `consumer` the row of the consumer that receives it; -1 for a server.
@@ -123,7 +123,7 @@ def make_environment(own_type: Any) -> StoreEnvironment:
         if node.disk == NONE or (node.disk_byte == 0.0 and node.disk_operation == 0.0):
             return False
         job, work_s = pack_broker_and_row(own.row, row), size_bytes * node.disk_byte
-        _start_disk_job(
+        start_disk_job(
             S, job, event + KINDS * stamp, S.instance[instance].node, codes.QUEUE_PC, size_bytes, work_s, 0.0
         )
         return True

@@ -26,7 +26,7 @@ class ServerRegion(NamedTuple):
 class PlacedStore(Store):
     """A store whose servers can be given a region and cores."""
 
-    _is_managed: ClassVar[bool] = False
+    is_managed: ClassVar[bool] = False
     """Whether a provider spreads it over the zones of its region, so that it survives the loss of one."""
 
     region: str | None = setting(
@@ -40,15 +40,15 @@ class PlacedStore(Store):
     )
 
     @property
-    def _stored_copies(self) -> int:
+    def stored_copies(self) -> int:
         """How many copies of `stored` are paid for."""
         return 1
 
-    def _server_regions(self, count: int, regions: Sequence[str]) -> list[ServerRegion]:
+    def server_regions(self, count: int, regions: Sequence[str]) -> list[ServerRegion]:
         """Return the region of each of its servers, given those of the network; none if they may run anywhere."""
-        return self._auxiliary_regions(count)
+        return self.auxiliary_regions(count)
 
-    def _auxiliary_regions(self, count: int) -> list[ServerRegion]:
+    def auxiliary_regions(self, count: int) -> list[ServerRegion]:
         """Return the region of each of its other processes, such as sentinels, if these have no nodes of their own."""
         return [ServerRegion(self.region, ("region",))] * count if self.region else []
 
@@ -71,10 +71,10 @@ class RegionalCache(PlacedStore, CacheStore):
     def _is_single_cache_server(self) -> bool:
         return self.members == 1 and not getattr(self, "data", None)
 
-    def _server_regions(self, count: int, regions: Sequence[str]) -> list[ServerRegion]:
+    def server_regions(self, count: int, regions: Sequence[str]) -> list[ServerRegion]:
         if self.per:
             return [ServerRegion(region, ("per",)) for region in regions]
-        return super()._server_regions(count, regions)
+        return super().server_regions(count, regions)
 
     def serving(self, servers: Service) -> Service:
         return replace(super().serving(servers), _is_per_region=bool(self.per))

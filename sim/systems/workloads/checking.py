@@ -105,17 +105,17 @@ class Checker:
             raise DsimError(f"check_{name} returned {returned!r:.40}; must yield each violation")
         found = [one if isinstance(one, Violation) else Violation(str(one)) for one in returned or ()]
         if certain := [violation for violation in found if not violation.is_undecided]:
-            first = min(certain, key=self._time_s)
+            first = min(certain, key=self.time_s)
             witnesses = [
                 Witness(one.session, str(one), one.called_s, _last_seen_s(one))
                 for one in first.operations[-MOST_WITNESSES:]
             ]
-            return CheckOutcome(name, len(certain), first.text, self._time_s(first), witnesses, self._store_reads())
+            return CheckOutcome(name, len(certain), first.text, self.time_s(first), witnesses, self._store_reads())
         if not any(one.status == "ok" and not one.is_final for one in self._history):
             return CheckOutcome(name, 0, "no operation succeeded")
         return CheckOutcome(name, 0, found[0].text if found else "")
 
-    def _time_s(self, violation: Violation) -> float:
+    def time_s(self, violation: Violation) -> float:
         return _last_seen_s(violation.operations[-1]) if violation.operations else self._cluster.env.now
 
     def outcomes(self) -> list[CheckOutcome]:
@@ -146,7 +146,7 @@ class Checker:
 
 def plain_traffic_reaches_code(model: Model) -> bool:
     handlers = handlers_of(model.services)
-    targets = (target for source in model.sources if not source._has_workload for target in source.targets)
+    targets = (target for source in model.sources if not source.has_workload for target in source.targets)
     steps = [step for target in targets for step in handlers.get((target.service, target.endpoint), ())]
     return any(isinstance(step, RunProcess) for step in reachable_steps(steps, handlers, through_code=False))
 

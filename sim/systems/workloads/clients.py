@@ -124,13 +124,13 @@ class WorkloadRun:
             return [None]
         if key is None:
             return list(self.instances)
-        if self._is_partitioned:
+        if self.is_partitioned:
             return [None]
         shard = self.shard_of(key)
         return [name for name, (part, _) in self.instances.items() if part == shard]
 
     @cached_property
-    def _is_partitioned(self) -> bool:
+    def is_partitioned(self) -> bool:
         """Whether clients or a gateway send each key to its own instance."""
         calls = (edge for edge in self.env.tables.edges if edge.service in self.initial_counts)
         policies = (edge.policy for edge in calls if edge.client not in self.initial_counts)
@@ -252,7 +252,7 @@ class Clients:
     def may_call_any_instance(self) -> bool:
         """Whether an operation could reach each owner of its key, whatever the state of the clients' policies."""
         policy = self._model.sources[self._row].policy
-        is_restricted = any(map(policy.filters.get, ("subset", "locality", "filters"))) or self._run._is_partitioned
+        is_restricted = any(map(policy.filters.get, ("subset", "locality", "filters"))) or self._run.is_partitioned
         is_own = hasattr(POLICIES[policy.balance.policy], "definition")
         return not (is_restricted or is_own or self._run.env.tables.reserve_instances)
 

@@ -57,7 +57,7 @@ class Register:
     @paused_garbage_collection()
     def nonlinearizable(self) -> list[Violation]:
         """Return all stale reads and phantom values, or else the first other violation."""
-        found = [*self.phantoms, *_stale_reads(self.reads, self.acknowledged + self.reads)] or self._cycle()
+        found = [*self.phantoms, *_stale_reads(self.reads, self.acknowledged + self.reads)] or self.cycle()
         if found or all(one.endpoint != "cas" for one in self.history):
             return found
         originals = dict(self._simplified())
@@ -66,7 +66,7 @@ class Register:
             for violation in search_order(originals, None, apply_to_register, is_read_only, _required_value)
         ]
 
-    def _cycle(self) -> list[Violation]:
+    def cycle(self) -> list[Violation]:
         """Find two values of which each was seen before the other. Without compare-and-set, that decides it.
 
         The operations on one value must be adjacent in a linearization. One such group precedes another if its first

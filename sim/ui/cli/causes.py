@@ -35,7 +35,7 @@ class CauseTests:
     reruns: bool | None
     stage: CommandStage
     given: RunOptions
-    _save: Callable[[], None] = lambda: None
+    save: Callable[[], None] = lambda: None
     """Saves the results. It is called before the reruns, which the user may interrupt."""
     why: bool = False
     """Whether `--why` was given."""
@@ -72,7 +72,7 @@ class CauseTests:
         from sim.ui.cli.progress import search_arguments
 
         sys.stdout.flush()
-        self._save()
+        self.save()
         with search_arguments(self.given, self.stage) as search:
             found = find_causes(self.results, thorough=bool(self.reruns), **search)
         if self.results.directory is not None and self.results.scenario is not None:

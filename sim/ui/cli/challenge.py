@@ -108,10 +108,10 @@ def _check_arguments(action: str, name: str | None, given: Mapping[str, object])
 
 def _print_catalog() -> None:
     from sim.search.challenges.challenge import load_challenge
-    from sim.search.challenges.definition import _bundled_files
+    from sim.search.challenges.definition import bundled_files
     from sim.ui.report.commands.challenges import catalog_grid
 
-    challenges = [load_challenge(name) for name in _bundled_files()]
+    challenges = [load_challenge(name) for name in bundled_files()]
     print_answer(["dsim challenge start NAME begins one of these exercises"], [catalog_grid(challenges)])
 
 
@@ -158,13 +158,13 @@ def _grade_file(
     from sim.core.errors import ScenarioErrors
     from sim.search.challenges.links import LINK_SUFFIXES
     from sim.ui.cli.progress import status_line
-    from sim.ui.report.commands.challenges import _grade_paragraphs, grade_grids
+    from sim.ui.report.commands.challenges import grade_grids, grade_paragraphs
 
     with status_line(False, stage.mark_simulation_started) as show_status:
         grade = exercise.grade(path, progress=show_status, on_test=_print_ended_test, **settings)
     if grade.problems:
         raise ScenarioErrors(list(grade.problems))
-    print_answer(_grade_paragraphs(grade), grade_grids(grade))
+    print_answer(grade_paragraphs(grade), grade_grids(grade))
     if grade.is_passed:
         return
     can_repeat = grade.repeat_command and isinstance(path, Path) and path.suffix.lower() not in LINK_SUFFIXES

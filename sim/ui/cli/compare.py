@@ -21,13 +21,13 @@ from sim.ui.cli.options import read_budget
 from sim.ui.cli.output import print_json, print_rich
 from sim.ui.cli.simulate import (
     _simulated,
-    _with_long_runs,
     exit_for_results,
     load_saved_results,
     print_doubts,
     print_hints,
     print_output_paths,
     simulate,
+    with_long_runs,
 )
 
 if TYPE_CHECKING:
@@ -161,7 +161,7 @@ def _report_whole_runs(causes: CauseTests, comparison: Comparison, output: _Outp
     if not (output.is_for_tools or output.quiet):
         _print_comparison_output(causes, comparison, output.plots, output.full)
         return
-    causes._save()
+    causes.save()
     pictures = _write_plots(causes.results, comparison, output.plots)
     if output.is_for_tools or is_saved:
         causes.run()
@@ -235,7 +235,7 @@ def _plan_until_known(
     def look(replications: int) -> Replications:
         results = simulate(without_recording(scenario), variants, stage, replace(given, replications=replications))
         if during is None:
-            return _with_long_runs(results, stage, given)
+            return with_long_runs(results, stage, given)
         return during_module.select_period(during, results)._restricted()
 
     allowed = read_budget(given.replications, budget).for_sequential_test(len(variants))
@@ -249,7 +249,7 @@ def _compare_results(
     from sim.core.statistics.means import CONFIDENCE
 
     def run_corner(corner: Scenario, replications: int) -> Results:
-        return _with_long_runs(simulate(corner, None, stage, replace(given, replications=replications)), stage, given)
+        return with_long_runs(simulate(corner, None, stage, replace(given, replications=replications)), stage, given)
 
     return results.compare(results.variants[0], margin=margin, confidence=confidence or CONFIDENCE, corners=run_corner)
 
@@ -358,7 +358,7 @@ def _print_comparison_output(causes: CauseTests, comparison: Comparison, plots: 
         sys.stdout.flush()
         causes.run_and_print(full=full)
         sys.stdout.flush()
-    causes._save()
+    causes.save()
     pictures = _write_plots(results, comparison, plots)
     print_rich(lambda console: print_output_paths(results, console, pictures))
     print_rich(lambda console: print_hints(console, [*causes.hints, *_option_hints(comparison, full)]))

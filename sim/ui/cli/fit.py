@@ -66,7 +66,7 @@ def fit(
     full: Annotated[bool, typer.Option("--full", help="Print all services and all assumptions.")] = False,
     as_json: options.AsJson = False,
     quiet: options.Quiet = False,
-    log_format: options._LogFormat = None,
+    log_format: options.LogFormat = None,
     changes: Annotated[
         list[str] | None,
         typer.Option(

@@ -34,8 +34,8 @@ _reported = Lock()
 _status = INTERRUPTED
 _REPORTING_S = 10.0
 """The further time in which an interrupted search may print its partial result, unless Ctrl-C is pressed again."""
-_is_reporting = Event()
-_interim_lines: dict[str, str] = {}
+is_reporting = Event()
+interim_lines: dict[str, str] = {}
 """The interim answers of the running search, by subject."""
 
 
@@ -44,7 +44,7 @@ class InterruptGuard:
     one."""
 
     def __init__(self) -> None:
-        self._seen = False
+        self.seen = False
 
     def __enter__(self) -> InterruptGuard:
         self._handlers = {number: signal.signal(number, self._on_signal) for number in SIGNALS}
@@ -53,7 +53,7 @@ class InterruptGuard:
         return self
 
     def check(self) -> None:
-        if self._seen:
+        if self.seen:
             raise KeyboardInterrupt
 
     def __exit__(
@@ -64,8 +64,8 @@ class InterruptGuard:
         sys.unraisablehook = self._hook
 
     def _on_signal(self, number: int, frame: FrameType | None) -> None:
-        if not self._seen:
-            self._seen = True
+        if not self.seen:
+            self.seen = True
             raise KeyboardInterrupt
 
     def _ignore_interrupt(self, ignored: UnraisableHookArgs) -> None:
@@ -77,7 +77,7 @@ def report_interrupt() -> int:
     """Print the interrupt message once, and return the exit status."""
     if _reported.acquire(blocking=False):
         with suppress(OSError):
-            os.write(2, "\n".join([*_interim_lines.values(), SENTENCE, ""]).encode(errors="backslashreplace"))
+            os.write(2, "\n".join([*interim_lines.values(), SENTENCE, ""]).encode(errors="backslashreplace"))
     return INTERRUPTED
 
 
@@ -113,7 +113,7 @@ def _watchdog(signals: socket) -> None:
     while signals.recv(1)[0] not in SIGNALS:
         pass
     Event().wait(GRACE_S)
-    if _interim_lines or _is_reporting.is_set():
+    if interim_lines or is_reporting.is_set():
         _await_second_signal(signals)
     try:
         report_interrupt()

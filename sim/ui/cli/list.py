@@ -84,11 +84,11 @@ def list_(
         elif not Path(what).exists() and (profile := find_profile(what)):
             show_profile(profile, as_json)
         elif not Path(what).exists() and (
-            in_folder := [listed for listed in _gallery_scenarios() if _gallery_folder(listed) == what]
+            in_folder := [listed for listed in _gallery_scenarios() if gallery_folder(listed) == what]
         ):
             _print_listing(in_folder, as_json, _print_titles)
         else:
-            _print_listing(_scenarios_in_folder(_folder_to_list(what)), as_json, _print_files)
+            _print_listing(scenarios_in_folder(folder_to_list(what)), as_json, _print_files)
 
 
 # What the language offers ---------------------------------------------------------------------------------------------
@@ -110,7 +110,7 @@ def _hook_plugin_entries(kinds: Mapping[str, type[HookPlugin]], written: str) ->
 
 def _retry_entries() -> Iterator[CatalogEntry]:
     """Yield the entry for explicit retry settings, and one for each preset that imitates a real client."""
-    from sim.model.filters.clients import _PRESET_SOURCES, CLIENTS
+    from sim.model.filters.clients import CLIENTS, PRESET_SOURCES
     from sim.model.filters.retry import RetryFilter
     from sim.model.forms.parameters import mapping_example
     from sim.model.forms.policy import RETRY
@@ -123,7 +123,7 @@ def _retry_entries() -> Iterator[CatalogEntry]:
     )
     for name, settings in CLIENTS.items():
         keys = {key: str(value).replace("'", "") for key, value in settings.items()}
-        does = f"retries failed calls as {_PRESET_SOURCES[name]}."
+        does = f"retries failed calls as {PRESET_SOURCES[name]}."
         yield CatalogEntry(name, does, keys, f"retry: {name}", "retry")
 
 
@@ -300,7 +300,7 @@ def _gallery_scenarios() -> list[ListedScenario]:
     return [listed for file in gallery_scenarios().values() for listed in _scenarios_in_file(file)]
 
 
-def _folder_to_list(given: str) -> Path:
+def folder_to_list(given: str) -> Path:
     """Return the folder to list. Raises: DsimError if it is not one."""
     from sim.core.errors import DsimError
     from sim.model.filters import FILTERS
@@ -318,7 +318,7 @@ def _folder_to_list(given: str) -> Path:
     raise DsimError(f"{given}: there is no such folder; give one, or one of {kinds}{meant}")
 
 
-def _scenarios_in_folder(folder: Path) -> list[ListedScenario]:
+def scenarios_in_folder(folder: Path) -> list[ListedScenario]:
     from sim.core.errors import DsimError
     from sim.scenario.yaml.files import SUFFIXES
 
@@ -339,16 +339,16 @@ def _print_listing(
         print_rich(lambda console: render(found, console))
 
 
-def _gallery_folder(listed: ListedScenario) -> str:
+def gallery_folder(listed: ListedScenario) -> str:
     return Path(listed.file).parent.name
 
 
 def _print_gallery(found: list[ListedScenario], console: Console) -> None:
     """Print the gallery on one screen; its large subfolders get only names."""
-    _print_titles([listed for listed in found if _gallery_folder(listed) not in GALLERY_FOLDERS], console, hint=False)
+    _print_titles([listed for listed in found if gallery_folder(listed) not in GALLERY_FOLDERS], console, hint=False)
     groups = []
     for folder, heading in GALLERY_FOLDERS.items():
-        if names := [listed.scenario for listed in found if _gallery_folder(listed) == folder]:
+        if names := [listed.scenario for listed in found if gallery_folder(listed) == folder]:
             label = f"[bold]{heading}[/bold] (dsim list {folder})"
             if heading.lower() == folder:
                 label = f"dsim list [bold]{folder}[/bold]"

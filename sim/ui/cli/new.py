@@ -35,7 +35,7 @@ def new(
 ) -> None:
     """Write a ready-to-run scenario for you to edit. Nothing is overwritten."""
     with exit_status("nothing was written"):
-        *others, file = _create_scenario(name, source, lambda file: fit([source], file))
+        *others, file = create_scenario(name, source, lambda file: fit([source], file))
         if source not in TEMPLATES and _is_fit_input(Path(source)):
             return
         command = " --plugin ".join(map(quote_argument, [file, *(path for path in others if path.suffix == ".py")]))
@@ -46,13 +46,13 @@ def new(
         print("For completion and checks in the editor, once in each folder: dsim schema --out schema.json")
 
 
-def _create_scenario(name: str, source: str, write_fitted: Callable[[Path], None]) -> list[Path]:
+def create_scenario(name: str, source: str, write_fitted: Callable[[Path], None]) -> list[Path]:
     """Write a new scenario, and return its files, the scenario last. Raises: DsimError."""
     from sim.core.errors import DsimError
     from sim.scenario.gallery import locate_scenario_file
 
     file = Path(name).with_suffix(SUFFIX) if name.endswith(SUFFIX) else Path(name + SUFFIX)
-    scenario = _scenario_name(file)
+    scenario = scenario_name(file)
     if source not in TEMPLATES and _is_fit_input(Path(source)):
         if file.exists():
             raise DsimError(f"{file}: already exists; nothing is overwritten, choose another name")
@@ -70,7 +70,7 @@ def _is_fit_input(path: Path) -> bool:
     return path.exists() and not is_scenario(path)
 
 
-def _scenario_name(file: Path) -> str:
+def scenario_name(file: Path) -> str:
     """Return the scenario's name from its file name. Raises: DsimError if it is not a valid identifier."""
     from sim.core.errors import DsimError
     from sim.model.forms.fields import read_identifier
@@ -85,14 +85,14 @@ def _scenario_name(file: Path) -> str:
 
 def _files_to_copy(original: Path, file: Path, scenario: str) -> dict[Path, bytes]:
     """Return the contents to write by path: the files that the scenario needs, and then the scenario itself."""
-    from sim.scenario.gallery import _applications_of, plugins_of
+    from sim.scenario.gallery import applications_of, plugins_of
     from sim.scenario.variants.includes import read_document
     from sim.scenario.yaml.files import read_scenario
 
     texts = read_document(read_scenario(original), str(original), original.parent).files
     (_, own), *included = ((name, MODELINE.sub(r"\1schema.json", text, 1)) for name, text in texts.items())
     own = re.sub(r"^scenario:.*$", f"scenario: {scenario}", own, count=1, flags=re.MULTILINE)
-    code = *plugins_of(original), *_applications_of(original)
+    code = *plugins_of(original), *applications_of(original)
     plugins = {file.with_name(path.name): path.read_bytes() for path in code}
     return {**{file.parent / name: text.encode() for name, text in included}, **plugins, file: own.encode()}
 

@@ -64,7 +64,7 @@ Out = Annotated[
 Strict = Annotated[bool, typer.Option("--strict", help="Reject a scenario with settings that have no effect.")]
 AsJson = Annotated[bool, typer.Option("--json", help="Print the result as JSON.")]
 AsMarkdown = Annotated[bool, typer.Option("--markdown", help="Print a short comment for a pull request.")]
-_LogFormat = Annotated[
+LogFormat = Annotated[
     str | None,
     typer.Option(help="The layout of access logs: nginx's log_format or HAProxy's log-format.", metavar="FORMAT"),
 ]

@@ -71,14 +71,14 @@ def play(
         from sim.ui.page.serving.replay import ReplaySession, view_fragment
         from sim.ui.page.serving.session import PageSession
 
-        opened, fragment = _open_scenario_source(file, changes or (), plugins or (), variant)
+        opened, fragment = open_scenario_source(file, changes or (), plugins or (), variant)
         if variant is not None or at is not None:
             if fragment:
                 raise DsimError(f"{'--variant' if at is None else '--at'}: needs a scenario file; name one")
             fragment = view_fragment(opened.scenario, variant, None if at is None else _time_s(at))
         with listen_on_loopback(port) as listener:
             session = PageSession if at is None else ReplaySession
-            _serve_page(opened, listener, _access_token(port), fragment, not no_browser, session)
+            _serve_page(opened, listener, access_token(port), fragment, not no_browser, session)
 
 
 def _time_s(text: str) -> float:
@@ -93,7 +93,7 @@ def _time_s(text: str) -> float:
     return time_s
 
 
-def _open_scenario_source(
+def open_scenario_source(
     file: Path | None, changes: Sequence[str], plugins: Sequence[Path], variant: str | None = None
 ) -> tuple[WatchedFile | LinkedSource, str]:
     """Return the scenario source for the page, and the URL fragment. Raises: DsimError."""
@@ -112,7 +112,7 @@ def _open_scenario_source(
     return LinkedSource(carried), fragment
 
 
-def _access_token(port: int | None) -> str:
+def access_token(port: int | None) -> str:
     from sim.ui.page.serving.token import new_token, persistent_token
 
     try:
@@ -152,7 +152,7 @@ def _serve_page(
     from sim.ui.page.serving.server import PageServer
 
     address = f"http://{HOST}:{listener.getsockname()[1]}/{token}/{fragment}"
-    shown = browser and _open_in_browser(address)
+    shown = browser and open_in_browser(address)
     name = escape_control_characters(opened.scenario.name)
     print(f"{name} is {'open' if shown else 'ready'} at {address}  (Ctrl-C ends it)", flush=True)
 
@@ -165,7 +165,7 @@ def _serve_page(
     PageServer(session(opened, WorkerPool()), left).run(listener, token)
 
 
-def _open_in_browser(address: str) -> bool:
+def open_in_browser(address: str) -> bool:
     """Open the address in a graphical browser, and return whether there is one. Text browsers cannot show the page."""
     import webbrowser
     from threading import Thread

@@ -14,7 +14,7 @@ from rich.markup import escape
 from rich.text import Text
 
 from sim.core.startup import enable_garbage_collector
-from sim.ui.cli.interrupt import InterruptGuard, _interim_lines, _is_reporting
+from sim.ui.cli.interrupt import InterruptGuard, interim_lines, is_reporting
 from sim.ui.cli.output import escape_control_characters
 
 if TYPE_CHECKING:
@@ -53,9 +53,9 @@ def _write_to_stderr(lines: Iterable[str]) -> None:
 
 def announce_compilation(enabled: bool) -> None:
     """Choose whether the progress of a compilation is printed."""
-    from sim.core.compiled.jit import _print_progress, _send_progress_to
+    from sim.core.compiled.jit import print_progress, send_progress_to
 
-    _send_progress_to(_print_progress if enabled else lambda line: None)
+    send_progress_to(print_progress if enabled else lambda line: None)
 
 
 class ProgressBar:
@@ -145,18 +145,18 @@ def status_line(quiet: bool, before: Callable[[], object]) -> Iterator[Callable[
 
     console, log_from_s = Console(stderr=True), time.perf_counter() + _LOGGED_AFTER_S
     unlogged, log = dict[str, str](), ProgressLog()
-    _interim_lines.clear()
-    _is_reporting.clear()
+    interim_lines.clear()
+    is_reporting.clear()
 
     def keep(text: str, subject: str) -> None:
-        if (line := escape_control_characters(f"So far: {text}")) != _interim_lines.get(subject) and not quiet:
-            _interim_lines[subject] = unlogged[subject] = line
+        if (line := escape_control_characters(f"So far: {text}")) != interim_lines.get(subject) and not quiet:
+            interim_lines[subject] = unlogged[subject] = line
 
     def report_progress(text: str) -> None:
         before()
         interrupts.check()
         if console.is_terminal:
-            status.update(Text("\n".join([escape_control_characters(text), *_interim_lines.values()])))
+            status.update(Text("\n".join([escape_control_characters(text), *interim_lines.values()])))
         elif unlogged and time.perf_counter() >= log_from_s:
             _write_to_stderr(unlogged.values())
             unlogged.clear()
@@ -168,5 +168,5 @@ def status_line(quiet: bool, before: Callable[[], object]) -> Iterator[Callable[
             status.stop()
         announce_compilation(not quiet)
         yield report_progress
-        if interrupts._seen:  # the search has returned a partial result
-            _is_reporting.set()
+        if interrupts.seen:  # the search has returned a partial result
+            is_reporting.set()

@@ -17,7 +17,7 @@ from sim.core.units import format_duration
 from sim.ui.cli import options
 from sim.ui.cli.errors import CommandStage, exit_status
 from sim.ui.cli.output import escape_control_characters
-from sim.ui.cli.simulate import _with_long_runs, load_saved_results, progress_and_executor
+from sim.ui.cli.simulate import load_saved_results, progress_and_executor, with_long_runs
 
 if TYPE_CHECKING:
     from sim.experiment import Results
@@ -57,13 +57,13 @@ def report(
 ) -> None:
     """Write a scenario's page as one HTML file, which works offline and without dsim."""
     with exit_status() as stage:
-        estimate = partial(_with_long_runs, stage=stage, given=given)
-        target = _write_report(file, over, ask, out, given, partial(_run_all, stage, given), why=why, estimate=estimate)
+        estimate = partial(with_long_runs, stage=stage, given=given)
+        target = write_report(file, over, ask, out, given, partial(_run_all, stage, given), why=why, estimate=estimate)
         if not given.quiet:
             print(f"The report is in {escape_control_characters(str(target))}. Open it in a browser.")
 
 
-def _write_report(
+def write_report(
     file: Path | Scenario | Results,
     over: Sequence[str] | None,
     ask: bool,

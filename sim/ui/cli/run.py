@@ -105,9 +105,9 @@ def _write_picture(results: Results, out: Path | None) -> list[Path]:
     """Draw the answer into the results folder, if there is one."""
     if out is None:
         return []
-    from sim.ui.report.pictures import _write_answer
+    from sim.ui.report.pictures import write_answer
 
-    return _write_answer(results, out / PLOTS)
+    return write_answer(results, out / PLOTS)
 
 
 def _print_footer(causes: CauseTests, pictures: Sequence[Path], console: Console, full: bool) -> None:

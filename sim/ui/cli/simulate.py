@@ -93,7 +93,7 @@ def simulate(
         )
 
 
-def _with_long_runs(results: Results, stage: CommandStage, given: RunOptions) -> Results:
+def with_long_runs(results: Results, stage: CommandStage, given: RunOptions) -> Results:
     """Return the results once the long runs that they need have been estimated, with a status line."""
     from sim.experiment.selection.budgets import has_long_run
 
@@ -126,13 +126,13 @@ def _simulated(
 
     if out is None or scenario.records:  # runs write their recorded requests to the folder themselves
         results = simulate(scenario, variants, stage, given, out)
-        yield _with_long_runs(results, stage, given) if needs_long_runs else results, lambda: None
+        yield with_long_runs(results, stage, given) if needs_long_runs else results, lambda: None
         return
 
     @contextmanager
     def saved_on_exit() -> Iterator[Results]:
         with atomic_output_folder(out) as folder:
-            yield (results := _with_long_runs(simulate(scenario, variants, stage, given), stage, given))
+            yield (results := with_long_runs(simulate(scenario, variants, stage, given), stage, given))
             save_results(results, folder)
         results.directory = out
 

@@ -26,7 +26,7 @@ def upgrade(
     """
     with exit_status("nothing was written"):
         _rewrite_files(
-            files, _with_current_names, check, "old names, which still work. dsim upgrade writes the current ones."
+            files, with_current_names, check, "old names, which still work. dsim upgrade writes the current ones."
         )
 
 
@@ -42,7 +42,7 @@ def format_(
     with exit_status("nothing was written"):
         _rewrite_files(
             files,
-            partial(_with_standard_spellings, plugins=plugins or ()),
+            partial(with_standard_spellings, plugins=plugins or ()),
             check,
             "other spellings, which work too. dsim format writes the usual ones.",
         )
@@ -52,7 +52,7 @@ def _rewrite_files(
     files: list[Path], rewrite: Callable[[str, Path], tuple[bytes, list[str]]], check: bool, has: str
 ) -> None:
     """Rewrite or check files. `rewrite` returns a file's new content, and a sentence for each change."""
-    found = _apply_rewrite(files, rewrite, check)
+    found = apply_rewrite(files, rewrite, check)
     old = [file for file, changes in found.items() if changes]
     for changes in found.values():
         for sentence in changes:
@@ -63,7 +63,7 @@ def _rewrite_files(
         raise typer.Exit(ExitStatus.VIOLATED)
 
 
-def _apply_rewrite(
+def apply_rewrite(
     files: Iterable[Path], rewrite: Callable[[str, Path], tuple[bytes, list[str]]], check: bool
 ) -> dict[Path, list[str]]:
     """Return the changes of each file, and write them unless `check` is true."""
@@ -79,14 +79,14 @@ def _apply_rewrite(
     return {file: changes for file, (_, changes) in found.items()}
 
 
-def _with_current_names(text: str, file: Path) -> tuple[bytes, list[str]]:
+def with_current_names(text: str, file: Path) -> tuple[bytes, list[str]]:
     from sim.scenario.variants.renames import upgrade_key_names
 
     new, changes = upgrade_key_names(text, str(file))
     return encode_like(file.read_bytes(), new), changes
 
 
-def _with_standard_spellings(text: str, file: Path, plugins: Sequence[Path] = ()) -> tuple[bytes, list[str]]:
+def with_standard_spellings(text: str, file: Path, plugins: Sequence[Path] = ()) -> tuple[bytes, list[str]]:
     from sim.core.plugins import load_plugin
     from sim.scenario.editing.formatting import canonicalize_spellings
     from sim.scenario.gallery import plugins_of

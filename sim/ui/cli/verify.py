@@ -21,7 +21,7 @@ def verify(
         str | None, typer.Option(help="The share of traces that was kept, e.g. 10%.", metavar="SHARE")
     ] = None,
     *,
-    log_format: options._LogFormat = None,
+    log_format: options.LogFormat = None,
     changes: options.Changes = None,
     plugins: options.Plugins = None,
     quiet: options.Quiet = False,

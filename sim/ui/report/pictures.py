@@ -69,7 +69,7 @@ def _budget_drawings(results: Results) -> dict[str, Callable[[], Picture]]:
     )
 
 
-def _write_answer(results: Results, folder: Path) -> list[Path]:
+def write_answer(results: Results, folder: Path) -> list[Path]:
     return _write_drawings({"answer.png": partial(answer, results)}, folder)
 
 

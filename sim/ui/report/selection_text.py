@@ -12,7 +12,7 @@ from sim.experiment import Results
 from sim.experiment.selection.breakdown.breakdown import Breakdown
 from sim.experiment.selection.selection import Selection
 from sim.experiment.verdicts.comparison import Comparison
-from sim.ui.report.commands.document import _to_json_data
+from sim.ui.report.commands.document import to_json_data
 from sim.ui.report.terminal.blocks import blocks_markdown, print_blocks
 from sim.ui.report.terminal.screen import print_heading, print_paragraph
 from sim.ui.report.terminal.wide_tables import print_tables
@@ -40,7 +40,7 @@ def breakdown_html(breakdown: Breakdown) -> str:
 
 def selection_rows(selection: Selection) -> object:
     """Return the rows of the main measures as data for JSON."""
-    return _to_json_data([row.columns() for row in selection._rows(None, None)])
+    return to_json_data([row.columns() for row in selection._rows(None, None)])
 
 
 def _period_overview(selection: Selection, comparison: Comparison, *, full: bool = False) -> Overview:

@@ -143,7 +143,7 @@ def styled[**P, R](draw: Callable[P, R]) -> _Plot[P, R]:
     return cast("_Plot[P, R]", in_style)
 
 
-def _new_figure(**options: Any) -> Picture:
+def new_figure(**options: Any) -> Picture:
     """Return the figure of a plot, or its stand-in if the caller gave `ax`."""
     return cast(Picture, given_axes.get() or Picture(**options))
 
@@ -163,7 +163,7 @@ def make_axes_grid(
     rows: int, columns: int, *, height_in: float = PANEL_HEIGHT_IN, **options: Any
 ) -> tuple[Picture, list[list[Axes]]]:
     """Return a figure and its grid of axes, with each row `height_in` inches high."""
-    figure = _new_figure(figsize=(WIDTH_IN, 0.9 + height_in * rows), layout="constrained")
+    figure = new_figure(figsize=(WIDTH_IN, 0.9 + height_in * rows), layout="constrained")
     grid = figure.subplots(rows, columns, squeeze=False, **options)
     return figure, [list(row) for row in grid]
 

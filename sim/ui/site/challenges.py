@@ -6,7 +6,7 @@ import math
 from collections.abc import Callable, Sequence
 from pathlib import PurePath
 
-from sim.answer.judgements.claims import _SIGNS, _measured_text, space_before_unit
+from sim.answer.judgements.claims import SIGNS, measured_text, space_before_unit
 from sim.engine.measures import CLAIMED
 from sim.engine.measures.workloads import guarantees
 from sim.experiment import Results
@@ -16,7 +16,7 @@ from sim.model import Model
 from sim.model.reporting.claims import Claim
 from sim.scenario.yaml.reader import read_tree
 from sim.search.challenges.challenge import Challenge
-from sim.search.challenges.definition import _parse_challenge
+from sim.search.challenges.definition import parse_challenge
 from sim.search.challenges.grading import GradedTest, grade_text, grading_seed
 from sim.search.challenges.lab_grading import grade_code
 from sim.search.challenges.over_months import claims_over_months
@@ -36,7 +36,7 @@ def challenge_in(file: LinkContent) -> Challenge | None:
     """Return the challenge that a file defines, or None if it is a scenario. Raises: DsimError."""
     if not {"goal", "may_change"} & read_tree(file.text, file.name)[0].keys():
         return None
-    return Challenge(_parse_challenge(file.text, file.name, PurePath(file.name).stem))
+    return Challenge(parse_challenge(file.text, file.name, PurePath(file.name).stem))
 
 
 def scenario_file(challenge: Challenge, solution: str, overrides: Sequence[str] = ()) -> LinkContent:
@@ -75,7 +75,7 @@ def solution(challenge: Challenge, text: str) -> Line:
 def _goal(claim: Claim) -> Line:
     measure = CLAIMED[claim.metric]
     label = f"{measure.label} latency" if measure.label[1:2].isdigit() and " " not in measure.label else measure.label
-    limit = f"{_SIGNS[claim.op]} {space_before_unit(measure.exact(claim.limit, None))}"
+    limit = f"{SIGNS[claim.op]} {space_before_unit(measure.exact(claim.limit, None))}"
     return {"label": f"{label} of {claim.source}" if claim.source else label, "limit": limit if claim.limit else "0"}
 
 
@@ -99,7 +99,7 @@ def scores(challenge: Challenge, results: Results) -> list[Line]:
 
 
 def _score(judged: ClaimJudgement) -> Line:
-    value, text = judged.value.value, _measured_text(judged)
+    value, text = judged.value.value, measured_text(judged)
     is_met = None if math.isnan(value) and judged.status == "undecided" else claim_holds(judged)
     return {"value": "∞" if math.isinf(value) else text, "detail": judged.reason or text, "is_met": is_met}
 
@@ -122,7 +122,7 @@ def grade(
 
     given = challenge.definition, text, challenge._solution_file, grading_seed(challenge.definition, None)
     result = grade_code(*given, pause, report) if challenge.definition.code else grade_text(*given, 1, pause, report)
-    over_months = {one.claim: _score(one) for test in result.tests for one in test._over_months}
+    over_months = {one.claim: _score(one) for test in result.tests for one in test.over_months}
     goals = [over_months.get(claim) for claim in challenge.definition.goal]
     details = {"tests": list(map(_test_line, result.tests)), "scores": goals}
     return {"status": result.status, "problems": result.problems, "explanation": result.explanation, **details}
@@ -136,7 +136,7 @@ def _test_line(test: GradedTest) -> Line:
         "measured": test.measured,
         "cause": test.cause,
         "overrides": test._overrides,
-        "run": test._worst_run,
+        "run": test.worst_run,
         "steps": test._steps,
         **tables_json(test._tables),
     }

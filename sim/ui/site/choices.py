@@ -10,7 +10,7 @@ from typing import Any
 from sim.core.errors import DsimError
 from sim.core.units import plain_number
 from sim.model.forms.scalar import to_inline_yaml
-from sim.scenario.choices import AllowedChange, KeyPath, _without_variant
+from sim.scenario.choices import AllowedChange, KeyPath, without_variant
 from sim.scenario.editing.drafts import Draft
 from sim.scenario.editing.editing import set_value_in_text
 from sim.scenario.variants.includes import read_document
@@ -18,7 +18,7 @@ from sim.scenario.variants.ranges import amount_in_unit, read_range
 from sim.search.challenges.definition import ChallengeDefinition
 from sim.search.challenges.submissions import load_submission
 from sim.ui.page.controls.labels import key_display_label, value_label
-from sim.ui.page.editing.canvas import _typed_value
+from sim.ui.page.editing.canvas import typed_value
 from sim.ui.page.serving.session import Line
 
 LABELS = {
@@ -87,7 +87,7 @@ def choices(challenge: ChallengeDefinition, text: str) -> list[Line]:
     for change in challenge.may_change:
         if change.pattern[0] == "variants" and not change.matches_start_of(("variants", variant)):
             continue
-        pattern = _without_variant(change).pattern or ("*",)
+        pattern = without_variant(change).pattern or ("*",)
         initial = dict(_matches(before, pattern))
         for path, value in _matches(now, pattern):
             key = ".".join(path)
@@ -172,7 +172,7 @@ def with_choice(challenge: ChallengeDefinition, text: str, key: str, value: str)
     else:
         path = tuple(int(part) if part.isdecimal() else part for part in key.split("."))
         is_shared = any(change.matches_start_of(tuple(key.split("."))) for change in challenge.may_change)
-        text = draft.edited(variant, [(path, _typed_value(value) if value else None)], shared=is_shared).text
+        text = draft.edited(variant, [(path, typed_value(value) if value else None)], shared=is_shared).text
     try:
         load_submission(text, "solution", challenge.start, challenge.may_change)
     except DsimError as error:

@@ -13,11 +13,11 @@ from urllib.parse import quote
 from sim.core.errors import DsimError
 from sim.scenario import load
 from sim.scenario.builder.system import scenario_file
-from sim.scenario.gallery import _applications_of, gallery_scenarios, locate_scenario_file, plugins_of
+from sim.scenario.gallery import applications_of, gallery_scenarios, locate_scenario_file, plugins_of
 from sim.scenario.loader import ScenarioLike
 from sim.scenario.yaml.files import read_scenario
 from sim.scenario.yaml.reader import read_tree
-from sim.search.challenges.definition import _bundled_files
+from sim.search.challenges.definition import bundled_files
 from sim.ui.gallery_folders import GALLERY_FOLDERS
 from sim.ui.page.content.structure import build_structure
 from sim.ui.page.editing.link import MAX_BYTES, LinkContent
@@ -68,7 +68,7 @@ def read_entries(given: Sequence[ScenarioLike]) -> list[SiteEntry]:
     units = site_units(given)
     lessons = {name: file for unit in units for name, file in unit.lessons.items()}
     exercises = {name: file for unit in units for name, file in unit.exercises.items()}
-    further_exercises = [name for name in _bundled_files() if name not in exercises]
+    further_exercises = [name for name in bundled_files() if name not in exercises]
     bundled: list[ScenarioLike] = [*further_exercises, *gallery_scenarios().values()]
     entries = [*map(_lesson_entry, lessons.values()), *(_yaml_entry(name, file) for name, file in exercises.items())]
     entries += [_read_entry(one) for one in given or bundled if not is_course(one)]
@@ -89,7 +89,7 @@ def _read_entry(given: ScenarioLike) -> SiteEntry:
             return _read_entry(written)
     if Path(given).suffix.lower() in LESSON_SUFFIXES:
         return _lesson_entry(Path(given))
-    if bundled := _bundled_files().get(str(given)):
+    if bundled := bundled_files().get(str(given)):
         return _yaml_entry(str(given), bundled)
     if Path(given, "lessons").is_dir():
         raise DsimError(
@@ -108,7 +108,7 @@ def _yaml_entry(name: str, path: Path) -> SiteEntry:
     if plugins := plugins_of(path):
         tree, code = read_tree(file.text, name)[0], plugins[0].read_text("utf-8")
         title = str(tree.get("title", name))
-        if path.parent.name == COMPILED_PLUGINS or _applications_of(path):
+        if path.parent.name == COMPILED_PLUGINS or applications_of(path):
             return SiteEntry(name, heading, title, "", None)
         return SiteEntry(name, heading, title, str(tree.get("question", "")), file, ("Python",), code=code)
     scenario = load(path)

@@ -137,7 +137,7 @@ class Exercise:
             if "runs" not in line:
                 yield line
                 continue
-            results = (await session._state_cache.find(query.state)).first_runs(line["runs"]).results
+            results = (await session.state_cache.find(query.state)).first_runs(line["runs"]).results
             planned = min(line["of"], max(MAX_PREVIEW_RUNS, (query.view or 0) + 1))
             yield line | {"cause": None, "of": planned, "scores": challenges.scores(self._challenge, results)}
             if line["runs"] >= planned:

@@ -69,7 +69,7 @@ def build_files(hashes: Mapping[str, str], earlier: Files) -> Files:
     if linker is None:
         raise DsimError(f"the kernel's sources have changed, and linking them needs wasm-ld; {LINKER_ADVICE}")
     files = earlier | compile_units(*plan_renewal(hashes, earlier))
-    objects = {f"{name}.o": prebuilt._unpack(files[f"{name}.o"], unit_hash) for name, unit_hash in hashes.items()}
+    objects = {f"{name}.o": prebuilt.unpack(files[f"{name}.o"], unit_hash) for name, unit_hash in hashes.items()}
     with TemporaryDirectory(prefix="dsim-wasm-") as scratch:
         folder = Path(scratch)
         for name, code in {**objects, "support.o": wasm.object_file(wasm.SUPPORT_IR)}.items():

@@ -183,7 +183,7 @@ def _read_step(section: Blocks, default: Scenario, scenario_named: Callable[[str
         claims = [claim for text in _texts(settings.get("expect", [])) for claim in parse_claims(text)]
         for claim in claims:
             for one in (model, variant_model(scenario, claim.of or model.variant)):
-                read_metric(f"{claim.source or ''}.{claim.metric}", [s.name for s in one.sources], one._consumers)
+                read_metric(f"{claim.source or ''}.{claim.metric}", [s.name for s in one.sources], one.consumers)
     except (DsimError, MistakeError, UnitError) as error:
         text = error.text if isinstance(error, MistakeError) else str(error)
         raise MarkdownError(next(filter(_is_settings, section), heading), text) from None

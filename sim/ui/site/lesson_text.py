@@ -105,7 +105,7 @@ def _figure(scenario: Scenario, results: Results, metric: str, variant: str) -> 
     model = variant_model(scenario, variant)
     if match := BUDGET_FIGURE.fullmatch(metric):
         return _budget_figure(results, model, metric, match[1])
-    measure, source = read_metric(metric, [source.name for source in model.sources], model._consumers)
+    measure, source = read_metric(metric, [source.name for source in model.sources], model.consumers)
     claim = Claim(f"{metric} < 1", measure.claim, "<", 1.0, source=source)
     value = judge_claim(results, claim, variant).value.value
     if not math.isfinite(value):

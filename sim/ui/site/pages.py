@@ -8,7 +8,7 @@ from hashlib import sha256
 from html import escape
 
 from sim.core.version import __version__
-from sim.search.challenges.definition import _DIFFICULTIES
+from sim.search.challenges.definition import DIFFICULTIES
 from sim.ui.gallery_folders import GALLERY_FOLDERS
 from sim.ui.page.bundle import WEB
 from sim.ui.site.content import CHALLENGES, LABS, LESSONS, SiteEntry
@@ -202,7 +202,7 @@ def _notebook_card(name: str, notebook: Notebook, unit: Unit) -> str:
 
 
 def _cards(entries: Sequence[SiteEntry], pictures: Mapping[str, str]) -> str:
-    ordered = sorted(entries, key=lambda one: (not one.file, [level not in one.tags for level in _DIFFICULTIES]))
+    ordered = sorted(entries, key=lambda one: (not one.file, [level not in one.tags for level in DIFFICULTIES]))
     return "".join(_card(entry, pictures.get(entry.asset, "")) for entry in ordered)
 
 
@@ -216,7 +216,7 @@ def _card(entry: SiteEntry, picture: str) -> str:
     if entry.file is None:
         return f'<li class="installed"><b>{title}</b><p>Needs the installed version: dsim play {name}</p></li>\n'
     tags = "".join(
-        f'<span class="label {tag if tag in _DIFFICULTIES else ""}">{escape(tag)}</span> ' for tag in entry.tags if tag
+        f'<span class="label {tag if tag in DIFFICULTIES else ""}">{escape(tag)}</span> ' for tag in entry.tags if tag
     )
     return (
         f'<li data-page="{entry.page}" data-name="{name}">{picture} <a href="{entry.address}">{title}</a> '

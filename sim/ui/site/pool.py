@@ -51,7 +51,7 @@ class InProcessPool(WorkerPool):
     async def first(self, model: Model, replication: int, on_part: Watch, tracing: Tracing | None = None) -> Run:
         return await self.run_exclusively(partial(simulate_for_page, model, replication, tracing, on_part))
 
-    async def _event_log(self, model: Model, replication: int, window: LogWindow) -> dict[str, Any]:
+    async def event_log(self, model: Model, replication: int, window: LogWindow) -> dict[str, Any]:
         return await self.run_exclusively(partial(event_log_json, model, replication, window))
 
     async def more(self, model: Model, replication: int, tracing: Tracing | None = None) -> Run:

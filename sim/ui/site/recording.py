@@ -25,7 +25,7 @@ async def record(scenario: Scenario, views: Sequence[View]) -> list[Line]:
     opening: Line = session.open() | {"notes": []}
     opening["view"] = {"hide": opening["view"].get("hide", "")}
     for view in views:
-        state = await session._state_cache.find({"variant": view.variant, "set": {}, "acts": []})
+        state = await session.state_cache.find({"variant": view.variant, "set": {}, "acts": []})
         state.keep_long_run(None)  # a lesson explains a single run
         if not state.runs:
             state.runs.append(await pool.more(state.model, 0, default_tracing(state.model)))

@@ -16,7 +16,7 @@ from sim.core.traffic.clocks import read_timestamps
 from sim.core.traffic.rate_tables.columns import time_column
 from sim.importers.loadtests.json_values import timestamp_s
 from sim.importers.loadtests.table import read_table
-from sim.importers.monitoring.log_entries import _unix_time_s
+from sim.importers.monitoring.log_entries import unix_time_s
 from tests.systems.failures.outage_files import load, schedules_of
 
 Reader = Callable[[Path, Sequence[str]], Sequence[float]]
@@ -92,7 +92,7 @@ def test_dates(tmp_path: Path, read: Reader, text: str) -> None:
     assert read(tmp_path, [text, "2025-03-14T01:00:00Z"]) == [0, 3600]
 
 
-@pytest.mark.parametrize("read", [_unix_time_s, timestamp_s])
+@pytest.mark.parametrize("read", [unix_time_s, timestamp_s])
 @pytest.mark.parametrize("text", ISO_SPELLINGS)
 def test_dates_in_logs(read: Callable[[str], float], text: str) -> None:
     assert read(text) == MIDNIGHT.timestamp()

@@ -8,7 +8,7 @@ import networkx as nx
 import numpy as np
 import pytest
 
-from sim.model.network.routes import _ShortestRoutes
+from sim.model.network.routes import ShortestRoutes
 
 Links = dict[tuple[str, str], float]
 
@@ -18,7 +18,7 @@ UNREACHABLE = -1
 
 def next_hops(sites: list[str], links: Links) -> np.ndarray:
     """Return for each site and goal the next site of the first shortest route."""
-    routes, hops = _ShortestRoutes(sites, links), np.full((len(sites), len(sites)), UNREACHABLE)
+    routes, hops = ShortestRoutes(sites, links), np.full((len(sites), len(sites)), UNREACHABLE)
     for site, leaving in enumerate(routes.leaving):
         if leaving:
             choices = routes.choices(site)

@@ -92,4 +92,4 @@ CASES: dict[str, Case] = {
     "Rabbitmq.consumer_timeout": case(SLOW, "stores.bus.rabbitmq.consumer_timeout", "1min", "3min"),
 }
 CASES["Consuming.batch"] = CASES["Consume.batch"]
-CASES |= {f"_Prefetching.{key}": CASES[f"Consume.{key}"] for key in ("batch", *STOP_KEYS)}
+CASES |= {f"Prefetching.{key}": CASES[f"Consume.{key}"] for key in ("batch", *STOP_KEYS)}

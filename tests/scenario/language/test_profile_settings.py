@@ -291,4 +291,4 @@ def test_no_limit_of_a_profile_undercuts_a_written_timeout(profile: str, timeout
     changes = {"services.subject.profile": profile, "services.subject.calls.web.timeout": timeout}
     model = sim.load_text(SCENARIO, "profile.yaml", changes).models["baseline"]
     (call,) = calls_in(next(one for one in model.services if one.name == "subject").steps)
-    assert call.policy._time_limits == limits_s
+    assert call.policy.time_limits == limits_s

@@ -2,7 +2,7 @@
 
 from sim.answer.causes.cause import RootCause
 from sim.answer.causes.failures import summarize_failures
-from sim.answer.diagnosis import Diagnosis, _account_of, _ranked
+from sim.answer.diagnosis import Diagnosis, account_of, ranked
 from sim.answer.findings.queues import summarize_queues
 from sim.answer.findings.trends import find_backlog_growth
 from sim.experiment import Results
@@ -10,7 +10,7 @@ from sim.experiment import Results
 
 def candidates_of(results, scenario, variant, harm):
     """Return the possible causes of the harm in a variant's runs, the most suspect first."""
-    return _ranked(_account_of(results, scenario, variant, harm))
+    return ranked(account_of(results, scenario, variant, harm))
 
 
 def diagnosis_of(results: Results, variant: str = "baseline") -> Diagnosis:

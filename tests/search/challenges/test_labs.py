@@ -15,7 +15,7 @@ from sim.model.steps.process import PROCESSES
 from sim.scenario.links import pack_link
 from sim.search import step_limit
 from sim.search.challenges import lab_grading, lab_search
-from sim.search.challenges.definition import _bundled_files, catalog_files
+from sim.search.challenges.definition import bundled_files, catalog_files
 from sim.search.challenges.grading import Grade, grading_seed
 from sim.search.challenges.lab_code import execute_solution
 from sim.search.counterexamples.coverage import Probes, functions_of, sources_of
@@ -25,7 +25,7 @@ from sim.ui.site.exercise import Exercise
 from sim.ui.site.pool import InProcessPool
 from tests.search.challenges.solutions import lab_solution
 
-LABS = [name for name in _bundled_files() if name not in catalog_files()]
+LABS = [name for name in bundled_files() if name not in catalog_files()]
 FILL = "await cache.register_script(fill)(keys, [cents, mark])"
 MARK = "await cache.sadd(keys[1], mark := self.random.getrandbits(60))"
 QUERY = 'row = await self.postgres("db").get("prices", key)'
@@ -110,7 +110,7 @@ def test_broken_code_is_rejected_with_its_cause(right: str, wrong: str, problem:
 
 def test_no_code_runs_without_the_flag(tmp_path: Path) -> None:
     code = f"open({str(tmp_path / 'ran')!r}, 'w')"
-    Path("lab.yaml").write_text(_bundled_files()["unique-ids"].read_text("utf-8").replace("import sim", code), "utf-8")
+    Path("lab.yaml").write_text(bundled_files()["unique-ids"].read_text("utf-8").replace("import sim", code), "utf-8")
     assert CliRunner().invoke(app, ["challenge", "start", "lab.yaml"]).exit_code == 0
     for solution in ("my_lab.py", "."):
         result = CliRunner().invoke(app, ["challenge", "grade", "lab.yaml", solution])
@@ -129,7 +129,7 @@ def test_no_code_runs_without_the_flag(tmp_path: Path) -> None:
     ],
 )
 def test_a_bad_lab_file(right: str, wrong: str, problem: str) -> None:
-    Path("lab.yaml").write_text(_bundled_files()["unique-ids"].read_text("utf-8").replace(right, wrong), "utf-8")
+    Path("lab.yaml").write_text(bundled_files()["unique-ids"].read_text("utf-8").replace(right, wrong), "utf-8")
     with pytest.raises(sim.DsimError, match=problem):
         sim.challenge("lab.yaml")
 

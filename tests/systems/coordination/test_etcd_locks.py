@@ -154,7 +154,7 @@ def never_released(self: SessionHeldLock) -> object:
 
 
 def never_watches(self: EtcdAttempt, before: object, revision: int) -> None:
-    self._acquire()
+    self.acquire()
 
 
 class Forgetful(HighestToken):

@@ -93,7 +93,7 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], str]] = {
     "leases end early": (lambda patch: patch.setattr(Lessor, "expired_leases", early), "linearizable"),
     "who waits does not": (
         lambda patch: patch.setattr(
-            EtcdAttempt, "_wait_for_predecessor", lambda self, before, revision: self._acquire()
+            EtcdAttempt, "_wait_for_predecessor", lambda self, before, revision: self.acquire()
         ),
         "linearizable",
     ),

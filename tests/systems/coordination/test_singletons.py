@@ -217,7 +217,7 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], Callable[[], No
         test_one_leads_and_the_others_refuse,
     ),
     "a former leader does not look": (
-        lambda patch: patch.setattr(ElectionCandidate, "_on_leadership_lost", lambda self: None),
+        lambda patch: patch.setattr(ElectionCandidate, "on_leadership_lost", lambda self: None),
         test_a_paused_leader_keeps_leading_until_it_checks_its_lease,
     ),
     "nobody resigns": (

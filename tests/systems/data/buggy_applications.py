@@ -41,18 +41,18 @@ class StaleFill(Noisy):
 class ExpiringLock(Noisy):
     async def exclusive(self, key):
         await self._count()
-        while not await self._acquire():
+        while not await self.acquire():
             await asyncio.sleep(0.1)
         start_s = self.now
         await asyncio.sleep(0.2)
         return start_s, self.now
 
-    async def _acquire(self):
+    async def acquire(self):
         return await self._cache.add("lock", self.name, exptime=2)
 
 
 class ExpiringSession(ExpiringLock):
-    async def _acquire(self):
+    async def acquire(self):
         session = await self.consul("consul").session(ttl=10, lock_delay=0)
         return await self.consul("consul").put("lock", self.name, acquire=session)
 

@@ -89,7 +89,7 @@ TIMEOUT = "timeout at 0.1500 s"
 )
 def test_a_message_has_its_true_fate(fault, notes):
     log = log_of(Chatty, fault)
-    unusual = {at: fate.note for at, fate in log._fates.items() if fate.note and log.events[at].time_s < 0.2}
+    unusual = {at: fate.note for at, fate in log.fates.items() if fate.note and log.events[at].time_s < 0.2}
     assert list(unusual.values()) == notes
     assert all(log.events[at] in select_events(log) for at in unusual)
 

@@ -174,4 +174,4 @@ def test_renaming_a_service_spares_one_that_is_named_like_its_shard():
 
 def test_results_know_which_shards_copy_data():
     results = sim.run(scenario_of({"call": "db"}, db=DB, users=KEYED, rollouts=MOVE), replications=1, workers=1)
-    assert results.models["baseline"]._copying_shards == {"db-s1", "db-s2", "db-s3", "db-s4"}
+    assert results.models["baseline"].copying_shards == {"db-s1", "db-s2", "db-s3", "db-s4"}

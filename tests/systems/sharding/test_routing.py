@@ -12,7 +12,7 @@ from sim.engine import simulate
 from sim.scenario.analysis import explain
 from sim.scenario.editing.references import with_renamed_part
 from sim.systems.sharding.maps import request_shares
-from sim.ui.report.diagrams.boxes import _stack_shards, call_graph, diagram_boxes
+from sim.ui.report.diagrams.boxes import call_graph, diagram_boxes, stack_shards
 from tests.systems.sharding.sharded import calls, failed_share, map_of, run_of, scenario_of, users
 
 CALL, DB = {"call": "db"}, {"shards": 4, "io": "1ms"}
@@ -96,7 +96,7 @@ def test_the_analysis_predicts_the_cache_misses_of_each_shard():
 
 def test_the_diagram_stacks_shards():
     model = scenario_of({"call": "db.read"}, stores=POSTGRES).resolve("baseline")
-    boxes, graph = _stack_shards(model, diagram_boxes(model, explain(model)), call_graph(model, explain(model)))
+    boxes, graph = stack_shards(model, diagram_boxes(model, explain(model)), call_graph(model, explain(model)))
     assert [(box.name, box.count) for box in boxes.values()] == [("users", 1), ("api", 1), ("db", 4)]
     assert graph["service api"]["service db"]["rate_per_s"] == pytest.approx(200)
 

@@ -73,7 +73,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "records use twice their bandwidth": (
         mutant(
-            "transfers._send_records",
+            "transfers.send_records",
             "consumer, size_bytes, transit_s, row",
             "consumer, 2 * size_bytes, transit_s, row",
         ),

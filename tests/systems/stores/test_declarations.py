@@ -48,7 +48,7 @@ def test_each_added_service_is_declared(section: str, kind: str, settings: dict[
     owners = *(one.settings for one in model.directories), *model.components
     declared = {service.name for owner in owners for service in owner._auxiliary_services()}
     added = {service.name for service in model.services} - OWN_SERVICES.keys()
-    assert declared == added - {one.name for one in model.directories} == model._auxiliaries.keys()
+    assert declared == added - {one.name for one in model.directories} == model.auxiliaries.keys()
 
 
 def test_the_services_of_a_plugin_belong_to_its_store(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -61,7 +61,7 @@ def test_the_services_of_a_plugin_belong_to_its_store(monkeypatch: pytest.Monkey
         def services(self, scope):
             return scope.servers(1, None), scope.servers(1, None, role="arbiter")
 
-    auxiliaries = resolved(stores={"db": "ledger"})._auxiliaries
+    auxiliaries = resolved(stores={"db": "ledger"}).auxiliaries
     assert {name for name, service in auxiliaries.items() if service.owner == "db"} == {"db-arbiter"}
 
 

@@ -111,7 +111,7 @@ BRIEF_SCAN = {"traffic.scan": "{to: api, arrivals: {spike: {base: 20/s, peak: 40
 """It fills the cache, and has the final rate of SCAN for only two requests for the popular entry."""
 MUTANTS = {
     "no item gets active": (
-        Mutant(COMMANDS, "_fetch_item", "ACTIVE if item.visited & FETCHED else FETCHED", "FETCHED"),
+        Mutant(COMMANDS, "fetch_item", "ACTIVE if item.visited & FETCHED else FETCHED", "FETCHED"),
         reduced(test_a_popular_entry_survives_a_scan, scan=BRIEF_SCAN),
     ),
     "a late class gets no page": (

@@ -16,7 +16,7 @@ from playwright.sync_api import Browser, Page
 
 import sim
 from sim.scenario.links import pack_link
-from sim.search.challenges.definition import _bundled_files
+from sim.search.challenges.definition import bundled_files
 from sim.ui.site.lesson import BUNDLED
 from tests.search.challenges.solutions import lab_solution
 from tests.ui.browser.site import check_layout, open_cards, press, served
@@ -113,7 +113,7 @@ def test_a_lab_runs_only_on_request_and_is_regraded_alike(address: str, browser:
     endless = "import js; js.hasRun = True; js.console.log('looping'); any(iter(int, 1))"
     lab = {
         "name": "unique-ids.yaml",
-        "text": _bundled_files()["unique-ids"].read_text("utf-8"),
+        "text": bundled_files()["unique-ids"].read_text("utf-8"),
         "changes": [],
         "id": "",
     }

@@ -10,7 +10,7 @@ import pytest
 
 from sim.core.plugins import load_plugin
 from sim.scenario.gallery import gallery_scenarios, plugins_of
-from sim.search.challenges.definition import _bundled_files
+from sim.search.challenges.definition import bundled_files
 from sim.ui.page.editing.source_file import WatchedFile
 from sim.ui.page.serving.dispatch import to_json
 from sim.ui.page.serving.session import Line, PageSession, TabQuery
@@ -55,7 +55,7 @@ def test_a_gallery_scenario_opens(name: str) -> None:
 SLOW_CHALLENGES = ["split-the-monolith", "ship-every-order", "finish-the-saga", "calm-the-reconnects"]
 
 
-@pytest.mark.parametrize("name", slow_for(_bundled_files(), SLOW_CHALLENGES))
+@pytest.mark.parametrize("name", slow_for(bundled_files(), SLOW_CHALLENGES))
 def test_a_challenge_opens(name: str, without_plugins: None) -> None:
     (entry,) = read_entries([name])
     assert json.loads(to_json(stored_content(entry)[0]))["replies"]["start"]["challenge"][

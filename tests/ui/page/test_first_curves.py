@@ -48,7 +48,7 @@ def test_the_first_run_starts_before_the_system_is_drawn(tmp_path: Path) -> None
     async def move_slider() -> None:
         session = PageSession(small_system(tmp_path), pool)
         session.start()
-        pool.state = await session._state_cache.find(STATE)
+        pool.state = await session.state_cache.find(STATE)
         structure = asyncio.create_task(session.structure(STATE, {}))  # the page asks for this first
         await anext(session.ask("tab", TabQuery(STATE)))
         assert "machines" in await structure

@@ -74,7 +74,7 @@ def test_a_store_is_as_near_as_the_zone_of_its_callers(kind: str) -> None:
 def placement_in_us(scenario: sim.Scenario) -> str:
     """Return the expected note, which names the zone if the outage of one would stop the whole store."""
     nodes = [node for node in scenario.resolve("baseline").nodes if node.name.startswith(("db-", "data-"))]
-    has_one_zone = {node.zone for node in nodes} == {"us-a"} and not nodes[0]._is_managed
+    has_one_zone = {node.zone for node in nodes} == {"us-a"} and not nodes[0].is_managed
     return "dsim placed db in region us" + " (zone us-a)" * has_one_zone
 
 

@@ -91,7 +91,7 @@ MUTANTS = {
     "responses draw the request's latency": Mutant(
         "sim.kernel.rpc.latency", "attempt_latency", "NETWORK_BACK if back else", ""
     ),
-    "kept draws are fresh": Mutant("sim.kernel.rpc.calls", "send_attempt", "derive(call.kept, _ZERO)", "attempt_key"),
+    "kept draws are fresh": Mutant("sim.kernel.rpc.calls", "send_attempt", "derive(call.kept, ZERO)", "attempt_key"),
     "loop turns repeat their draws": Mutant(
         "sim.model.steps.repeat", "end_iteration", "task.visit += ONE", "task.visit += ONE * 0"
     ),

@@ -100,7 +100,7 @@ def holders_of(deployment: Deployment, replication: int) -> Holders:
         return {}
     model = healthy_model(deployment)
     cluster, elections = _start(model, replication)
-    auxiliaries = {name: one.role for name, one in model._auxiliaries.items() if one.owner == system.name}
+    auxiliaries = {name: one.role for name, one in model.auxiliaries.items() if one.owner == system.name}
     holders: Holders = {}
     for service, prefix in ({system.name: ""} | auxiliaries).items():
         members = cluster.instances_of(service)

@@ -55,7 +55,7 @@ def _with_network(tree: Tree, **keys: object) -> Tree:
 def _zones(model: Model) -> list[str]:
     """Return the zones that the file names and in which something runs."""
     hosts = {instance.node for service in model.services for instance in service.all_instances}
-    nodes = (node for node in model.nodes if node.name in hosts and not (node._is_edge or node._is_managed))
+    nodes = (node for node in model.nodes if node.name in hosts and not (node.is_edge or node.is_managed))
     return sorted({node.zone for node in nodes} - {"default"})
 
 

@@ -40,7 +40,7 @@ from sim.kernel.state.codes import (
 from sim.kernel.state.events import KIND_MASK, SEQUENCE_SHIFT
 from sim.kernel.state.tables import ANNEXED, ATTEMPTS, CAPACITY, annex
 from sim.model.balancing import POLICIES
-from sim.model.balancing.policy import _SPECIALIZED
+from sim.model.balancing.policy import SPECIALIZED
 from tests.validation.swarm import caches, channels, guards, instances, lines, wires
 from tests.validation.swarm.snapshot import RESIDENT, Snapshot, chain, doubly_linked
 
@@ -280,7 +280,7 @@ def in_flight(t: Snapshot) -> Iterator[str]:
 def policy_class(t: Snapshot, row: int) -> type:
     """Return the class that runs a row of the policy table. A specialized one has other records."""
     name = t.tables.policies[row]
-    faster = _SPECIALIZED.get(name)
+    faster = SPECIALIZED.get(name)
     return (
         faster
         if faster and compiled_hook_addresses(faster)["pick"] == t.state["policy"]["pick"][row]

@@ -21,5 +21,5 @@ def test_no_replicated_write_is_lost_in_many_systems() -> None:
 
 @pytest.mark.slow
 def test_promoting_a_replica_without_votes_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Patroni, "_run_for_leader", lambda self, state: self._acquire(state))
+    monkeypatch.setattr(Patroni, "_run_for_leader", lambda self, state: self.acquire(state))
     assert any("writes were acknowledged" in sentence for seed in range(40) for sentence in failures(seed))

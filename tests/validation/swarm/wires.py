@@ -6,11 +6,11 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 
 from sim.kernel.state.codes import (
-    _ARRIVAL,
-    _DEPARTURE,
     ACKED,
+    ARRIVAL,
     CLOSED,
     CLOSING,
+    DEPARTURE,
     DIALLING,
     FLYING,
     GONE,
@@ -94,7 +94,7 @@ def drivers_of_packets(t: Snapshot) -> Iterator[str]:
     for rows in (t.heap, t.ready):
         for order, slot, generation in zip(rows.order, rows.slot, rows.generation, strict=True):
             if (
-                order & KIND_MASK in (HOP, ACKED, RESEND, _DEPARTURE, _ARRIVAL)
+                order & KIND_MASK in (HOP, ACKED, RESEND, DEPARTURE, ARRIVAL)
                 and t.packet.generation[slot] == generation
             ):
                 pending[slot] += 1
@@ -144,7 +144,7 @@ def outside_the_window(t: Snapshot) -> set[int]:
         slot
         for rows in (t.heap, t.ready)
         for order, slot in zip(rows.order, rows.slot, strict=True)
-        if order & KIND_MASK == _DEPARTURE
+        if order & KIND_MASK == DEPARTURE
     }
     return {p for p in departing | set(transferred_packets(t)) if annex(t.state)["envelope"]["is_stream"][p]}
 

@@ -11,7 +11,7 @@ from sim.experiment.long_run.questions import is_about_long_run
 from sim.experiment.selection.budgets import has_long_run
 from sim.experiment.verdicts.judging import judge_all_claims
 from sim.model.reporting.claims import Claim
-from sim.ui.report.commands.document import _to_json_data
+from sim.ui.report.commands.document import to_json_data
 from tests.validation.views.cells import Case, Check, same_estimate
 from tests.validation.views.tables import TRAFFIC_COLUMNS
 
@@ -85,7 +85,7 @@ def answers(case: Case) -> Iterator[Check]:
     for variant in case.results.variants:
         for source in case.results.models[variant].sources:
             estimates = case.results._estimates(variant, source.name)
-            document = _to_json_data(estimates)
+            document = to_json_data(estimates)
             for column in TRAFFIC_COLUMNS:
                 cell, expected = f"{variant} {source.name} {column}", case.cell(variant, column, source=source.name)
                 yield from same_estimate(cell, estimates[column], expected)

@@ -32,8 +32,8 @@ class Chronicle:
         self._tables = simulation.tables
         self._instances = list(simulation.tables.instance_row)
         self._asking: dict[tuple[int, int, int], str] = {}
-        self._attempts = Counter[tuple[int, int]]()
-        self._fates = Counter[tuple[str, str]]()
+        self.attempts = Counter[tuple[int, int]]()
+        self.fates = Counter[tuple[str, str]]()
         self._connections: dict[tuple[int, int], int] = {}
         self._env, self._now = simulation.env, 0.0
         self._run_kernel, self._control = simulation.env.run_kernel, simulation.env.apply_control_action
@@ -77,7 +77,7 @@ class Chronicle:
             for name, counts in zip(OUTCOMES, S["stat"]["outcome"][row], strict=True):
                 now[instance, name] += int(counts[0])
         for instance in self._instances:
-            new = {what: now[instance, what] - self._fates[instance, what] for what in ("offered", *OUTCOMES)}
+            new = {what: now[instance, what] - self.fates[instance, what] for what in ("offered", *OUTCOMES)}
             at_the_door = [f" ({name})" for name in AT_THE_DOOR for _ in range(new[name])]
             for fate in [*at_the_door, *[""] * (new["offered"] - len(at_the_door))]:
                 self._say(f"{instance} gets a request{fate}")
@@ -85,7 +85,7 @@ class Chronicle:
                 if name not in AT_THE_DOOR:
                     for _ in range(new[name]):
                         self._say(f"{instance} ends one: {name}")
-        self._fates = now
+        self.fates = now
 
     def _callers(self) -> None:
         S, edges = self._tables.state, self._tables.edges
@@ -106,14 +106,14 @@ class Chronicle:
                 for outcome in range(len(OUTCOMES))
             }
         )
-        learned = list((attempts - self._attempts).elements())
+        learned = list((attempts - self.attempts).elements())
         ended = [who for key, who in self._asking.items() if key not in asking]
         for who, (_, outcome) in zip(ended, learned, strict=True):
             verb = "gives up" if outcome == CANCELLED else f"has {OUTCOMES[outcome]}"
             self._say(f"{who} {verb}")
         for key, instance in gone.items():
             self._say(f"{asking[key]} asks {instance}")
-        self._asking, self._attempts = asking, attempts
+        self._asking, self.attempts = asking, attempts
 
     def _is_used(self, row: int) -> bool:
         S, free = self._tables.state, int(self._tables.state["calls"]["free"])

@@ -95,13 +95,13 @@ class RequestTraces:
             started_s,
             latency_s,
             requests["outcome"][row],
-            self._attempts(span_rows),
+            self.attempts(span_rows),
             spans["queued_s"][span_rows].tolist(),
             self._parts_s(self._item(row)),
             list(dict.fromkeys(map(fault_of_episode, active))),
         )
 
-    def _attempts(self, rows: np.ndarray) -> list[AttemptSpan]:
+    def attempts(self, rows: np.ndarray) -> list[AttemptSpan]:
         columns = {name: self._traced.span_columns[name][rows] for name in AttemptSpan._fields}
         columns |= {name: np.where(np.isnan(own), np.inf, own) for name, own in columns.items() if name.endswith("_s")}
         columns["parent"] = np.where(columns["parent"] < 0, -1, rows.searchsorted(columns["parent"]))

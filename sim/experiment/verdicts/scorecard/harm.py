@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from sim.core.numbers import format_quantity
-from sim.core.words import _agree_with_one, listed, truncate_names
+from sim.core.words import agree_with_one, listed, truncate_names
 from sim.engine.observed.flow_backlogs import job_flows, notable_backlogs
 from sim.experiment.metrics.replications import Replications
 from sim.experiment.verdicts.concerns import NOTABLE_SHARE, Concern, concerns
@@ -44,7 +44,7 @@ def _concern_clause(results: Replications, variant: str, concern: Concern) -> st
         return f"{concern.headline.format(concern.text(total))} ({', '.join(classes)})" if harmed else ""
     if not total > concern.notable:
         return ""
-    text = _agree_with_one(concern.headline.format(number := concern.text(total)))
+    text = agree_with_one(concern.headline.format(number := concern.text(total)))
     is_mean = concern.unit == "count" and "." in number and "per run" not in text
     return f"{text} per run" if is_mean else text
 

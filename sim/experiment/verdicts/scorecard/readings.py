@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Literal, NamedTuple
 
 from sim.core.compiled.histogram import quantile
-from sim.core.names import BacklogName, _FlowName, _RegionalUsers
+from sim.core.names import BacklogName, FlowName, RegionalUsers
 from sim.core.numbers import Kind, format_configured_duration
 from sim.core.statistics import Averages, Estimate, Latencies, Samples, Shares
 from sim.core.statistics.quantiles import RESOLUTION
@@ -200,7 +200,7 @@ def _class_flows(results: Replications, variant: str) -> Iterator[FlowReadings]:
     for source in results.models[variant].sources:
         key, seen = TrafficClass(source.name), results._measured(variant, source.name).seen
         requests, all_work = flow_readings(key, "class", seen), flow_readings(key, "all work", seen.all_work)
-        if seen._long_lived:
+        if seen.long_lived:
             disconnected = replace(measure_reading(MEASURES[DISCONNECTED], seen, source.name), key=key)
             requests, all_work = _without_attempts(requests, disconnected), _without_attempts(all_work)
         elif source.is_closed:  # open traffic sets its own rate
@@ -220,7 +220,7 @@ def _handler_flows(runs: Sequence[Run], outline: Outline) -> Iterator[FlowReadin
     splits = [job_scopes_by_source(run) for run in runs]
     queues = {str(BacklogName.parse(scope.name).queue) for scope in runs[0].scopes if scope.kind == "queue"}
     for name in (name for name in by_run[0] if all(name in flows for flows in by_run)):
-        seen = FlowInput.of_whole_runs(runs, [flows[name] for flows in by_run], outline._outages)
+        seen = FlowInput.of_whole_runs(runs, [flows[name] for flows in by_run], outline.outages)
         if seen.scopes[0].kind != "flow":
             yield flow_readings(Flow(name, is_job=False), "endpoint", seen)
             continue
@@ -433,10 +433,10 @@ def _asked_readings(results: Replications, variant: str, questions: Sequence[Que
         if measure.better == "neither" or metric in SUMS:
             continue
         keys: dict[str, Flow | TrafficClass] = {}
-        if _FlowName.is_reference(source):
+        if FlowName.is_reference(source):
             flows = flows_of_run(results.of(variant)[0]).items()
             keys = {str(name): Flow(name, scope.kind == "flow") for name, scope in flows if name.is_meant_by(source)}
-            if not keys and (owner := _RegionalUsers.parse(source).source) in classes:  # the users of one region
+            if not keys and (owner := RegionalUsers.parse(source).source) in classes:  # the users of one region
                 keys = {source: TrafficClass(owner)}
             subjects = list(keys)
         elif source:
@@ -447,7 +447,7 @@ def _asked_readings(results: Replications, variant: str, questions: Sequence[Que
             is_per_class = not measure.shared and (measure.table != "extra" or measure.unit == "share")
             subjects = classes if is_per_class else [""]
         for name in subjects:
-            reference = source if _FlowName.is_reference(source) else name
+            reference = source if FlowName.is_reference(source) else name
             seen = results._measured(variant, *filter(None, [reference]), span=span).seen
             reading = replace(measure_reading(measure, seen, name), key=keys.get(name))
             yield replace(reading, label=reading.label + _span_text(span, seen.runs[0]), span=span, is_relevant=True)

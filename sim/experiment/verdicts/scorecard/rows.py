@@ -9,7 +9,7 @@ from dataclasses import replace
 from itertools import starmap
 from typing import NamedTuple
 
-from sim.core.names import _FlowName
+from sim.core.names import FlowName
 from sim.core.statistics.quantiles import TAIL_OBSERVATIONS_MIN
 from sim.engine.measures.names import ERRORS
 from sim.engine.observed.subjects import Flow
@@ -218,5 +218,5 @@ def _with_question(row: Row, questions: Sequence[Question]) -> Row:
 
 def _is_about(source: str, reading: Reading) -> bool:
     if isinstance(reading.key, Flow):
-        return _FlowName.is_reference(source) and reading.key.name.is_meant_by(source)
+        return FlowName.is_reference(source) and reading.key.name.is_meant_by(source)
     return source in ("", reading.flow)

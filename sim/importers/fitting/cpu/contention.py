@@ -78,7 +78,7 @@ def mutual_slowdown_estimate(one: Intervals, other: Intervals) -> tuple[float, f
 
     It is 1 if both only compute and share one core, and 0 if they share nothing.
     """
-    until_s = min(_earliest_intervals(part, MAX_PAIRED_INTERVALS).start_s.max(initial=0.0) for part in (one, other))
+    until_s = min(earliest_intervals(part, MAX_PAIRED_INTERVALS).start_s.max(initial=0.0) for part in (one, other))
     one, other = (part.select_rows(part.start_s <= until_s).on_one_machine() for part in (one, other))
     if min(len(one), len(other)) < MIN_INTERVALS:
         return 0.0, math.inf
@@ -108,7 +108,7 @@ def _are_calls_mostly_brief(calls: Intervals) -> bool:
     return bool(np.average(usual_s[:, 0], weights=usual_s[:, 0] * usual_s[:, 1] + 1e-12) < BRIEF_S)
 
 
-def _earliest_intervals(intervals: Intervals, most: int = MAX_INTERVALS) -> Intervals:
+def earliest_intervals(intervals: Intervals, most: int = MAX_INTERVALS) -> Intervals:
     """Return at most `most` intervals, the earliest ones."""
     if len(intervals) <= most:
         return intervals
@@ -203,7 +203,7 @@ class ContentionAnalysis:
         # Self time can also hide short waits for the other one, such as an untraced ROLLBACK. Then one queue for both
         # explains the times much worse than two.
         together, *apart = (
-            SlowdownEstimator(_earliest_intervals(part)).plausible_estimates(CORES[-1])[0]
+            SlowdownEstimator(earliest_intervals(part)).plausible_estimates(CORES[-1])[0]
             for part in (Intervals.concatenate(parts), *parts)
         )
         return together.misfit <= sum(estimate.misfit for estimate in apart) + MISFIT
@@ -236,7 +236,7 @@ class ContentionAnalysis:
         if machine[0] in self.confounded:
             self.found[machine[0]] = CpuContentionEstimate(0.0, 0.0, False, (), None)
             return
-        evidence = SlowdownEstimator(_earliest_intervals(intervals))
+        evidence = SlowdownEstimator(earliest_intervals(intervals))
         configured, most = self._machine_cores(machine, is_per_process, is_shared)
         candidates = evidence.plausible_estimates(most)
         candidates = [estimate for estimate in candidates if estimate.cores == configured] or candidates
@@ -248,7 +248,7 @@ class ContentionAnalysis:
             visit = self.segments.visit[self.segments.rows[name]]
             self.lost_s += np.bincount(visit, intervals.duration_s[rows] - work_s[rows], len(self.lost_s))
             share, error = best.cpu_share, (best.cpu_share_bound(1.0) - best.cpu_share_bound(-1.0)) / 2.0
-            exclusive = self._exclusive_time_share(name, _earliest_intervals(intervals.select_rows(rows)), best)
+            exclusive = self._exclusive_time_share(name, earliest_intervals(intervals.select_rows(rows)), best)
             if exclusive:
                 share = exclusive[0] + (1.0 - exclusive[0]) * share
                 error = math.hypot(exclusive[1] * (1.0 - best.cpu_share), (1.0 - exclusive[0]) * error)
@@ -364,7 +364,7 @@ class ContentionAnalysis:
             [own, *(recorded[name].select_rows(rows) for name, rows in stores.items())]
         ).on_one_machine()
         local = local.select_rows(np.lexsort((local.start_s, local.request)))
-        estimate = SlowdownEstimator(_earliest_intervals(local), by_request=True).fit(1)
+        estimate = SlowdownEstimator(earliest_intervals(local), by_request=True).fit(1)
         if not estimate.is_observed:
             return None
         work_s = float(ConcurrencyTimeline(local).integrate(local, relative_speeds(estimate.cpu_share, 1)).sum())

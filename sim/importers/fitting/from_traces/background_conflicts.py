@@ -10,7 +10,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from sim.importers.fitting.cpu.contention import MIN_INTERVALS, _earliest_intervals
+from sim.importers.fitting.cpu.contention import MIN_INTERVALS, earliest_intervals
 from sim.importers.fitting.cpu.cpu_metrics import entry_for_part
 from sim.importers.fitting.cpu.replicas import ReplicaPlacement
 from sim.importers.fitting.cpu.segments import SelfTimeSegments
@@ -148,7 +148,7 @@ class MergeConflicts:
 
 def _cpu_share(intervals: Intervals, slack_s: float, errors: float, *, has_worker_limit: bool = False) -> float:
     """Return the CPU share that contention for one core or one event loop shows, plus so many standard errors."""
-    intervals = _earliest_intervals(intervals)
+    intervals = earliest_intervals(intervals)
     # Waiting for a worker resembles waiting for an event loop.
     serial = None if has_worker_limit else estimate_exclusive_time_share(intervals, slack_s)
     exclusive, error = serial or (0.0, 0.0)

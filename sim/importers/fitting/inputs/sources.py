@@ -48,7 +48,7 @@ from sim.importers.plausibility import fact_doubts
 from sim.importers.telemetry.documents import STANDARD_INPUT, TRACE_FILE_NAME, first_bytes
 from sim.importers.telemetry.protobuf import is_protobuf
 from sim.importers.telemetry.reading import NoSpansError, read_spans
-from sim.scenario.gallery import _bundled_or_given
+from sim.scenario.gallery import bundled_or_given
 
 NEEDED = f"must be {all_inputs()}"
 HEAD_BYTES = 1 << 16
@@ -103,7 +103,7 @@ def read_sources(
             if len(locations) == 1 and log_format is None:
                 raise
             sorting.left_out.append(str(error))
-    sorting.monitoring._check_log_format()
+    sorting.monitoring.check_log_format()
     return sorting.build_sources()
 
 
@@ -182,7 +182,7 @@ class _SourceClassifier:
             refuse_if_confined("a server's address")
             return self.monitoring.ask(str(location))
         check_readable(location)
-        path = _bundled_or_given(Path(location))
+        path = bundled_or_given(Path(location))
         if not path.is_dir():
             if str(path) != STANDARD_INPUT and not path.exists():
                 shown = (

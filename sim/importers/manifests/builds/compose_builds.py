@@ -16,7 +16,7 @@ from sim.importers.command_lines import GUNICORN_FILE
 from sim.importers.manifests.builds.container_files import ContainerFiles
 from sim.importers.manifests.builds.start_scripts import follow_start_script
 from sim.importers.manifests.roles.containers import Container
-from sim.importers.manifests.roles.source_code import _read_small_file
+from sim.importers.manifests.roles.source_code import read_small_file
 from sim.importers.manifests.syntax.compose_files import ComposeFiles
 from sim.importers.manifests.syntax.dockerfiles import BuildStage, default_dockerfile, parse_dockerfile
 from sim.importers.manifests.syntax.documents import ManifestMap, file_label, read_manifest_text
@@ -74,10 +74,10 @@ def apply_build(
     container.has_entrypoint, container.has_arguments = (
         service.get(key) is not None for key in ("entrypoint", "command")
     )
-    _apply_image_command(container, build, mounts or {})
+    apply_image_command(container, build, mounts or {})
 
 
-def _apply_image_command(container: Container, build: ImageBuild, mounts: Mapping[str, Path]) -> None:
+def apply_image_command(container: Container, build: ImageBuild, mounts: Mapping[str, Path]) -> None:
     stage = build.stage
     if not container.has_entrypoint:
         arguments = "" if stage.ignores_command else container.command if container.has_arguments else stage.command
@@ -85,11 +85,11 @@ def _apply_image_command(container: Container, build: ImageBuild, mounts: Mappin
             arguments = f"sh -c {arguments}"
         container.where = container.where if container.command else stage.where or container.where
         container.command = " ".join(f"{stage.entrypoint} {arguments}".split())
-    _apply_start_script(container, build, mounts)
-    container.builder_images = stage.builder_images if stage._runs_built_file(container.command) else ()
+    apply_start_script(container, build, mounts)
+    container.builder_images = stage.builder_images if stage.runs_built_file(container.command) else ()
 
 
-def _apply_start_script(container: Container, build: ImageBuild | None, mounts: Mapping[str, Path]) -> None:
+def apply_start_script(container: Container, build: ImageBuild | None, mounts: Mapping[str, Path]) -> None:
     follow_start_script(container, _container_files(build, mounts))
 
 
@@ -113,6 +113,6 @@ def add_settings_files(container: Container, build: ImageBuild | None, mounts: M
             named = named or _CONFIG_OPTION.search(arguments.value or "")
         files = _container_files(build, mounts)
         if program == "sidekiq" and (lock := files.find("Gemfile.lock")):
-            container.settings_files[lock.name] = _read_small_file(lock) or "", file_label(lock)
+            container.settings_files[lock.name] = read_small_file(lock) or "", file_label(lock)
         if file := files.find(posixpath.join(container.start_folder, named[1] if named else usual)):
             container.settings_files[usual.rpartition("/")[2]] = read_manifest_text(file), file_label(file)

@@ -16,13 +16,13 @@ from sim.core.errors import DsimError
 from sim.importers.command_lines import CommandLine, expand_shell_variables, infer_server
 from sim.importers.manifests.builds.compose_builds import (
     ImageBuild,
-    _apply_image_command,
-    _apply_start_script,
     add_settings_files,
+    apply_image_command,
+    apply_start_script,
 )
 from sim.importers.manifests.builds.start_scripts import sets_count
 from sim.importers.manifests.roles.containers import Container, _is_application
-from sim.importers.manifests.roles.source_code import _read_small_file
+from sim.importers.manifests.roles.source_code import read_small_file
 from sim.importers.manifests.roles.workers import infer_background, infer_consumer, runs_server
 from sim.importers.manifests.syntax.dockerfiles import BuildStage, default_dockerfile, parse_dockerfile
 from sim.importers.manifests.syntax.documents import file_label
@@ -63,7 +63,7 @@ def guess_build(name: str, container: Container, folder: Path, roots: Sequence[P
 
 def _likely_stage(name: str, file: Path, tags: Sequence[str]) -> BuildStage:
     """Return a stage that a tag names, or else the last one. A server takes precedence over later background jobs."""
-    text = _read_small_file(file) or ""
+    text = read_small_file(file) or ""
     names = _STAGE_NAME.findall(text.lower())[-MAX_STAGES:]
     final = [one for one in reversed(names) if not _DEVELOPMENT.search(one)]
 
@@ -95,7 +95,7 @@ def _is_background(name: str, stage: BuildStage) -> bool:
 def _without_build(container: Container, mounts: Mapping[str, Path]) -> Container:
     """Return a copy of a container with only the settings from its manifest and mounted files."""
     declared = replace(container, settings_files=dict(container.settings_files))
-    _apply_start_script(declared, None, mounts)
+    apply_start_script(declared, None, mounts)
     expand_shell_variables(declared)
     add_settings_files(declared, None, mounts)
     return declared
@@ -107,7 +107,7 @@ def apply_guessed_build(name: str, container: Container, build: ImageBuild, moun
     Return False, and change nothing, if that would make a worker a server, or if the files cannot be read.
     """
     image = replace(container, variables=build.stage.variables | container.variables, settings_files={})
-    _apply_image_command(image, build, mounts)
+    apply_image_command(image, build, mounts)
     expand_shell_variables(image)
     if name_suggests(name, "workers") and runs_server(image):
         return False

@@ -12,7 +12,7 @@ from sim.importers.command_lines import short_image_name
 from sim.importers.manifests.builds.compose_builds import ImageBuild
 from sim.importers.manifests.builds.mounts import configuration_files, copied_files, usual_nginx_file
 from sim.importers.manifests.roles.containers import Container
-from sim.importers.manifests.roles.source_code import _read_small_file
+from sim.importers.manifests.roles.source_code import read_small_file
 from sim.importers.manifests.syntax.dockerfiles import parse_dockerfile
 from sim.importers.manifests.syntax.documents import ManifestMap, file_label, parse_documents, read_manifest_text
 
@@ -24,7 +24,7 @@ def build_folders(root: Path) -> Iterator[tuple[str, Path]]:
     """Yield the names of services and images, each with the folder below `root` from which it is built."""
     for file in _BUILD_FILES:
         try:
-            documents = parse_documents(_read_small_file(root / file) or "", file)
+            documents = parse_documents(read_small_file(root / file) or "", file)
         except DsimError:
             continue
         for name, context, dockerfile in (build for document in documents for build in _builds(document)):
@@ -48,7 +48,7 @@ def _builds(document: ManifestMap) -> Iterator[tuple[str, str, str]]:
 
 def add_nginx_build(container: Container, dockerfile: Path, roots: Sequence[Path]) -> None:
     """Add the configuration that an image based on nginx copies. Its context is the Dockerfile's folder or a root."""
-    text = _read_small_file(dockerfile) or ""
+    text = read_small_file(dockerfile) or ""
     stage = parse_dockerfile(text, file_label(dockerfile), "", {})
     usual = {} if stage.base_image else usual_nginx_file([dockerfile.parent])
     if "nginx" not in stage.base_image and not usual:

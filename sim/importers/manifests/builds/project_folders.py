@@ -12,7 +12,7 @@ from sim.core.confinement import is_readable
 from sim.core.errors import DsimError
 from sim.core.words import listed, service_name_stem, truncate_names
 from sim.importers.command_lines import short_image_name
-from sim.importers.manifests.builds.compose_builds import _apply_start_script
+from sim.importers.manifests.builds.compose_builds import apply_start_script
 from sim.importers.manifests.builds.guessed_builds import apply_guessed_build, guess_build
 from sim.importers.manifests.builds.image_builds import add_nginx_build, add_usual_nginx_file, build_folders
 from sim.importers.manifests.calls.dependencies import (
@@ -21,7 +21,7 @@ from sim.importers.manifests.calls.dependencies import (
     store_drivers,
 )
 from sim.importers.manifests.roles.application_files import read_application_files, read_env_files
-from sim.importers.manifests.roles.containers import _WORKLOAD_SUFFIX, Container, _is_application
+from sim.importers.manifests.roles.containers import WORKLOAD_SUFFIX, Container, _is_application
 from sim.importers.manifests.roles.source_code import search_source_code
 from sim.importers.manifests.syntax.dockerfiles import default_dockerfile
 from sim.importers.manifests.syntax.documents import file_label
@@ -47,7 +47,7 @@ _TIER_FOLDERS = {
 
 def _stem(name: str) -> str:
     return service_name_stem(
-        re.sub(r"^(service|svc|ms)[-_]|[-_](microservice|ms|srv|container)$", "", _WORKLOAD_SUFFIX.sub("", name))
+        re.sub(r"^(service|svc|ms)[-_]|[-_](microservice|ms|srv|container)$", "", WORKLOAD_SUFFIX.sub("", name))
     )
 
 
@@ -175,7 +175,7 @@ class ProjectFolders:
 
     def _tier_folders(self, name: str) -> list[Path]:
         """Return the usual folders of a front or back end, and then the only one such as `spring-backend`."""
-        bare = _WORKLOAD_SUFFIX.sub("", name).removesuffix("-container")
+        bare = WORKLOAD_SUFFIX.sub("", name).removesuffix("-container")
         tier = next((names for pattern, names in _TIER_FOLDERS.items() if re.fullmatch(pattern, bare)), ())
         longer = [path for path in self._folders.values() if bare in tier[:1] and name_words(path.name)[-1:] == [bare]]
         return [*filter(None, map(self._folders.get, tier)), *(longer if len(longer) == 1 else ())]
@@ -213,7 +213,7 @@ class ProjectFolders:
         if build and apply_guessed_build(name, container, build, mounts):
             self.used.append(file_label(folders[0]))
         else:
-            _apply_start_script(container, None, mounts)
+            apply_start_script(container, None, mounts)
 
     def _named_dockerfiles(self, name: str) -> list[Path]:
         stems = dict.fromkeys([name, _stem(name), _stem(re.sub(_AFFIXES[0], "", name))])

@@ -12,7 +12,7 @@ from itertools import pairwise
 from sim.importers.command_lines import CommandLine, Variable, infer_server
 from sim.importers.manifests.builds.container_files import ContainerFiles
 from sim.importers.manifests.roles.containers import Container
-from sim.importers.manifests.roles.source_code import _read_small_file
+from sim.importers.manifests.roles.source_code import read_small_file
 from sim.importers.manifests.roles.workers import infer_background, infer_consumer, runs_server
 from sim.importers.manifests.shell.interpreter import SHELL, Script, ShellInterpreter
 from sim.importers.manifests.shell.state import StartedProgram, UnsupportedScriptError
@@ -99,7 +99,7 @@ def _read_script(path: str, container: Container, files: ContainerFiles) -> Scri
         if container.file_targets.get(where) == path:
             return Script(text, where)
     file = files.find(path)
-    content = _read_small_file(file) if file else None
+    content = read_small_file(file) if file else None
     return Script(content, file_label(file)) if file and content is not None else None
 
 

@@ -11,7 +11,7 @@ from sim.core.units import UnitError, format_duration, parse_duration
 from sim.core.words import service_name_stem
 from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests.roles.address_origins import AddressOrigin
-from sim.importers.manifests.roles.containers import _STORE_WORD, _WORKLOAD_SUFFIX, Container, runs_nginx
+from sim.importers.manifests.roles.containers import STORE_WORD, WORKLOAD_SUFFIX, Container, runs_nginx
 from sim.importers.manifests.roles.limits import database_transport
 from sim.importers.manifests.roles.store_settings import LOCKING_STORE_IMAGES
 from sim.importers.manifests.syntax.unknown_numbers import is_unknown_number
@@ -29,14 +29,14 @@ _HOST = re.compile(
 )
 _OPTION = re.compile(r"(?i)(database|db|catalog|schema|user|id|name|password|pwd|authSource|replicaSet)=$")
 """The keys of a connection string whose values are not hosts."""
-_NOT_A_CALL = re.compile(
+NOT_A_CALL = re.compile(
     r"^(OTEL|JAEGER|ZIPKIN|DD|SENTRY|STATSD)_|^NO_PROXY$|CORS|(?<!API_)(?<!BACKEND_)ORIGIN|ORIGINS"
     r"|ALLOWED|REDIRECT|PUBLIC_|ADVERTISED"
     r"|^(VITE|REACT_APP|VUE_APP)_(?!\w*PROXY)|TRUSTED|CALLBACK|^VIRTUAL_HOST$|^LETSENCRYPT_|METRICS_EXPORT"
     r"|ISSUER|AUDIENCE|JWK_SET|HEALTH_?CHECK_(URL|ENDPOINT)$"
 )
-_NOT_A_ROUTE = re.compile(r"^EUREKA|SWAGGER|SPRINGDOC|FRONTEND|GLOBALCONFIGURATION")
-_LINK_FOR_BROWSERS = re.compile(r"(FRONT_?END|FRONT|CLIENT|SITE|APP|WEB)_(BASE_)?URL|FRONTEND(_HOST|_DOMAIN)?")
+NOT_A_ROUTE = re.compile(r"^EUREKA|SWAGGER|SPRINGDOC|FRONTEND|GLOBALCONFIGURATION")
+LINK_FOR_BROWSERS = re.compile(r"(FRONT_?END|FRONT|CLIENT|SITE|APP|WEB)_(BASE_)?URL|FRONTEND(_HOST|_DOMAIN)?")
 """Variables with which a back end writes links to its front end."""
 _QUEUE = re.compile(r"BROKER|QUEUE|CELERY(?!_RESULT)|SIDEKIQ|BULL|(^|_)RQ_|JOBS?_|MESSENGER")
 _SECRET = re.compile(r"PASS|SECRET|TOKEN|CREDENTIAL|PRIVATE|_KEY$|_PIN$")
@@ -49,12 +49,12 @@ _SETTING = re.compile(
 _DATABASE = ("db", "database", "springdatasource", "datasource", "sql", "sqlalchemy", "pg")
 _SQL_OR_UNKNOWN = re.compile(f"|.*(sql|mariadb|percona|cockroach).*|{LOCKING_STORE_IMAGES}")
 _STORE_AFFIXES = (
-    rf"[-_]?{_STORE_WORD}(?:[-_]?[0-9])?$",
-    rf"^{_STORE_WORD}[-_]",
-    rf"(?:[-_]{_STORE_WORD}){{2}}$",
+    rf"[-_]?{STORE_WORD}(?:[-_]?[0-9])?$",
+    rf"^{STORE_WORD}[-_]",
+    rf"(?:[-_]{STORE_WORD}){{2}}$",
 )
 """What a database's name may add to that of its owner: `cart-db-1`, `db-cart`, `cart-mongo-db`."""
-_IN_FILE = "a configuration file"
+IN_FILE = "a configuration file"
 MAX_BARE_SECONDS = 200
 """A timeout without a unit is taken as seconds below this number, and else as milliseconds."""
 
@@ -75,12 +75,12 @@ class HostResolver:
                 owners[port].append(part.name)
         return owners
 
-    def _by_port(self, port: str) -> list[str]:
+    def by_port(self, port: str) -> list[str]:
         """Return the only back end that has a port, if there is one."""
         owners = self._port_owners.get(port, [])
         return [*owners] if len(owners) == 1 and not name_suggests(owners[0], "user_interfaces") else []
 
-    def _add_server(self, address: str, pool: str, where: str) -> str | None:
+    def add_server(self, address: str, pool: str, where: str) -> str | None:
         """Return a part for a server in a proxy's pool, if no manifest declares the services. Here one does."""
         return None
 
@@ -109,7 +109,7 @@ def links_to_own_stores(parts: Mapping[str, SystemPart], links: Iterable[Service
     Many programs have that address built in. `parts` is keyed by the names in the manifests.
     """
     called = {link.callee for link in links if not link.why.endswith("depends_on")}
-    parts = {_WORKLOAD_SUFFIX.sub("", name): part for name, part in parts.items()}
+    parts = {WORKLOAD_SUFFIX.sub("", name): part for name, part in parts.items()}
     owners = {service_name_stem(name): part for name, part in parts.items() if part.role == "service"}
     stems = (
         ([service_name_stem(re.sub(affix, "", name.lower())) for affix in _STORE_AFFIXES], part)
@@ -186,7 +186,7 @@ def address_stem(variable: str) -> str | None:
     if "CONNECTIONSTRINGS_" in upper:
         return upper
     suffix = ADDRESS.search(upper) or product_pattern("variables", "joined_addresses").search(upper)
-    return upper[: suffix.start()] if suffix and not _NOT_A_CALL.search(upper) else None
+    return upper[: suffix.start()] if suffix and not NOT_A_CALL.search(upper) else None
 
 
 def is_queue_variable(variable: str) -> bool:
@@ -197,7 +197,7 @@ def is_queue_variable(variable: str) -> bool:
 def _mentioned_addresses(part: SystemPart, container: Container, hosts: HostResolver) -> Iterator[ServiceLink]:
     for text, where in container.files:
         for callee in parts_named_in(re.sub(r"(?<!\S)#.*", "", text), hosts, is_address=False):
-            yield ServiceLink(part.name, callee, f"{where} {_IN_FILE}")
+            yield ServiceLink(part.name, callee, f"{where} {IN_FILE}")
     links = [*_variable_links(part, container, hosts), *_file_setting_links(part, container, hosts)]
     yield from sorted(links, key=lambda link: link.is_doubtful)
     for step in re.split(r"&&|;| -- ", container.command):
@@ -218,30 +218,30 @@ def _file_setting_links(part: SystemPart, container: Container, hosts: HostResol
     """Yield a link for each address in a configuration file. A `CART_SERVICE_URL` that is empty or on localhost is a
     default for development, and only its name tells the callee."""
     for name, (value, where) in container.file_settings.items():
-        if _NOT_A_CALL.search(name) or _NOT_A_ROUTE.search(name) or _LINK_FOR_BROWSERS.fullmatch(name):
+        if NOT_A_CALL.search(name) or NOT_A_ROUTE.search(name) or LINK_FOR_BROWSERS.fullmatch(name):
             continue
         is_address = address_stem(name) is not None or name.endswith(
             ("SERVICEID", "SERVICE_ID", "SERVICENAME", "_TARGET")
         )
         for callee in parts_named_in(value or "", hosts, is_address=is_address):
-            yield ServiceLink(part.name, callee, f"{where} {_IN_FILE}")
+            yield ServiceLink(part.name, callee, f"{where} {IN_FILE}")
         stem = address_stem(name) or ""
         is_default = not value or re.search(r"\b(localhost|127\.0\.0\.1)\b", value)
         if is_default and ("SERVICE" in stem or part.is_gateway) and (named := hosts.by_variable(stem)):
-            yield ServiceLink(part.name, named, f"{where} {_IN_FILE}, by a setting's name")
+            yield ServiceLink(part.name, named, f"{where} {IN_FILE}, by a setting's name")
         elif part.is_gateway:
-            for callee in _local_port_owner(value or "", hosts):
-                yield ServiceLink(part.name, callee, f"{where} {_IN_FILE}, by the port")
+            for callee in local_port_owner(value or "", hosts):
+                yield ServiceLink(part.name, callee, f"{where} {IN_FILE}, by the port")
 
 
-def _is_front_tier(part: SystemPart) -> bool:
+def is_front_tier(part: SystemPart) -> bool:
     return part.is_gateway or name_suggests(part.name, "gateways") or "front" in part.name
 
 
-def _local_port_owner(address: str, hosts: HostResolver) -> list[str]:
+def local_port_owner(address: str, hosts: HostResolver) -> list[str]:
     """Return the only back end that has the port of an address on localhost, if there is one."""
     port = re.search(r"//localhost:([0-9]+)", address)
-    return hosts._by_port(port[1]) if port else []
+    return hosts.by_port(port[1]) if port else []
 
 
 def _variable_links(part: SystemPart, container: Container, hosts: HostResolver) -> list[ServiceLink]:
@@ -253,7 +253,7 @@ def _variable_links(part: SystemPart, container: Container, hosts: HostResolver)
     links, is_listed = [], False
     for name, (value, where) in container.variables.items():
         upper, stem = _normalized_name(name), address_stem(name)
-        if _NOT_A_CALL.search(upper):
+        if NOT_A_CALL.search(upper):
             continue
         if value:
             callees, why = list(parts_named_in(value, hosts, is_address=stem is not None)), f"{where} {name}"
@@ -262,7 +262,7 @@ def _variable_links(part: SystemPart, container: Container, hosts: HostResolver)
             callees, why = [callee] if callee else [], f"{where} {name}, by its name"
         if part.name in callees:
             is_listed |= name not in container.unique_variables or hosts.by_variable(stem or "") == part.name
-        is_for_browsers = part.role == "service" and bool(_LINK_FOR_BROWSERS.fullmatch(upper))
+        is_for_browsers = part.role == "service" and bool(LINK_FOR_BROWSERS.fullmatch(upper))
         links += [
             ServiceLink(part.name, callee, why, is_doubtful=is_for_browsers, holds_jobs=is_queue_variable(name))
             for callee in callees
@@ -271,7 +271,7 @@ def _variable_links(part: SystemPart, container: Container, hosts: HostResolver)
     services = {link.callee for link in links if hosts.parts[link.callee].role == "service"}
     # nginx uses only the variables that its configuration names.
     is_configured = runs_nginx(part) and bool(container.files)
-    if is_configured or (is_listed and len(services) > 2 and not _is_front_tier(part)):
+    if is_configured or (is_listed and len(services) > 2 and not is_front_tier(part)):
         for link in links:
             link.is_doubtful |= link.callee in services
     if (part.role == "proxy" and not part.is_pooler) or ("front" in part.name and services - {part.name}):
@@ -306,7 +306,7 @@ def unresolved_addresses(container: Container, hosts: HostResolver) -> Iterator[
         is_call = found and found[1] != "localhost" and ADDRESS.search(_normalized_name(name))
         if (
             is_call
-            and not _NOT_A_CALL.search(_normalized_name(name))
+            and not NOT_A_CALL.search(_normalized_name(name))
             and not any(parts_named_in(value or "", hosts, is_address=True))
         ):
             yield name

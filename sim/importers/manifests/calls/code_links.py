@@ -9,11 +9,11 @@ from collections.abc import Collection, Iterable
 from sim.importers.command_lines import Variable
 from sim.importers.known import ServiceLink, SystemPart
 from sim.importers.manifests.calls.calls import (
-    _NOT_A_CALL,
-    _NOT_A_ROUTE,
+    NOT_A_CALL,
+    NOT_A_ROUTE,
     HostResolver,
-    _local_port_owner,
     address_stem,
+    local_port_owner,
     parts_named_in,
 )
 from sim.importers.manifests.calls.store_addresses import store_addresses
@@ -106,7 +106,7 @@ def _callees(address: CodeAddress, part: SystemPart, container: Container, hosts
         return []
     name = setting_name(address)
     is_proxy_target = address.identifier == "target" and name.startswith(("VITE_", "VUE_APP_", "REACT_APP_"))
-    if (_NOT_A_CALL.search(name) and not is_proxy_target) or (_NOT_A_ROUTE.search(name) and not part.is_gateway):
+    if (NOT_A_CALL.search(name) and not is_proxy_target) or (NOT_A_ROUTE.search(name) and not part.is_gateway):
         return []
     given = container.variables.get(name) or container.file_settings.get(name)
     if address.identifier == INJECTED and not (given := _spring_setting(container, name)):
@@ -123,7 +123,7 @@ def _callees(address: CodeAddress, part: SystemPart, container: Container, hosts
         is_specific |= bool(address.variable and "-" in full_name and named == full_name)
         callees = [named] if named and is_specific and hosts.parts[named].role == "service" else []
     if not callees and part.is_gateway:
-        callees = _local_port_owner(value, hosts)
+        callees = local_port_owner(value, hosts)
     return [
         callee
         for callee in callees

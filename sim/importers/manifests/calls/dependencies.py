@@ -11,15 +11,15 @@ from sim.core.confinement import is_readable
 from sim.importers.command_lines import Variable
 from sim.importers.manifests.calls.calls import address_stem
 from sim.importers.manifests.calls.store_addresses import (
-    _LOOPBACK,
     ANY_DATABASE,
+    LOOPBACK,
     StoreAddress,
-    _is_database,
     guess_store_product,
+    is_database,
     store_addresses,
 )
 from sim.importers.manifests.roles.containers import Container
-from sim.importers.manifests.roles.source_code import _read_small_file
+from sim.importers.manifests.roles.source_code import read_small_file
 from sim.importers.products import PRODUCTS
 
 PACKAGE_FILES = (
@@ -63,7 +63,7 @@ def add_database_engine(container: Container, drivers: Mapping[str, str]) -> Non
     """Give an address such as `DB_HOST` the engine of the application's only database driver."""
     addresses = list(store_addresses(container))
     has_address = {address.product for address in addresses} - SQL_ENGINES
-    engines = [product for product in drivers if _is_database(product) and product not in has_address]
+    engines = [product for product in drivers if is_database(product) and product not in has_address]
     for address in addresses if len(engines) == 1 and ANY_DATABASE not in drivers else ():
         if address.product == ANY_DATABASE:
             name = f"{address_stem(address.variable)}_ENGINE"
@@ -73,7 +73,7 @@ def add_database_engine(container: Container, drivers: Mapping[str, str]) -> Non
 def add_driver_addresses(container: Container, drivers: Mapping[str, str]) -> None:
     """Assume that variables outside the files give each driver an address, unless the container has one."""
     given = {address.product for address in store_addresses(container)}
-    if ANY_DATABASE in given or any(map(_is_database, given)):
+    if ANY_DATABASE in given or any(map(is_database, given)):
         given |= database_drivers(drivers).keys()
     for product, where in drivers.items():
         if product not in given:
@@ -84,7 +84,7 @@ def add_expected_addresses(container: Container, drivers: Mapping[str, str]) -> 
     """Add the variables that the code or its settings name for a store whose driver has no address yet."""
     settings = container.explicit_settings()
     given = {address.product for address in store_addresses(container)}
-    given |= {address.product for address in _addresses_in(settings) if address.host not in ("", *_LOOPBACK)}
+    given |= {address.product for address in _addresses_in(settings) if address.host not in ("", *LOOPBACK)}
     given |= SQL_ENGINES if ANY_DATABASE in given else set()
     missing = {product: where for product, where in drivers.items() if product not in given}
     names = sorted(filter(address_stem, {*container.code.words, *container.file_settings} - container.variables.keys()))
@@ -103,7 +103,7 @@ def _addresses_in(variables: dict[str, Variable]) -> list[StoreAddress]:
 
 def database_drivers(drivers: Mapping[str, str]) -> dict[str, str]:
     """Return only the drivers of databases. Project templates include the others even if they are not used."""
-    return {product: where for product, where in drivers.items() if product == ANY_DATABASE or _is_database(product)}
+    return {product: where for product, where in drivers.items() if product == ANY_DATABASE or is_database(product)}
 
 
 def _files(folder: Path, patterns: tuple[str, ...]) -> list[Path]:
@@ -114,6 +114,6 @@ def _files(folder: Path, patterns: tuple[str, ...]) -> list[Path]:
 def _lines(folder: Path, patterns: tuple[str, ...]) -> Iterator[tuple[str, str]]:
     for file in _files(folder, patterns):
         label = (folder.name / file.relative_to(folder)).as_posix()
-        text = _FOR_DEVELOPMENT.sub(lambda found: "\n" * found[0].count("\n"), _read_small_file(file) or "")
+        text = _FOR_DEVELOPMENT.sub(lambda found: "\n" * found[0].count("\n"), read_small_file(file) or "")
         for number, line in enumerate(text.splitlines(), 1):
             yield line[:MAX_LINE_LENGTH], f"{label}:{number}"

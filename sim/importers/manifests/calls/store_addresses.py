@@ -33,7 +33,7 @@ _URL = re.compile(r"(?:jdbc:|r2dbc:)?([a-z][a-z0-9]*)(?:\+[\w+]+)?://(?:\S*@)?([
 _PRIVATE_IP = r"(?:10|172\.(?:1[6-9]|2[0-9]|3[01])|192\.168)\.[0-9.]+"
 _IN_CLUSTER = re.compile(rf"\.svc\b|^{_PRIVATE_IP}$|^host\.docker\.internal$")
 """Hosts with a dot that may still be a service of the files: a cluster IP, or a port published on Docker's host."""
-_EMBEDDED = re.compile(
+EMBEDDED = re.compile(
     r"^(sqlite|file|jdbc:(h2|sqlite|hsqldb|derby))|^[./]|:memory:"
     r"|(?i:(source|filename)=[^;]{0,300}\.db|\.sqlite3?)(;|$)"
 )
@@ -42,7 +42,7 @@ _EMBEDDED_ENGINE = re.compile(
 )
 _SQL_SERVER = re.compile(r"initial catalog=|,1433\b|user( id)?=sa;|trustservercertificate", re.IGNORECASE)
 _MAX_REMOTE_STORES = 10
-_LOOPBACK = ("localhost", "127.0.0.1", "0.0.0.0", "[::1]")
+LOOPBACK = ("localhost", "127.0.0.1", "0.0.0.0", "[::1]")
 
 
 class StoreAddress(NamedTuple):
@@ -116,14 +116,14 @@ class StoreFinder:
         """
         if not container.drivers:
             return []
-        databases = {ANY_DATABASE, *filter(_is_database, PRODUCTS["addresses"])} - _overridden_products(container)
+        databases = {ANY_DATABASE, *filter(is_database, PRODUCTS["addresses"])} - overridden_products(container)
         addresses = [address for address in _project_addresses(container) if address.product in databases]
         if any(hosts.by_host(address.host) for address in addresses):
             return []
         named = {
             address.product
             for address in addresses
-            if address.product not in self._declared or address.host in _LOOPBACK or self._candidates(address)
+            if address.product not in self._declared or address.host in LOOPBACK or self._candidates(address)
         }
         return [
             StoreAddress(product, "", "a driver", where)
@@ -134,11 +134,11 @@ class StoreFinder:
     def _remote_in_files(self, container: Container, hosts: HostResolver) -> list[StoreAddress]:
         """Return the addresses in configuration files of products that neither the manifests nor variables have."""
         settings = container.explicit_settings()
-        taken = _overridden_products(container) | self._declared | {ANY_BROKER}
+        taken = overridden_products(container) | self._declared | {ANY_BROKER}
         return [
             address
             for address in store_addresses(Container("", "", "", settings))
-            if address.product not in taken and address.host not in ("", *_LOOPBACK) and not hosts.by_host(address.host)
+            if address.product not in taken and address.host not in ("", *LOOPBACK) and not hosts.by_host(address.host)
         ]
 
     def _identify_custom_stores(self, client: SystemPart, container: Container, hosts: HostResolver) -> None:
@@ -176,7 +176,7 @@ class StoreFinder:
 
     def _file_links(self, part: SystemPart, container: Container, hosts: HostResolver) -> list[ServiceLink]:
         """Link a service to the only store of a product for which its configuration and code have no usable host."""
-        overridden = _overridden_products(container)
+        overridden = overridden_products(container)
         remote = [
             ServiceLink(part.name, store.name, f"{address.where} a configuration file")
             for address in self._remote_in_files(container, hosts)
@@ -185,7 +185,7 @@ class StoreFinder:
         return remote + [
             ServiceLink(part.name, stores[0].name, f"{address.where} by the store's product")
             for address in _project_addresses(container)
-            if address.host in _LOOPBACK or not (_is_remote(address.host) or hosts.by_host(address.host))
+            if address.host in LOOPBACK or not (_is_remote(address.host) or hosts.by_host(address.host))
             if address.product not in overridden
             if len(stores := self._by_product[address.product]) == 1
         ]
@@ -206,14 +206,14 @@ class StoreFinder:
                 continue
             if address.host and address_stem(address.variable) is None and address.product in self._declared:
                 continue  # A URL in another kind of variable, such as that of a migration tool, proves little.
-            if address.host not in _LOOPBACK:
+            if address.host not in LOOPBACK:
                 yield address
             elif has_pooler or containers[0].is_on_host_network or self._by_product[address.product]:
                 yield address._replace(host="")
 
     def _candidates(self, address: StoreAddress) -> list[SystemPart]:
         """Return the stores that an address may refer to. A host outside the cluster is never a store of the files."""
-        engines = filter(_is_database, PRODUCTS["addresses"]) if address.product == ANY_DATABASE else ()
+        engines = filter(is_database, PRODUCTS["addresses"]) if address.product == ANY_DATABASE else ()
         for product in (address.product, *engines):
             if (product, address.host) in self._external:
                 return [self._external[product, address.host]]
@@ -222,7 +222,7 @@ class StoreFinder:
             return []
         if address.product == ANY_BROKER:
             return self._by_product[ANY_BROKER] or self._by_product["jobs"]
-        return self._by_product[address.product] or (self._by_product[""] if _is_database(address.product) else [])
+        return self._by_product[address.product] or (self._by_product[""] if is_database(address.product) else [])
 
     def _index_store(self, part: SystemPart) -> None:
         product = address_product(part)
@@ -255,7 +255,7 @@ class StoreFinder:
         if is_assumed or not address.host:
             engine = f"; {PRODUCTS['assumed']['database']} was assumed" if is_assumed else ""
             self._guessed.append(f"{name} ({address.where} {address.variable}{engine})")
-        _mark_managed(part, address.servers)
+        mark_managed(part, address.servers)
         self.parts[name] = self._external[address.product, address.host] = part
         self._index_store(part)
 
@@ -273,17 +273,17 @@ def _project_addresses(container: Container) -> Iterator[StoreAddress]:
     return store_addresses(Container("", "", "", settings))
 
 
-def _overridden_products(container: Container) -> set[str]:
+def overridden_products(container: Container) -> set[str]:
     """Return the products whose addresses in files give way to variables. Any database overrides all others."""
     products = {address.product for address in store_addresses(container)}
-    if ANY_DATABASE in products or any(map(_is_database, products)):
-        products |= {ANY_DATABASE, *filter(_is_database, PRODUCTS["addresses"])}
+    if ANY_DATABASE in products or any(map(is_database, products)):
+        products |= {ANY_DATABASE, *filter(is_database, PRODUCTS["addresses"])}
     if any(_EMBEDDED_ENGINE.match(f"{name}={value}") for name, (value, _) in container.variables.items()):
         products |= {ANY_DATABASE, *PRODUCTS["assumed"]["sql_engines"]}
     return products
 
 
-def _mark_managed(part: SystemPart, servers: int = 1) -> None:
+def mark_managed(part: SystemPart, servers: int = 1) -> None:
     """Mark the size of a store as assumed, because its servers are not in the files."""
     why = "the servers that its address lists" if servers > 1 else "assumed: its servers are not in these files"
     part.keys["instances"] = Fact(servers, why, Basis.GUESSED if servers > 1 else Basis.ASSUMED)
@@ -311,10 +311,10 @@ def can_hold_jobs(part: SystemPart) -> bool:
 
 def is_general_database(part: SystemPart) -> bool:
     """Return whether a part is a relational or document database, or a database of unknown kind."""
-    return part.role == "database" and (not part.product or _is_database(address_product(part)))
+    return part.role == "database" and (not part.product or is_database(address_product(part)))
 
 
-def _is_database(product: str) -> bool:
+def is_database(product: str) -> bool:
     """Return whether a variable such as `DATABASE_URL` can mean this product."""
     return bool(PRODUCTS["addresses"].get(product, {}).get("is_database"))
 
@@ -337,7 +337,7 @@ def store_addresses(container: Container) -> Iterator[StoreAddress]:
         host, port = re.fullmatch(r"(.*?)(?::([0-9]*))?", place).groups("")  # type: ignore[union-attr]
         if url and not url[1].lower().startswith("http"):
             product = _product_named([url[1].lower()]) or _product_with("scheme", url[1])
-        elif stem is not None and not _EMBEDDED.search(value or ""):
+        elif stem is not None and not EMBEDDED.search(value or ""):
             product = _product_with("hosts", host) or _product_of_variable(container, stem, port, is_http=bool(url))
             product = "mssql" if product == ANY_DATABASE and _SQL_SERVER.search(value or "") else product
         else:

@@ -11,23 +11,23 @@ from sim.core.words import listed, truncate_names
 from sim.importers.command_lines import Variable
 from sim.importers.known import SystemFacts, SystemPart
 from sim.importers.manifests.calls.calls import (
-    _LINK_FOR_BROWSERS,
-    _NOT_A_CALL,
-    _NOT_A_ROUTE,
+    LINK_FOR_BROWSERS,
+    NOT_A_CALL,
+    NOT_A_ROUTE,
     HostResolver,
     address_stem,
     parts_named_in,
 )
 from sim.importers.manifests.calls.dependencies import database_drivers
 from sim.importers.manifests.calls.store_addresses import (
-    _EMBEDDED,
-    _LOOPBACK,
     ANY_BROKER,
     ANY_DATABASE,
-    _overridden_products,
+    EMBEDDED,
+    LOOPBACK,
     address_product,
     can_hold_jobs,
     is_general_database,
+    overridden_products,
     store_addresses,
 )
 from sim.importers.manifests.roles.address_origins import AddressOrigin
@@ -93,15 +93,10 @@ def _unused_project_addresses(
     part: SystemPart, container: Container, hosts: HostResolver, callees: list[SystemPart]
 ) -> Iterator[str]:
     """Yield the first location of each address in a service's configuration and code that matches no part."""
-    products = _products(callees) | _overridden_products(container)
+    products = _products(callees) | overridden_products(container)
     called, reported = {part.name, *(callee.name for callee in callees)}, set[str]()
     for name, value, where in _project_settings(container):
-        if (
-            _NOT_A_CALL.search(name)
-            or _NOT_A_ROUTE.search(name)
-            or "OTLP" in name
-            or _LINK_FOR_BROWSERS.fullmatch(name)
-        ):
+        if NOT_A_CALL.search(name) or NOT_A_ROUTE.search(name) or "OTLP" in name or LINK_FOR_BROWSERS.fullmatch(name):
             continue
         if (
             any(parts_named_in(value, hosts, is_address=True))
@@ -136,7 +131,7 @@ def _service_target(name: str, value: str) -> str:
     """
     stem, address = address_stem(name), _NETWORK_ADDRESS.match(value)
     is_dependency = bool(stem and _DEPENDENCY.search(stem))
-    if not address or address["host"] in _LOOPBACK:
+    if not address or address["host"] in LOOPBACK:
         return (stem or "") if is_dependency and (address or not value) else ""
     host = address["host"].lower()
     if is_dependency or (address["scheme"] and _API.search(value)):
@@ -154,11 +149,11 @@ def _unused_variables(container: Container, hosts: HostResolver, callees: list[S
     products, called = _products(callees), {callee.name for callee in callees}
     for name in sorted(variables, key=lambda name: name not in stores):
         value, stem = variables[name].value, address_stem(name)
-        if value == "" or _EMBEDDED.search(value or "") or any(parts_named_in(value or "", hosts, is_address=True)):
+        if value == "" or EMBEDDED.search(value or "") or any(parts_named_in(value or "", hosts, is_address=True)):
             continue
         if stores.get(name) in products or (stem and hosts.by_variable(stem) in called):
             continue
-        is_setting = stem is None or _NOT_A_CALLEE.fullmatch(stem) or _LINK_FOR_BROWSERS.fullmatch(name)
+        is_setting = stem is None or _NOT_A_CALLEE.fullmatch(stem) or LINK_FOR_BROWSERS.fullmatch(name)
         if name in stores or not (is_setting or _NOT_A_DESTINATION.match(value or "")):
             yield name
 

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.core.words import listed
-from sim.importers.command_lines import Variable, _join_arguments, one_line_command
+from sim.importers.command_lines import Variable, join_arguments, one_line_command
 from sim.importers.known import Fact, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.builds.project_folders import ProjectFolders
 from sim.importers.manifests.calls.calls import address_stem
@@ -192,7 +192,7 @@ def _container(entry: ManifestMap) -> Container:
         )
         for item in (*entry.maps("environment"), *entry.maps("secrets"))
     }
-    command = one_line_command(_join_arguments((*entry.texts("entryPoint"), *entry.texts("command"))))
+    command = one_line_command(join_arguments((*entry.texts("entryPoint"), *entry.texts("command"))))
     container = Container(entry.text("image"), command, entry.where("name"), variables)
     container.has_entrypoint, container.has_arguments = bool(entry.texts("entryPoint")), bool(entry.texts("command"))
     container.lacks_variables = bool(entry.list("environmentFiles"))

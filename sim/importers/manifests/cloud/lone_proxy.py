@@ -25,7 +25,7 @@ class _ListedServers(HostResolver):
         super().__init__(workloads.known.parts, {})
         self._workloads, self._by_address = workloads, dict[str, str]()
 
-    def _add_server(self, address: str, pool: str, where: str) -> str | None:
+    def add_server(self, address: str, pool: str, where: str) -> str | None:
         if not address or "$" in address:  # the address is computed for each request
             return None
         if address not in self._by_address:

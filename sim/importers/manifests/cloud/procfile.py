@@ -15,7 +15,7 @@ from pathlib import Path
 from sim.core.errors import DsimError
 from sim.importers.command_lines import Variable
 from sim.importers.known import SystemFacts, SystemPart
-from sim.importers.manifests.builds.compose_builds import _apply_start_script, add_settings_files
+from sim.importers.manifests.builds.compose_builds import add_settings_files, apply_start_script
 from sim.importers.manifests.builds.compose_sources import template_variables
 from sim.importers.manifests.calls.dependencies import (
     add_database_engine,
@@ -25,7 +25,7 @@ from sim.importers.manifests.calls.dependencies import (
     store_drivers,
 )
 from sim.importers.manifests.calls.store_addresses import (
-    _LOOPBACK,
+    LOOPBACK,
     can_hold_jobs,
     guess_store_product,
     is_general_database,
@@ -88,7 +88,7 @@ def _add_application(file: Path, workloads: Workloads) -> None:
         inline = {key: Variable(value, where) for key, value in re.findall(r"(?<!\S)([A-Z_]+)=([^\s$]+)", command)}
         container, formation = Container("", command, where, variables | inline), app.map("formation", name)
         container.template_variables = template
-        _apply_start_script(container, None, {"/app": file.parent})
+        apply_start_script(container, None, {"/app": file.parent})
         add_settings_files(container, None, {"/app": file.parent})
         count = positive_integer(formation, "quantity", formation.where())
         part = workloads.add_container(name, container, count)
@@ -107,7 +107,7 @@ def _add_application(file: Path, workloads: Workloads) -> None:
 def _deployed_variables(file: Path) -> dict[str, Variable]:
     """Return the variables of an env file without empty ones and local stores, which the platform replaces."""
     variables = read_variables(file, {})
-    local = {found.variable for found in store_addresses(Container("", "", "", variables)) if found.host in _LOOPBACK}
+    local = {found.variable for found in store_addresses(Container("", "", "", variables)) if found.host in LOOPBACK}
     return {name: variable for name, variable in variables.items() if variable.value and name not in local}
 
 

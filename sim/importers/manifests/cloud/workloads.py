@@ -14,7 +14,7 @@ from sim.importers.known import Basis, Fact, ServiceLink, SystemFacts, SystemPar
 from sim.importers.manifests.builds.project_folders import ProjectFolders
 from sim.importers.manifests.calls.calls import HostResolver, infer_links
 from sim.importers.manifests.calls.code_links import code_links
-from sim.importers.manifests.calls.store_addresses import StoreFinder, _mark_managed
+from sim.importers.manifests.calls.store_addresses import StoreFinder, mark_managed
 from sim.importers.manifests.calls.unused_addresses import unused_address_notes
 from sim.importers.manifests.proxies.backends import backend_links
 from sim.importers.manifests.roles.containers import Container, describe_container, describe_store
@@ -63,7 +63,7 @@ class Workloads:
         part.keys |= {"instances": instances} if instances else {}
         describe_store(part, product, "", origin)
         if not instances:
-            _mark_managed(part)
+            mark_managed(part)
         return part
 
     def link(self, caller: SystemPart, callee: SystemPart, why: str, basis: Basis = Basis.GUESSED) -> None:

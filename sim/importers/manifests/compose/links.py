@@ -11,11 +11,11 @@ from functools import cached_property
 from sim.importers.known import ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.calls.address_directories import doubt_shared_addresses
 from sim.importers.manifests.calls.calls import (
-    _LINK_FOR_BROWSERS,
-    _NOT_A_CALL,
+    LINK_FOR_BROWSERS,
+    NOT_A_CALL,
     HostResolver,
-    _is_front_tier,
     infer_links,
+    is_front_tier,
     links_to_own_stores,
 )
 from sim.importers.manifests.calls.code_links import (
@@ -86,7 +86,7 @@ class ComposeLinker:
         settings = [
             value
             for name, value in (container.file_settings | container.variables).items()
-            if not _NOT_A_CALL.search(name)
+            if not NOT_A_CALL.search(name)
         ]
         for text, where in (*settings, *container.files):
             for port in re.findall(r"host\.docker\.internal:([0-9]+)", text or ""):
@@ -100,7 +100,7 @@ class ComposeLinker:
         settings = [
             value
             for name, value in container.variables.items()
-            if not _NOT_A_CALL.search(name) and not _LINK_FOR_BROWSERS.fullmatch(name)
+            if not NOT_A_CALL.search(name) and not LINK_FOR_BROWSERS.fullmatch(name)
         ]
         callees = {
             owners[0]: f"{where} a port on the host's network"
@@ -109,7 +109,7 @@ class ComposeLinker:
             if len(owners := self._host_ports.get(port, [])) == 1
         }
         services = {name for name in callees if self.known.parts[name].role == "service"}
-        is_directory = part.name in services and len(services) > 2 and not _is_front_tier(part)
+        is_directory = part.name in services and len(services) > 2 and not is_front_tier(part)
         return [
             ServiceLink(part.name, name, why, is_doubtful=is_directory and name in services)
             for name, why in callees.items()
@@ -135,7 +135,7 @@ class ComposeLinker:
         arguments = self.services[part.name].map("build", "args")
         names = [name for name in arguments if name not in self.containers[part.name].variables]
         for name in names if part.role == "service" else ():
-            if not _NOT_A_CALL.search(name) and not _BUILD_ONLY.search(name) and not _LINK_FOR_BROWSERS.fullmatch(name):
+            if not NOT_A_CALL.search(name) and not _BUILD_ONLY.search(name) and not LINK_FOR_BROWSERS.fullmatch(name):
                 host = re.match(r"https?://(?:[^/]*@)?([\w.-]+)", self.files.text(arguments, name))
                 if host and (callee := hosts.by_host(host[1])):
                     yield ServiceLink(part.name, callee, f"{arguments.where(name)} {name}")

@@ -12,8 +12,8 @@ from sim.core.errors import DsimError
 from sim.core.words import listed, truncate_names
 from sim.importers.command_lines import (
     Variable,
-    _join_arguments,
     expand_shell_variables,
+    join_arguments,
     one_line_command,
     short_image_name,
 )
@@ -35,11 +35,11 @@ from sim.importers.manifests.calls.code_links import (
     mark_unique_variables,
 )
 from sim.importers.manifests.calls.dependencies import is_application_folder
-from sim.importers.manifests.calls.store_addresses import _is_database, guess_store_product
+from sim.importers.manifests.calls.store_addresses import guess_store_product, is_database
 from sim.importers.manifests.compose.keys import unread_keys_note
 from sim.importers.manifests.compose.links import ComposeLinker
 from sim.importers.manifests.compose.settings import ServiceSettingsReader
-from sim.importers.manifests.proxies.nginx import _root_hosts
+from sim.importers.manifests.proxies.nginx import root_hosts
 from sim.importers.manifests.proxies.proxy_labels import add_label_routes
 from sim.importers.manifests.roles.address_origins import AddressOrigin
 from sim.importers.manifests.roles.application_files import read_application_files, read_env_files
@@ -136,7 +136,7 @@ class _ComposeReader:
             for key in ("entrypoint", "command")
             for text in service.texts(key)
         )
-        command = one_line_command(keep_unset_options(_join_arguments(words)))
+        command = one_line_command(keep_unset_options(join_arguments(words)))
         where = service.where(next((key for key in ("command", "entrypoint") if key in service), "image"))
         imported = dict(self._imported_variables(name))
         container = Container(self.files.text(service, "image"), command, where, imported | dict(self._variables(name)))
@@ -228,7 +228,7 @@ class _ComposeReader:
 
     def _has_no_database(self) -> bool:
         products = (guess_store_product(service.text("image"), []) for service in self.services.values())
-        return not any(map(_is_database, products))
+        return not any(map(is_database, products))
 
     def _one_off_services(self) -> set[str]:
         waits = [service.map("depends_on") for service in self.services.values()]
@@ -287,9 +287,7 @@ class _ComposeReader:
         """Return what the proxies depend on, unless their main backend is outside the deployment."""
         parts = self.known.parts
         hosts = {host for part in parts.values() for host in (part.name, *part.also)}
-        proxies = (
-            name for name in parts if parts[name].role == "proxy" and _root_hosts(self.containers[name]) <= hosts
-        )
+        proxies = (name for name in parts if parts[name].role == "proxy" and root_hosts(self.containers[name]) <= hosts)
         awaited = {name for proxy in proxies for name in self.services[proxy].map("depends_on")} - self.disabled
         return {name: container for name, container in self.containers.items() if name in awaited}
 

@@ -63,7 +63,7 @@ class KubernetesObject:
         return f"{kind} {namespace}/{self.name}" if namespace else f"{kind} {self.name}"
 
 
-def _pod_template(workload: KubernetesObject) -> ManifestMap:
+def pod_template(workload: KubernetesObject) -> ManifestMap:
     return (
         workload.body
         if workload.kind == "Pod"

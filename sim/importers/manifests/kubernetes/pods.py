@@ -12,8 +12,8 @@ from sim.core.units import format_duration
 from sim.importers.command_lines import (
     GUNICORN_FILE,
     Variable,
-    _join_arguments,
     expand_shell_variables,
+    join_arguments,
     one_line_command,
 )
 from sim.importers.input_limits import check_service_count
@@ -28,9 +28,9 @@ from sim.importers.manifests.calls.store_addresses import guess_store_product
 from sim.importers.manifests.kubernetes.objects import (
     KubernetesObject,
     ObjectIndex,
-    _pod_template,
     labels_of,
     parse_quantity,
+    pod_template,
     without_none,
 )
 from sim.importers.manifests.kubernetes.origins import ROUTES
@@ -149,7 +149,7 @@ def read_workloads(
     project.set_workloads(
         (manifest.name, body.text("image"))
         for manifest in found
-        for body in _pod_template(manifest).map("spec").maps("containers")
+        for body in pod_template(manifest).map("spec").maps("containers")
     )
     for manifest in found:
         others = namespaces[manifest.name]
@@ -177,7 +177,7 @@ def _is_owned(manifest: KubernetesObject) -> bool:
 def _read_workload(
     manifest: KubernetesObject, name: str, objects: ObjectIndex, notes: list[str], project: ProjectFolders
 ) -> KubernetesWorkload | None:
-    template = _pod_template(manifest)
+    template = pod_template(manifest)
     pod, meta = template.map("spec"), template.map("metadata")
     if not pod.maps("containers"):
         objects.warnings.append(f"{manifest.where}: {manifest.title} has no containers; left out. Is it a patch?")
@@ -267,7 +267,7 @@ def _read_container(
             data, key = found.body.map("data"), source.text("key")
             value, where = data.text(key) if key in data else None, data.where(key)
         variables[entry.text("name")] = Variable(value, where)
-    command = _expand_variables(_join_arguments((*body.texts("command"), *body.texts("args"))), variables)
+    command = _expand_variables(join_arguments((*body.texts("command"), *body.texts("args"))), variables)
     where = body.where(next((key for key in ("args", "command") if key in body), "image"))
     container = Container(body.text("image"), one_line_command(command), where, variables)
     container.has_entrypoint, container.has_arguments = bool(body.texts("command")), bool(body.texts("args"))

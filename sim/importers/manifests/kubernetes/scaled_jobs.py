@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from sim.importers.manifests.calls.store_addresses import guess_store_product
-from sim.importers.manifests.kubernetes.objects import KubernetesObject, ObjectIndex, _pod_template
+from sim.importers.manifests.kubernetes.objects import KubernetesObject, ObjectIndex, pod_template
 from sim.importers.manifests.roles.containers import _is_application
 
 
@@ -12,7 +12,7 @@ def consuming_jobs(objects: ObjectIndex) -> list[KubernetesObject]:
     found = []
     for job in objects.of_kind("ScaledJob"):
         has_queue = any(guess_store_product(trigger.text("type"), []) for trigger in job.spec.maps("triggers"))
-        images = [body.text("image") for body in _pod_template(job).map("spec").maps("containers")]
+        images = [body.text("image") for body in pod_template(job).map("spec").maps("containers")]
         if (
             has_queue
             and job.spec.text("maxReplicaCount") != "0"

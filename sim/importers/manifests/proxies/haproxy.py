@@ -15,7 +15,7 @@ from sim.core.units import format_duration
 from sim.core.words import listed, truncate_names
 from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests.calls.calls import HostResolver, parse_manifest_duration
-from sim.importers.manifests.proxies.nginx import _fact_values, _with_variables
+from sim.importers.manifests.proxies.nginx import fact_values, with_variables
 from sim.importers.manifests.roles.containers import Container
 from sim.importers.manifests.syntax.haproxy_syntax import parse_sections
 from sim.importers.manifests.syntax.nginx_syntax import Directive
@@ -60,7 +60,7 @@ def haproxy_links(part: SystemPart, container: Container, hosts: HostResolver, n
             continue
         aborts.append(backend.setting("option abortonclose", str))
         for link in found:
-            if _fact_values((first := links.setdefault(link.callee, link)).keys) != _fact_values(link.keys):
+            if fact_values((first := links.setdefault(link.callee, link)).keys) != fact_values(link.keys):
                 notes.append(f"{link.why} has other settings for {link.callee}; those of {first.why} were used.")
         if differing := backend.differing_options():
             notes.append(f"The servers of the backend at {section.where} differ in {listed(differing)}.")
@@ -84,7 +84,7 @@ def _sections(container: Container, unread: dict[str, str]) -> Iterator[Directiv
     for text, place in container.files:
         key = re.fullmatch(r"(.*):([0-9]+)", place)  # The text of a ConfigMap starts below its key.
         file, first = (key[1], int(key[2]) + 1) if key else (place, 1)
-        yield from parse_sections(_with_variables(text, container), file, first, container.variables, unread)
+        yield from parse_sections(with_variables(text, container), file, first, container.variables, unread)
 
 
 def _backends(sections: list[Directive], unread: dict[str, str]) -> Iterator[tuple[Directive, _Backend]]:
@@ -121,7 +121,7 @@ class _Backend:
                 options, callee = [*shared, *options], hosts.by_host(address.rpartition("@")[2].partition(":")[0])
                 is_active = {"backup", "disabled"}.isdisjoint(options)
                 if is_active:
-                    callee = hosts._add_server(address, "".join(section.arguments[:1]), line.where) or callee
+                    callee = hosts.add_server(address, "".join(section.arguments[:1]), line.where) or callee
                 self.unread.pop(line.where, None)
                 is_unknown = is_active and not callee
                 if skipped := ["an unknown host"] if is_unknown else list(filter(_SERVER_OPTIONS.fullmatch, options)):

@@ -61,7 +61,7 @@ def nginx_links(
             link.is_doubtful = hosts.parts[callee].role == "broker"  # HTTP leads to its management console.
             if (first := links.get(callee)) and (first.cache and first.cache.value) != (cache and cache.value):
                 notes.append(f"{link.why} caches {callee} differently; the settings of {first.why} were used.")
-            if callee != part.name and _fact_values(links.setdefault(callee, link).keys) != _fact_values(keys):
+            if callee != part.name and fact_values(links.setdefault(callee, link).keys) != fact_values(keys):
                 notes.append(f"{link.why} has other settings for {callee}; those of {links[callee].why} were used.")
             if links.get(callee) is link:
                 used_keepalives.append(usable_keepalive(module, settings, upstream))
@@ -91,7 +91,7 @@ def _upstreams(root: Directive) -> dict[str, Directive]:
     return {item.arguments[0]: item for item in root.walk() if item.name == "upstream" and item.arguments}
 
 
-def _root_hosts(container: Container) -> set[str]:
+def root_hosts(container: Container) -> set[str]:
     """Return the hosts to which `location /` passes requests."""
     root, hosts = _read_configuration(container, [])[0], set[str]()
     upstreams = _upstreams(root)
@@ -116,13 +116,13 @@ def _read_configuration(container: Container, notes: list[str]) -> tuple[Directi
         key = re.fullmatch(r"(.*):([0-9]+)", place)  # The text of a ConfigMap starts below its key.
         file, line = (key[1], int(key[2]) + 1) if key else (place, 1)
         try:
-            files[container.file_targets.get(place, place)] = parse(_with_variables(text, container), file, line)
+            files[container.file_targets.get(place, place)] = parse(with_variables(text, container), file, line)
         except DsimError as error:
             notes += [f"{error}. It was left out."] if is_nginx(text) else []
     return expand_includes(files)
 
 
-def _with_variables(text: str, container: Container) -> str:
+def with_variables(text: str, container: Container) -> str:
     """Fill in `${NAME}` from the container's variables, as the official image does for its templates."""
 
     def value(found: re.Match[str]) -> str:
@@ -132,7 +132,7 @@ def _with_variables(text: str, container: Container) -> str:
     return re.sub(r"\$\{(\w+)\}|\$([A-Z][A-Z0-9_]+)", value, text)
 
 
-def _fact_values(keys: Keys) -> dict[str, Any]:
+def fact_values(keys: Keys) -> dict[str, Any]:
     return {key: fact.value for key, fact in keys.items()}
 
 
@@ -172,7 +172,7 @@ def _servers(upstream: Directive, hosts: HostResolver, unread: list[Directive]) 
         address, host = server.arguments[0], _upstream_host(server.arguments[0], {})
         is_local = host in ("localhost", "127.0.0.1", "unix")
         is_active = {"backup", "down"}.isdisjoint(server.arguments)
-        callee = hosts._add_server(address, "".join(upstream.arguments), server.where) if is_active else None
+        callee = hosts.add_server(address, "".join(upstream.arguments), server.where) if is_active else None
         if is_local and callee is None:
             continue
         callee = callee or hosts.by_host(host) or _guess_server(address, upstream, hosts)
@@ -194,6 +194,6 @@ def _guess_server(address: str, upstream: Directive, hosts: HostResolver) -> str
     if not (found := _OPEN_HOST.fullmatch(address)):
         return None
     if not found[1]:
-        return next(iter(hosts._by_port(found[2])), None)
+        return next(iter(hosts.by_port(found[2])), None)
     names = address_stem(found[1]), "".join(upstream.arguments).upper()
     return next(filter(None, map(hosts.by_variable, filter(None, names))), None)

@@ -10,12 +10,12 @@ from sim.importers.command_lines import (
     GUNICORN_FILE,
     CommandLine,
     Variable,
-    _has_puma_worker_per_cpu,
+    has_puma_worker_per_cpu,
     has_unread_worker_count,
     infer_server,
 )
 from sim.importers.known import Basis, Fact, ServerRuntime, SystemPart, UncertainRange
-from sim.importers.manifests.roles.workers import _multiply_counts, infer_consumer
+from sim.importers.manifests.roles.workers import infer_consumer, multiply_counts
 from sim.importers.manifests.syntax.unknown_numbers import unknown_choices, unknown_counts, with_counts
 
 
@@ -39,7 +39,7 @@ def _add_request_limit(part: SystemPart, line: CommandLine) -> None:
     server, unknown = part.server, unknown_counts(line, infer_server)
     if has_unread_worker_count(line) and not unknown:
         unknown = [f"workers at {line.settings_files[GUNICORN_FILE][1]}"]
-    if _has_puma_worker_per_cpu(line) and not unknown:
+    if has_puma_worker_per_cpu(line) and not unknown:
         unknown = [f"workers at {line.settings_files['puma.rb'][1]}"]
     if unknown:
         part.unknown_settings += unknown
@@ -104,4 +104,4 @@ def _job_count(name: str, line: CommandLine) -> Fact | None:
 def _worker_count(server: ServerRuntime) -> Fact | None:
     """Return the number of requests that a replica serves at once: its processes times their threads."""
     counts = [count for count in (server.processes, server.threads) if count]
-    return _multiply_counts([count for count in counts if count.value > 1] or counts[:1])
+    return multiply_counts([count for count in counts if count.value > 1] or counts[:1])

@@ -87,15 +87,15 @@ _DATA_STORE_IMAGES = [
     for kind in STORES.values()
     if issubclass(kind, Store) and kind.images and not issubclass(kind, BrokerStore)
 ]
-_STORE_WORD = f"(?:db|database|mongo(?:db)?|mysql|mariadb|{'|'.join(_DATA_STORE_IMAGES)})"
-OWN_STORE = re.compile(rf"(?:(.+)[-_])?{_STORE_WORD}")
+STORE_WORD = f"(?:db|database|mongo(?:db)?|mysql|mariadb|{'|'.join(_DATA_STORE_IMAGES)})"
+OWN_STORE = re.compile(rf"(?:(.+)[-_])?{STORE_WORD}")
 """Matches the name of a data store, optionally prefixed with the name of the service that owns it."""
 PROXIES: dict[str, dict[str, str]] = PRODUCTS["proxies"]
 """Known proxies with their profiles, or else with their default call policies."""
 
 
 _GATEWAY_NAME = re.compile(r"gateway|(?:^|[-_.]|api)gw(?:$|[-_.])|zuul|ocelot|^edge(?:-serv\w+)?$", re.IGNORECASE)
-_WORKLOAD_SUFFIX = re.compile(r"-(dep(l(oy(ment)?)?)?|replicaset|stateful-?set|sts|pod)$")
+WORKLOAD_SUFFIX = re.compile(r"-(dep(l(oy(ment)?)?)?|replicaset|stateful-?set|sts|pod)$")
 _OTHER_GATEWAY = re.compile(
     r"pay|sms|mail|push|mqtt|llm|(?<![a-z])(open)?ai[-_.]?(gateway|gw)|egress|outbound", re.IGNORECASE
 )
@@ -108,7 +108,7 @@ def is_tool(container: Container, name: str = "") -> bool:
     """Return whether a container's image or name is that of a tool. A name such as `registry` is ignored if the
     container runs an application server."""
     images = (container.image_short_name, short_image_name(container.base_image))
-    names = (name.lower(), _WORKLOAD_SUFFIX.sub("", name.lower().replace("_", "-")))
+    names = (name.lower(), WORKLOAD_SUFFIX.sub("", name.lower().replace("_", "-")))
     is_application = name_suggests(name, "tools_or_applications") and runs_server(container)
     return any(map(TOOLS.fullmatch, images if is_application else (*images, *names)))
 

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from sim.importers.command_lines import Variable
-from sim.importers.known import _Messaging
+from sim.importers.known import Messaging
 from sim.importers.manifests.roles.source_code import SourceCode
 from sim.importers.products import name_words, product_pattern
 
@@ -23,7 +23,7 @@ _QUEUE_URL = re.compile(r"https?://[^/]+/[0-9]{12}/([\w.-]+)")
 _DEAD_LETTERS = re.compile(r"\b(dlq|dlt|dead|retry)\b")
 
 
-def read_messaging(settings: Mapping[str, Variable]) -> _Messaging:
+def read_messaging(settings: Mapping[str, Variable]) -> Messaging:
     """Return the consumer group and the topics among a service's variables and configuration values."""
     inputs, outputs, topics = set[str](), set[str](), set[str]()
     evidence, group, is_producer = "", "", False
@@ -35,7 +35,7 @@ def read_messaging(settings: Mapping[str, Variable]) -> _Messaging:
         elif not _DEAD_LETTERS.search(words) and (names := _topic_names(words, value or "")):
             (outputs if _OUTPUT.search(words) else inputs if _INPUT.search(words) else topics).update(names)
             evidence = evidence or (f"{where} {name}" if inputs else "")
-    return _Messaging(
+    return Messaging(
         evidence, is_producer or bool(outputs), frozenset(inputs), frozenset(outputs), frozenset(topics), group
     )
 
@@ -48,7 +48,7 @@ def _topic_names(words: str, value: str) -> set[str]:
     return set(re.findall(r"\b[A-Za-z][\w.-]*", value)) - {"true", "false"} if is_list else set()
 
 
-def with_code_evidence(messaging: _Messaging, code: SourceCode) -> _Messaging:
+def with_code_evidence(messaging: Messaging, code: SourceCode) -> Messaging:
     """Let the code decide the role. A consumer group in the settings of a pure publisher is unused."""
     if not code.consumes and not code.publishes:
         has_client = product_pattern("code", "brokers").search(" ".join(code.words).lower())

@@ -74,7 +74,7 @@ class SourceCode:
 def search_source_code(folder: Path, others: Container[Path] = ()) -> SourceCode:
     """Search a folder without its tests, its dependencies and the folders of `others`. Of a web front end, only the
     server's files count."""
-    package = _read_small_file(folder / "package.json") or ""
+    package = read_small_file(folder / "package.json") or ""
     is_front_end = bool(product_pattern("code", "browser_packages").search(package)) or (
         os.path.isfile(folder / "index.html") and not package
     )
@@ -84,7 +84,7 @@ def search_source_code(folder: Path, others: Container[Path] = ()) -> SourceCode
         path = file.relative_to(folder).as_posix()
         if is_front_end and not product_pattern("code", "front_end_servers").fullmatch(path):
             continue
-        text = _read_small_file(file)
+        text = read_small_file(file)
         size += len(text or "")
         has_gaps |= text is None or size > MAX_BYTES
         if size > MAX_BYTES:
@@ -128,7 +128,7 @@ def _source_files(folder: Path, others: Container[Path]) -> tuple[list[Path], bo
     return files, False
 
 
-def _read_small_file(file: Path) -> str | None:
+def read_small_file(file: Path) -> str | None:
     try:
         is_small = is_readable(file) and file.is_file() and file.stat().st_size <= MAX_FILE_BYTES
         return read_manifest_text(file) if is_small else None

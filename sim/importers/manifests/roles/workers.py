@@ -122,7 +122,7 @@ def _known_worker(program: Mapping[str, Any], step: CommandLine) -> QueueConsume
         counts = [Fact(1, f"{step.where} this pool runs one job at a time")]
     return QueueConsumer(
         Fact(program["name"], f"{step.where} runs {program['name']}"),
-        _multiply_counts([count for count in counts if count]),
+        multiply_counts([count for count in counts if count]),
         queues=frozenset(queue for text in _QUEUE_OPTION.findall(step.command) for queue in text.split(",")),
         keeps_jobs_in=program.get("keeps_jobs_in", ""),
         profile=program.get("profile", ""),
@@ -182,7 +182,7 @@ def _combine_workers(workers: list[QueueConsumer]) -> QueueConsumer:
     return replace(workers[0], concurrency=total, queues=frozenset().union(*(worker.queues for worker in workers)))
 
 
-def _multiply_counts(counts: list[Fact]) -> Fact | None:
+def multiply_counts(counts: list[Fact]) -> Fact | None:
     """Return processes times threads, which is only as certain as the less certain of them."""
     product, why = math.prod(count.value for count in counts), " × ".join(count.why for count in counts)
     return Fact(product, why, min(count.basis for count in counts)) if counts else None

@@ -14,7 +14,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePosixPath
 
-from sim.importers.command_lines import Variable, _join_arguments
+from sim.importers.command_lines import Variable, join_arguments
 from sim.importers.manifests.syntax.variables import interpolate
 
 _MAX_TRACED_COPIES = 50
@@ -45,7 +45,7 @@ class BuildStage:
     has_shell_command: bool = False
     """Whether `CMD` has the shell form."""
 
-    def _runs_built_file(self, command: str) -> bool:
+    def runs_built_file(self, command: str) -> bool:
         """Return whether a command starts a file from another stage, rather than an installed server."""
         program = next(iter(command.rpartition(" -- ")[2].split()), "")
         if program.endswith(".sh"):
@@ -149,7 +149,7 @@ def _command_text(text: str) -> str:
         words = json.loads(text) if text.startswith("[") else None
     except ValueError, RecursionError:
         words = None
-    return _join_arguments(map(str, words)) if isinstance(words, list) else text
+    return join_arguments(map(str, words)) if isinstance(words, list) else text
 
 
 def default_dockerfile(folder: Path) -> Path:

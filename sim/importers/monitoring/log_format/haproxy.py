@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 from sim.core.errors import DsimError
 from sim.importers.monitoring.haproxy import build_line
-from sim.importers.monitoring.log_entries import NO_STATUS, LineFields, _common_log_time_s
+from sim.importers.monitoring.log_entries import NO_STATUS, LineFields, common_log_time_s
 from sim.importers.monitoring.log_format.layout import DATE, PATH_START, ZONED_DATE, LogLayout, Variable
 
 VARIABLE = re.compile(r"%(?:\{([^}]*)\})?([A-Za-z]+|\[[^\]]*\]|%)")
@@ -86,8 +86,8 @@ class HaproxyLayout(LogLayout):
         """Return the logged time and its resolution. `%ms` belongs to the time at which a connection was accepted."""
         date = values[self._time]
         if self._time in ("t", "tr"):
-            return _common_log_time_s(date[:20]) + float(date[20:]), 0.001
-        whole_s = float(date) if self._time == "Ts" else _common_log_time_s(date)
+            return common_log_time_s(date[:20]) + float(date[20:]), 0.001
+        whole_s = float(date) if self._time == "Ts" else common_log_time_s(date)
         if "ms" in values and self._time.startswith("T"):
             return whole_s + int(values["ms"]) / 1000.0, 0.001
         return whole_s, 1.0

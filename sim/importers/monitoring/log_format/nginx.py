@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from sim.importers.monitoring.log_entries import NO_STATUS, LineFields, _nginx_line, _unix_time_s
+from sim.importers.monitoring.log_entries import NO_STATUS, LineFields, nginx_line, unix_time_s
 from sim.importers.monitoring.log_format.layout import PATH_START, ZONED_DATE, LogLayout, Variable
 
 VARIABLE = re.compile(r"\$(\{\w+\}|\w+)", re.ASCII)
@@ -55,9 +55,9 @@ class NginxLayout(LogLayout):
         get = values.get
         path = get(self._path, "").removesuffix("-")  # $args may follow, as - if it is empty
         path = path if "?" in path else path.partition("=")[0]
-        return _nginx_line(
+        return nginx_line(
             self._proxy,
-            _unix_time_s(values[self._time]),
+            unix_time_s(values[self._time]),
             get("request") or f"{get('request_method', 'GET')} {path}",
             get("status", NO_STATUS),
             get("request_time", ""),

@@ -29,7 +29,7 @@ def put_on_route(S, p, departs_s):
     packet.at, packet.goal, packet.hops = network_site(S, packet.sender), network_site(S, packet.receiver), 0
     packet.wait, packet.queued_s = path_codes.BANDWIDTH, -packet.sent
     annex(S).envelope[p].stage, annex(S).envelope[p].is_stream = link_tables.WAITED, 0
-    schedule(S, departs_s, DATA, codes._DEPARTURE, p, packet.generation)
+    schedule(S, departs_s, DATA, codes.DEPARTURE, p, packet.generation)
 
 
 @kernel(void, STATE, i8)

@@ -36,7 +36,7 @@ def make_handshake_plan(S, p):
     if S.links_unit:
         has_interface = routes.has_interface(S, packet.sender, codes.NONE)
         is_limited = health == routes.LIMITED or has_interface or routes.has_interface(S, packet.receiver, codes.NONE)
-        if is_limited and not packets._hand_to_links(S, link_tables.FIND_WAIT, p):
+        if is_limited and not packets.hand_to_links(S, link_tables.FIND_WAIT, p):
             return False
     plan.last_departs = S.now + plan.buffer_s
     plan.arrives = timing.arrival_time(S, p, plan.last_departs)

@@ -41,7 +41,7 @@ def make_plan(S, p):
         plan.window = annex(S).connection[packet.connection].flow[timing.direction_of(S, p)].window
     has_window = annex(S).edge_messages[S.task[packet.task].edge].has_window != 0
     if S.links_unit and (health == routes.LIMITED or has_window or has_own_limit(S, packet.task)):
-        return packets._hand_to_links(S, link_tables.RESERVE, p) != 0
+        return packets.hand_to_links(S, link_tables.RESERVE, p) != 0
     plan.buffer_s = plan.byte_s = plan.forwarding_byte_s = 0.0
     return timing.time_message(S, p)
 
@@ -51,7 +51,7 @@ def start_plan(S, p):
     S.packet[p].is_planned = 1
     if S.task[S.packet[p].task].path:
         waits.trace_main_wait(S, p)
-    schedule(S, annex(S).plan[p].arrives, DATA, codes._ARRIVAL, p, S.packet[p].generation)
+    schedule(S, annex(S).plan[p].arrives, DATA, codes.ARRIVAL, p, S.packet[p].generation)
 
 
 @kernel(b1, STATE, i8, i8, inline=True)

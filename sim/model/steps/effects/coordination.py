@@ -141,7 +141,7 @@ def _log_calls(scope: StepScope, kind: str, store: str | None) -> tuple[Step, ..
     if store is None:
         return ()
     check_database(scope, store, kind, "log")
-    return (scope._on_shard(store, lambda shard: store_call(scope, shard, "write")),)
+    return (scope.on_shard(store, lambda shard: store_call(scope, shard, "write")),)
 
 
 class StageForm(Form):

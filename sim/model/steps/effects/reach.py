@@ -22,7 +22,7 @@ def handlers_of(services: Iterable[Service]) -> Handlers:
     """Return the steps of each endpoint and of each kind of channel worker, followed by those of its new versions."""
     found: dict[EndpointName, list[Step]] = {}
     for service in services:
-        later = (endpoint for new in service._versions[1:] for endpoint in new.endpoints)
+        later = (endpoint for new in service.versions[1:] for endpoint in new.endpoints)
         parts: list[Any] = [*service.endpoints, *service.workers, *later]
         for part in parts:
             found.setdefault((service.name, part.name), []).extend(part.steps)
@@ -63,14 +63,14 @@ def expected_steps(steps: Sequence[Step], handlers: Handlers, closed: tuple[type
             yield step
             pending += [(case.work, "") for case in getattr(step, "cases", ())]
             for call in _expected_calls(step, job):
-                if (call.callee, call.policy._job) not in seen:
-                    seen.add((call.callee, call.policy._job))
-                    pending.append((handlers[call.callee], call.policy._job))
+                if (call.callee, call.policy.job) not in seen:
+                    seen.add((call.callee, call.policy.job))
+                    pending.append((handlers[call.callee], call.policy.job))
 
 
 def _expected_calls(step: Step, job: str) -> Sequence[Call]:
     if isinstance(step, Enqueue):
-        of_job = [call for name, call, *_ in step._job_deliveries if name == job]
+        of_job = [call for name, call, *_ in step.job_deliveries if name == job]
         return of_job or [call for call, *_ in step.deliveries]
     return () if isinstance(step, RunProcess) else step.calls_made()
 
@@ -87,14 +87,14 @@ def steps_with_keys(source: Source, handlers: Handlers, target: Target | None = 
     """Yield the steps that the requests of a traffic class, or of one of its targets, reach; once for each key."""
     named = dict(source._named_keys)
     visits = [((one.service, one.endpoint), source.keys) for one in ([target] if target else source.targets)]
-    visits += [(copy, source.keys) for copy in source.policy._mirrored_to if (copy, source.keys) not in visits]
+    visits += [(copy, source.keys) for copy in source.policy.mirrored_to if (copy, source.keys) not in visits]
     seen = set(visits)
 
     def walk(endpoint: EndpointName, steps: Sequence[Step], keys: Keys | None) -> Iterator[KeyedStep]:
         for step in steps:
             keys = named.get(step.name, keys) if isinstance(step, UseKey) else keys
             yield KeyedStep(endpoint, step, keys)
-            for visit in ((to, keys) for call in step.calls_made() for to in (call.callee, *call.policy._mirrored_to)):
+            for visit in ((to, keys) for call in step.calls_made() for to in (call.callee, *call.policy.mirrored_to)):
                 if visit not in seen:
                     seen.add(visit)
                     visits.append(visit)

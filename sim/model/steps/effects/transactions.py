@@ -58,7 +58,7 @@ class Idempotent(Atomic):
     is_in_database: bool
     ttl_s: float | None
     concurrent: str
-    _moves_within: str = ""
+    moves_within: str = ""
     """The sharded store among whose shards its keys move, if that is resharded."""
 
     @property
@@ -74,7 +74,7 @@ class Idempotent(Atomic):
             path,
             self.store,
             effects.operation_of(program.endpoint, self.steps),
-            self._moves_within,
+            self.moves_within,
             key_kind=fx.TRANSACTION if self.is_in_database else fx.KEY,
             is_volatile=not self.is_in_database and not effects.has_replicas(self.store),
             ttl=self.ttl_s or math.inf,

@@ -48,7 +48,7 @@ class Variant:
 
     @cached_property
     def _helpers(self) -> dict[str, str]:
-        owned = self.model._auxiliaries.items()
+        owned = self.model.auxiliaries.items()
         return {name: f"{group_of(self.form.given, helper.owner)}-{helper.role}" for name, helper in owned}
 
     def written_name(self, service: str) -> str:
@@ -57,7 +57,7 @@ class Variant:
 
     def copy_region(self, service: str) -> str:
         """Return the region of a store's copy, or of one of its helpers; empty for any other service."""
-        helper = self.model._auxiliaries.get(service)
+        helper = self.model.auxiliaries.get(service)
         store = self.form.stores.get(helper.owner if helper else service)
         return store._copy_region if store else ""
 

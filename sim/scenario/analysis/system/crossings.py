@@ -11,8 +11,8 @@ import numpy as np
 from sim.model import CallPolicy
 from sim.model.steps.by_region import callers_region
 from sim.model.steps.lock import Lock
-from sim.scenario.analysis.load_spread import _reached_execution_shares
-from sim.scenario.analysis.locality import _supported_localities
+from sim.scenario.analysis.load_spread import reached_execution_shares
+from sim.scenario.analysis.locality import supported_localities
 from sim.scenario.analysis.spread import has_known_distribution
 from sim.scenario.analysis.system.context import Variant
 from sim.scenario.analysis.system_summary import RegionCrossing
@@ -35,7 +35,7 @@ class _Flow(NamedTuple):
 
 def _region_by_site(variant: Variant) -> dict[str, str]:
     model = variant.model
-    of_users = {site: region for source in model.sources for site, region in source._regions_by_site.items()}
+    of_users = {site: region for source in model.sources for site, region in source.regions_by_site.items()}
     of_zones = variant.form.network.region_by_zone
     return dict(of_zones) | {node.site: node.region for node in model.nodes if node.region} | of_users
 
@@ -73,14 +73,14 @@ def describe_crossings(variant: Variant) -> list[RegionCrossing]:
 
 
 def _is_routing_known(policy: CallPolicy) -> bool:
-    has_other_locality = bool(policy.filters.get("locality")) and not _supported_localities(policy)
+    has_other_locality = bool(policy.filters.get("locality")) and not supported_localities(policy)
     return has_known_distribution(policy.balance) and not has_other_locality
 
 
 def _work_by_source(variant: Variant) -> WorkShares:
     analysis = variant.analysis
     return {
-        number: _reached_execution_shares(analysis.model, analysis.traffic, analysis.times, number)
+        number: reached_execution_shares(analysis.model, analysis.traffic, analysis.times, number)
         for number, source in enumerate(analysis.model.sources)
         if source.name not in analysis.traffic.endless and np.isfinite(analysis.rates[number])
     }
@@ -93,7 +93,7 @@ def _call_flows(variant: Variant, work_by_source: WorkShares) -> Iterator[_Flow]
     callers_per_s: dict[int, np.ndarray] = {}
     for number, work in work_by_source.items():
         source = model.sources[number]
-        for row, attempts in traffic._attempts_of_source(number).items():
+        for row, attempts in traffic.attempts_of_source(number).items():
             client, region = traffic.edges[row].client, traffic.edges[row].policy._from_region
             shares = work[client] if client in work else np.array(list(source.sites.values()))
             if region:

@@ -46,7 +46,7 @@ def describe_calls(variant: Variant) -> list[CallLimits]:
             callee=variant.written_endpoint(edge.callee),
             timeout_s=edge.policy.timeout_s,
             deadline_s=edge.policy.deadline_s,
-            attempts=edge.policy._most_attempts,
+            attempts=edge.policy.most_attempts,
             backoff_s=(retry.initial_s, retry.max_s) if retry else None,
             retried=retry.on if retry else (),
             retry_server=retry_server(edge.policy),
@@ -71,21 +71,21 @@ def _written_policies(variant: Variant) -> defaultdict[tuple[str, EndpointName],
         found[client, call.callee].append((call.policy, origins))
         for copy in call.policy.mirror._parts if call.policy.mirror else ():  # a copy keeps only the timeouts
             kept = {
-                key: origin for key, origin in origins.items() if key in copy.policy._time_limits or key == "timeout"
+                key: origin for key, origin in origins.items() if key in copy.policy.time_limits or key == "timeout"
             }
             found[client, (copy.service, copy.endpoint)].append((copy.policy, kept))
     return found
 
 
 def _limits_of(policy: CallPolicy) -> tuple[object, ...]:
-    return *policy._time_limits.items(), repr(policy.retry)
+    return *policy.time_limits.items(), repr(policy.retry)
 
 
 def _effective_limits_s(policy: CallPolicy) -> list[float]:
     """Return the limits of an attempt and of the whole call, for a server that sends nothing."""
-    attempt_s = policy._attempt_limit_s
+    attempt_s = policy.attempt_limit_s
     is_cut_short = attempt_s is not None and attempt_s > (policy.total_timeout_s or attempt_s)
-    return [limit_s for limit_s in (None if is_cut_short else attempt_s, policy._call_limit_s) if limit_s]
+    return [limit_s for limit_s in (None if is_cut_short else attempt_s, policy.call_limit_s) if limit_s]
 
 
 def _origins(policy: CallPolicy, candidates: Sequence[WrittenPolicy]) -> dict[str, str]:
@@ -106,17 +106,17 @@ def _attempts_with_callers(variant: Variant) -> dict[int, int]:
     A cycle is followed once. A queue starts a new chain, because a job is retried by itself.
     """
     traffic = variant.analysis.traffic
-    roots = [number for numbers in traffic._edges_of_source for number in numbers]
+    roots = [number for numbers in traffic.edges_of_source for number in numbers]
     order = _callers_first([traffic.number[traffic.edges[number].callee] for number in roots], variant)
     products, executions = dict[int, int](), defaultdict[int, int](lambda: 1)
-    for caller, numbers in ((None, roots), *((endpoint, traffic._edges_of_endpoint[endpoint]) for endpoint in order)):
+    for caller, numbers in ((None, roots), *((endpoint, traffic.edges_of_endpoint[endpoint]) for endpoint in order)):
         before = 1 if caller is None else executions[caller]
         for number in numbers:
             edge = traffic.edges[number]
-            products[number] = before * edge.policy._most_attempts
+            products[number] = before * edge.policy.most_attempts
             if not variant.services[edge.service].broker:
                 callee = traffic.number[edge.callee]
-                executions[callee] = max(executions[callee], before * edge.policy._most_executions)
+                executions[callee] = max(executions[callee], before * edge.policy.most_executions)
     return products
 
 
@@ -131,7 +131,7 @@ def _callers_first(entries: Sequence[int], variant: Variant) -> list[int]:
             finished.append(endpoint)
         elif endpoint not in visited:
             visited.add(endpoint)
-            callees = (traffic.number[traffic.edges[edge].callee] for edge in traffic._edges_of_endpoint[endpoint])
+            callees = (traffic.number[traffic.edges[edge].callee] for edge in traffic.edges_of_endpoint[endpoint])
             pending += [(endpoint, True), *((callee, False) for callee in callees)]
     return finished[::-1]
 

@@ -29,7 +29,7 @@ STORE_KEYS = (
 
 def describe_parts(variant: Variant) -> Iterator[PartSummary]:
     model = variant.model
-    directories, helpers = {one.name: one for one in model.directories}, model._auxiliaries
+    directories, helpers = {one.name: one for one in model.directories}, model.auxiliaries
     used = {name for name in variant.analysis.handlers if variant.sources_reaching(name).any()}
     uncounted = _endpoints_with_uncounted_calls(model)
     used |= uncounted
@@ -50,7 +50,7 @@ def describe_parts(variant: Variant) -> Iterator[PartSummary]:
             name=name,
             kind=directory.kind if directory else helpers[first.name].role if first.name in helpers else "service",
             owner=variant.written_name(helpers[first.name].owner) if first.name in helpers else "",
-            is_managed=bool(form.provider) if form else any(node._is_managed for node in nodes),
+            is_managed=bool(form.provider) if form else any(node.is_managed for node in nodes),
             profile=(form.profile or "") if form else "",
             shards=len(shards) // variant.copy_count(name),
             instances=len(instances),
@@ -78,7 +78,7 @@ def describe_parts(variant: Variant) -> Iterator[PartSummary]:
 
 def _endpoints_with_uncounted_calls(model: Model) -> set[EndpointName]:
     """Return the endpoints that probes or the new versions of rollouts call, which the traffic equations leave out."""
-    versions = (version for service in model.services for version in service._versions[1:])
+    versions = (version for service in model.services for version in service.versions[1:])
     steps = (step for version in versions for endpoint in version.endpoints for step in endpoint.steps)
     return {call.callee for call in calls_in(steps)} | {(probe.service, probe.endpoint) for probe in model.probes}
 
@@ -88,15 +88,15 @@ def _primaries(service: Service, directory: Directory | None) -> Sequence[Instan
     if service.replicas:
         return service.instances[: -service.replicas]
     if isinstance(service.log, ReplicatedLog) and len(service.instances) > 1:
-        return [one for one in service.instances if one.name in service._initial_leaders]
+        return [one for one in service.instances if one.name in service.initial_leaders]
     has_leader = directory is not None and getattr(directory.settings, "has_leader", False)
     return service.instances[:1] if has_leader and service.log and len(service.instances) > 1 else ()
 
 
 def _drawn_leaders(service: Service) -> tuple[str, ...]:
     """Return the members of a Raft group that may lead at the start, unless that is always the same one."""
-    is_drawn = isinstance(service.log, ReplicatedLog) and len(service._initial_leaders) > 1
-    return service._initial_leaders if is_drawn else ()
+    is_drawn = isinstance(service.log, ReplicatedLog) and len(service.initial_leaders) > 1
+    return service.initial_leaders if is_drawn else ()
 
 
 def zones_by_region(variant: Variant) -> dict[str, tuple[str, ...]]:
@@ -147,5 +147,5 @@ def _round_trips_s(variant: Variant, source: Source, target: EndpointName) -> np
     times = variant.analysis.times
     users, servers = times.client_locations(source), times.locations[target[0]]
     shares = times.routing.instance_shares(users, target, servers, source.policy)
-    trips_s = times._latency_moments(users, servers)[0] + times._latency_moments(servers, users)[0].T
+    trips_s = times.latency_moments(users, servers)[0] + times.latency_moments(servers, users)[0].T
     return np.asarray((np.where(shares > 0.0, trips_s, 0.0) * shares).sum(axis=1))

@@ -39,7 +39,7 @@ def _reaching(variant: Variant, reaches: np.ndarray, keys: list[Keys | None]) ->
 
 
 def _without_keys(sources: KeyedSources) -> tuple[str, ...]:
-    return tuple(source.name for source, keys in sources if keys is None and not source._has_keys)
+    return tuple(source.name for source, keys in sources if keys is None and not source.has_keys)
 
 
 def describe_locks(variant: Variant) -> list[LockSummary]:
@@ -67,7 +67,7 @@ def _describe_lock(
     scope: Literal["global", "key", "leader"] = "leader"
     rows, mode = None, "exclusive"
     if isinstance(step, Lock):
-        scope, rows = "key" if step._is_per_key else "global", step._rows
+        scope, rows = "key" if step.is_per_key else "global", step._rows
     elif isinstance(step, Transaction):
         scope, rows = "global" if step.mode in ("shared", "exclusive") else "key", step.rows
         mode = "exclusive" if step.mode == "row" else step.mode

@@ -41,4 +41,4 @@ def blind_retries(system: LintedSystem) -> Iterator[LintSuspicion]:
 
 def _mean_backoff_s(retry: Retry, attempts: int) -> float:
     """Return the mean time that a call waits between its attempts if all of them fail, in seconds."""
-    return sum(retry._wait_moments(number)[0] for number in range(1, attempts))
+    return sum(retry.wait_moments(number)[0] for number in range(1, attempts))

@@ -76,7 +76,7 @@ def _repetitions(system: LintedSystem, service: str, endpoints: set[Endpoint]) -
 
 
 def _stall(system: LintedSystem, call: LintedCall) -> LintTrial:
-    stall = Disturbance("stall", call.callee, min(max(2.0 * (call.policy._attempt_limit_s or 0.0), 2.0), 45.0))
+    stall = Disturbance("stall", call.callee, min(max(2.0 * (call.policy.attempt_limit_s or 0.0), 2.0), 45.0))
     return disturbance_trial(system, stall, Urgency.ROUTINE, length_s=LENGTH_S)
 
 

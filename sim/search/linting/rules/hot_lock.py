@@ -164,7 +164,7 @@ def _contention_fixes(system: LintedSystem, lock: _Lock) -> Iterator[LintFix]:
         if system.form.services[lock.owner].autoscale is None:
             yield LintFix(f"{count:,} instances, each with its own mutex", {f"{key}.instances": str(count)})
         else:
-            bound = system.services[lock.owner]._autoscaler_bound(count)
+            bound = system.services[lock.owner].autoscaler_bound(count)
             changes = system.component_overrides(f"{key}.autoscale", min=bound, max=bound)
             yield LintFix(f"{count:,} instances, each with its own mutex", changes | {f"{key}.instances": str(count)})
         return

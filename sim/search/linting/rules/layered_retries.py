@@ -53,7 +53,7 @@ def _total_attempts(chain: Chain) -> int:
 
 def _attempts_by_layer(chain: Chain) -> list[int]:
     """Return the attempts of each call. An outer call sees only an error or a timeout of the calls below it."""
-    return [*(edge.policy._most_executions for edge in chain[:-1]), *(edge.attempts for edge in chain[-1:])]
+    return [*(edge.policy.most_executions for edge in chain[:-1]), *(edge.attempts for edge in chain[-1:])]
 
 
 def _worst_chains(system: LintedSystem) -> dict[str, Chain]:
@@ -77,15 +77,15 @@ def _worst_chains(system: LintedSystem) -> dict[str, Chain]:
 def _repeating_layers(system: LintedSystem, chain: Chain, call: LintedCall) -> Chain:
     """Return the outer layers that retry when this call fails. If its handler tolerates that, as for a cache or an
     optional call, they retry only from the innermost timeout that the call can outlast."""
-    chain = tuple(edge for edge in chain if edge.policy._most_executions > 1)
+    chain = tuple(edge for edge in chain if edge.policy.most_executions > 1)
     steps = next((one.steps for one in system.services[call.caller].endpoints if one.name == call.handler), ())
     usual, broken = (
         sequence_failure_rate(steps, defaultdict(FailureRate, {call.to: FailureRate(share, share)})) for share in (0, 1)
     )
     if not call.handler or broken.share > usual.share:
         return chain
-    longest_s = call.attempts * (call.policy._attempt_limit_s or math.inf)
-    outlasted = [end for end, edge in enumerate(chain, 1) if 0.0 < (edge.policy._attempt_limit_s or 0.0) <= longest_s]
+    longest_s = call.attempts * (call.policy.attempt_limit_s or math.inf)
+    outlasted = [end for end, edge in enumerate(chain, 1) if 0.0 < (edge.policy.attempt_limit_s or 0.0) <= longest_s]
     return chain[: max(outlasted, default=0)]
 
 

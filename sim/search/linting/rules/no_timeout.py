@@ -47,7 +47,7 @@ def no_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
 def _waits_forever(system: LintedSystem, edge: LintedCall) -> bool:
     """Return whether a service's call has no timeout, and no user deadline that would bound it."""
     policy = edge.policy
-    is_bounded = policy._time_limits or "hedge" in policy.filters
+    is_bounded = policy.time_limits or "hedge" in policy.filters
     return (
         not (edge.is_source or is_bounded or all(source.policy.deadline_s for source in system.model.sources))
         and edge.caller in system.form.services

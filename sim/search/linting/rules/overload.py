@@ -43,7 +43,7 @@ def _build_suspicion(system: LintedSystem, service: Service, peak: float) -> Lin
     name, form, key = service.name, system.form.services[service.name], f"services.{service.name}"
     count = math.ceil(service.most * peak / TARGET_UTILIZATION)
     changes = (
-        system.component_overrides(f"{key}.autoscale", max=service._autoscaler_bound(count))
+        system.component_overrides(f"{key}.autoscale", max=service.autoscaler_bound(count))
         if form.autoscale
         else {f"{key}.instances": str(count)}
     )

@@ -58,7 +58,7 @@ def visibility_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
             times = system.loads.times.residence[service.name, queue.consumption.endpoint]
             mean_s, spread_s = float(times.mean.max()), math.sqrt(max(float(times.variance.max()), 0.0))
         prefetch, batch = queue.consumption.how.at_once, queue.consumption.how.batch
-        handlers = prefetch / queue.consumption.how._batch_size
+        handlers = prefetch / queue.consumption.how.batch_size
         rounds = math.ceil(handlers / service.concurrency.workers) if isinstance(service.concurrency, Threads) else 1
         if getattr(queue.consumption.how, "ack", "") == "before":  # a message is deleted when its own round begins
             rounds -= 1

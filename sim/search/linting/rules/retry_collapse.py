@@ -64,7 +64,7 @@ def _build_suspicion(
     verb = "retries" if len(others) == 1 else "retry"
     also = f" {listed(others) if len(others) <= 3 else f'{len(others)} more callers'} {verb} too." if others else ""
     limit = format_quantity(system.rate_per_s / system.utilization(service), "rate", 2)
-    waits = format_configured_duration(edge.policy._attempt_limit_s or 0.0)
+    waits = format_configured_duration(edge.policy.attempt_limit_s or 0.0)
     no_retry = system.call_policy_overrides(edges, "retry", "none")
     return LintSuspicion(
         f"{edge.caller} → {edge.callee}",
@@ -113,6 +113,6 @@ def _collapse_trials(system: LintedSystem, service: str, edges: list[LintedCall]
 def _stall_trial(
     system: LintedSystem, service: str, edges: list[LintedCall], users: str, load: Changes, when: Urgency
 ) -> LintTrial:
-    for_s = min(max(5.0, 3.0 * min(edge.policy._attempt_limit_s or 0.0 for edge in edges)), 45.0)
+    for_s = min(max(5.0, 3.0 * min(edge.policy.attempt_limit_s or 0.0 for edge in edges)), 45.0)
     stall = disturbance_trial(system, Disturbance("stall", service, for_s), when)
     return replace(stall, text=users + stall.text, changes={**stall.changes, **load}, lasting=True)

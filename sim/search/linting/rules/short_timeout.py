@@ -37,12 +37,12 @@ def short_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
 
 
 def _limit_key(edge: LintedCall) -> str:
-    limits_s = edge.policy._time_limits
+    limits_s = edge.policy.time_limits
     return min(limits_s, key=limits_s.__getitem__)
 
 
 def _limit_s(edge: LintedCall) -> float:
-    return edge.policy._shortest_limit_s or math.inf
+    return edge.policy.shortest_limit_s or math.inf
 
 
 def _estimate_p99s_s(system: LintedSystem, endpoints: set[Endpoint]) -> dict[Endpoint, float]:

@@ -8,7 +8,7 @@ from dataclasses import fields
 from sim.core.numbers import format_configured_duration
 from sim.model import Directory, Service
 from sim.search.disturbances import Disturbance
-from sim.search.linting.assumptions import _is_assumed
+from sim.search.linting.assumptions import is_assumed
 from sim.search.linting.rule import LintFix, LintSuspicion, Urgency, rule
 from sim.search.linting.trials import disturbance_trial, prescale_overrides
 from sim.search.system import LintedSystem
@@ -28,7 +28,7 @@ def single_replica(system: LintedSystem) -> Iterator[LintSuspicion]:
         key = f"services.{service.name}.instances"
         if (
             len(service.instances) == 1
-            and not _is_assumed(system, f"services.{service.name}", "instances")
+            and not is_assumed(system, f"services.{service.name}", "instances")
             and key not in growing
             and service.name not in system.functions
             and service.name not in system.model.billing.providers

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from sim.accounting.mechanisms.machines import _without_cpu_limit
+from sim.accounting.mechanisms.machines import without_cpu_limit
 from sim.core.names import Endpoint
 from sim.core.units import plain_number
 from sim.search.linting.causes import lint_fix
@@ -34,6 +34,6 @@ def throttling(system: LintedSystem) -> Iterator[LintSuspicion]:
                 "When an instance has used its CPU quota, all its requests stall until the next period.",
                 system.source_location(key),
                 (unmodified_scenario_trial(system, P99),),
-                (lint_fix(_without_cpu_limit(name, cgroup.requested_cores)),),
+                (lint_fix(without_cpu_limit(name, cgroup.requested_cores)),),
                 0.1 * system.dependent_request_share(name),
             )

@@ -47,7 +47,7 @@ def _max_connections_opened(system: LintedSystem, edges: list[LintedCall]) -> fl
 
 def _build_suspicion(system: LintedSystem, server: Service, edges: list[LintedCall], stall_s: float) -> LintSuspicion:
     name, served, wanted = server.name, server.accepting.max_connections or 0, _max_connections_opened(system, edges)
-    pool_counts = {edge.caller: system.services[edge.caller].most * edge.policy._pool_count for edge in edges}
+    pool_counts = {edge.caller: system.services[edge.caller].most * edge.policy.pool_count for edge in edges}
     each = max(served // sum(pool_counts.values()), 1)
     pools = system.call_policy_overrides(edges, "limit", f"{{fixed: {{concurrent: {each}, queue: {WAITING}}}}}")
     return LintSuspicion(

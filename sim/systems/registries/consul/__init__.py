@@ -184,7 +184,7 @@ class Consul(ConsensusRegistry):
             HEARTBEAT_S * self.raft_multiplier,
             broken_after_s=10.0,
             asks_again=False,
-            _has_given_costs=self._has_given_costs,
+            has_given_costs=self.has_given_costs,
         )
         servers = self.leader_first(scope, scope.servers(self.servers, self.nodes))
         return replace(servers, log=log), replace(scope.agents("agent"), drain_s=_LEAVE_S)

@@ -41,7 +41,7 @@ class CreateSession(NamedTuple):
     lock_delay_s: float
 
 
-class _CreateDeletingSession(CreateSession):
+class CreateDeletingSession(CreateSession):
     """A session whose keys are deleted when it ends."""
 
 
@@ -104,11 +104,11 @@ class Catalog:
         self._changed: dict[str, int] = {}
         self._values: dict[str, tuple[str, int]] = {}
         """The value and the create index of each key that a process has written."""
-        self._keys_index = 1
+        self.keys_index = 1
         """The index of the last change of any key."""
-        self._tombstones: dict[str, int] = {}
+        self.tombstones: dict[str, int] = {}
         """The index at which each key or prefix was deleted, oldest first."""
-        self._reaped_index = 0
+        self.reaped_index = 0
         """The index of the newest tombstone that has been dropped."""
         self._on_node: dict[str, dict[str, CatalogInstance]] = {}
 
@@ -120,9 +120,9 @@ class Catalog:
             return apply_to(self)
         match command:
             case AcquireLock():
-                return self._acquire(command.key, command.session)
+                return self.acquire(command.key, command.session)
             case ReleaseLock():
-                return self._release_lock(command.key, command.session)
+                return self.release_lock(command.key, command.session)
             case CreateSession():
                 if self.nodes.get(command.node) == "critical":
                     return False
@@ -137,9 +137,9 @@ class Catalog:
             case NodeHealth(node, status):
                 return self._set_health(node, status, now_s)
 
-    def _has_changed_at(self, index: int) -> bool:
+    def has_changed_at(self, index: int) -> bool:
         """Return whether the log entry `index`, the last one applied, has changed a key or a service."""
-        return self._keys_index == index or index in self._changed.values()
+        return self.keys_index == index or index in self._changed.values()
 
     def healthy_instances(self, service: str) -> tuple[str, ...]:
         """Return the passing instances of a service on nodes that are not critical, sorted by name."""
@@ -197,30 +197,30 @@ class Catalog:
         for key in [key for key, held in self.keys.items() if held.holder == session]:
             self._free_key(key, ended=True)
             self._delayed_s[key] = now_s + created.lock_delay_s
-            if isinstance(created, _CreateDeletingSession):
-                self._delete_key(key)
+            if isinstance(created, CreateDeletingSession):
+                self.delete_key(key)
         return True
 
-    def _set_key(self, key: str, holder: str | None, lock_index: int) -> LockKey:
-        self.keys[key], self._keys_index = LockKey(holder, lock_index, self.index), self.index
+    def set_key(self, key: str, holder: str | None, lock_index: int) -> LockKey:
+        self.keys[key], self.keys_index = LockKey(holder, lock_index, self.index), self.index
         if holder is None:
             self._holders.pop(key, None)
         else:
             self._holders[key] = holder
         return self.keys[key]
 
-    def _delete_key(self, key: str, prefix: str | None = None) -> None:
+    def delete_key(self, key: str, prefix: str | None = None) -> None:
         """Delete a key. The keys that are deleted by their prefix share one tombstone."""
         self._values.pop(key, None)
         self._holders.pop(key, None)
         if self.keys.pop(key, None):
             tombstone = key if prefix is None else prefix
-            self._tombstones.pop(tombstone, None)
-            self._tombstones[tombstone] = self._keys_index = self.index
-            if len(self._tombstones) > _MAX_TOMBSTONES:
-                self._reaped_index = self._tombstones.pop(next(iter(self._tombstones)))
+            self.tombstones.pop(tombstone, None)
+            self.tombstones[tombstone] = self.keys_index = self.index
+            if len(self.tombstones) > _MAX_TOMBSTONES:
+                self.reaped_index = self.tombstones.pop(next(iter(self.tombstones)))
 
-    def _release_lock(self, key: str, session: str) -> bool:
+    def release_lock(self, key: str, session: str) -> bool:
         if self.lock_key(key).holder != session:
             return False
         self._free_key(key, ended=False)
@@ -230,7 +230,7 @@ class Catalog:
         held = self.keys[key]
         assert held.holder is not None
         self.freed.append(ReleasedLock(key, held.holder, held.lock_index, ended))
-        self._set_key(key, None, held.lock_index)
+        self.set_key(key, None, held.lock_index)
 
     def lock_key(self, key: str) -> LockKey:
         return self.keys.get(key, _UNUSED_KEY)
@@ -239,10 +239,10 @@ class Catalog:
         """Return whether a free lock is still blocked by its lock delay."""
         return self.lock_key(key).holder is None and now_s < self._delayed_s.get(key, 0.0)
 
-    def _acquire(self, key: str, session: str) -> int | None:
+    def acquire(self, key: str, session: str) -> int | None:
         held = self.lock_key(key)
         if session not in self.sessions or held.holder not in (None, session):
             return None
         if held.holder is None:
-            held = self._set_key(key, session, held.lock_index + 1)
+            held = self.set_key(key, session, held.lock_index + 1)
         return held.lock_index

@@ -22,7 +22,7 @@ from sim.systems.registries.consul.agent import ConsulAgent
 from sim.systems.registries.consul.calls import JITTER_FRACTION, RpcFailed, ServerPool, Then
 from sim.systems.registries.consul.catalog import Catalog, CatalogInstance, Command, Deregister, NodeHealth, Register
 from sim.systems.registries.consul.dns.lookups import DnsInterface
-from sim.systems.registries.consul.locks import ConsulLocks, _SessionClient
+from sim.systems.registries.consul.locks import ConsulLocks, SessionClient
 from sim.systems.registries.consul.server import ConsulServer, ServiceQuery, ServiceQueryResult
 from sim.systems.registries.consul.ttl_checks import TtlCheckAgent, TtlReporter
 from sim.systems.registries.gossip_member import GossipPool
@@ -97,7 +97,7 @@ class Datacenter:
         near = None if host.startswith(SOURCE) else self.agents.get(self.cluster.node_of(host))
         return ConsulClient(self, host, None if near is None else near.address, entry, services)
 
-    def _client_at(self, host: str) -> ConsulClient:
+    def client_at(self, host: str) -> ConsulClient:
         if host not in self.clients:
             self.clients[host] = self._new_client(host, None, ())
             self.clients[host].started()
@@ -141,7 +141,7 @@ class Datacenter:
                 del self._entries[instance]
 
 
-class ConsulClient(_SessionClient):
+class ConsulClient(SessionClient):
     """A process that uses Consul: it registers with the agent of its node, and follows services by blocking queries.
     `agent` is the address of that agent, or None if the process queries the servers directly."""
 
@@ -162,7 +162,7 @@ class ConsulClient(_SessionClient):
             self._servers = ServerPool(self, self.settings.addresses)
         if self._entry is not None and not self.is_old:
             self._register()
-        self._sessions = 0
+        self.sessions = 0
         self._failures = dict.fromkeys(self._watched, 0)
         for service in self._watched:
             if self.is_old:
@@ -179,8 +179,8 @@ class ConsulClient(_SessionClient):
             self.ask(self._agent, Deregister(self._entry.node, self.host), lambda _: None, REGISTER_TIMEOUT_S)
 
     def new_session(self) -> str:
-        self._sessions += 1
-        return f"{self._session_prefix}{self._sessions}"
+        self.sessions += 1
+        return f"{self._session_prefix}{self.sessions}"
 
     @property
     def _session_prefix(self) -> str:

@@ -29,7 +29,7 @@ LOCK_RETRY_S = 5.0
 RENEW_RETRY_S = 1.0
 
 
-class _SessionClient(Daemon, ABC):
+class SessionClient(Daemon, ABC):
     """A process that can hold Consul sessions."""
 
     @abstractmethod
@@ -49,7 +49,7 @@ class _ClientDirectory(Protocol):
     consul: Consul
 
     @property
-    def clients(self) -> Mapping[str, _SessionClient]: ...
+    def clients(self) -> Mapping[str, SessionClient]: ...
 
 
 class ConsulLocks(SessionLocks):
@@ -64,7 +64,7 @@ class ConsulLocks(SessionLocks):
 class ConsulAttempt(LockAttempt):
     """An attempt to take a Consul lock: waits until the key is free, then acquires it."""
 
-    def __init__(self, locks: ConsulLocks, client: _SessionClient, name: str, ttl_s: float) -> None:
+    def __init__(self, locks: ConsulLocks, client: SessionClient, name: str, ttl_s: float) -> None:
         super().__init__(locks, client, name)
         self.client = client
         self.session = client.new_session()

@@ -83,7 +83,7 @@ class KeyQuery(NamedTuple):
     wait_s: float
 
 
-class _ValueQuery(KeyQuery):
+class ValueQuery(KeyQuery):
     """A blocking query of a process. `read` returns an index and a result."""
 
     read: Callable[[Catalog], Any]
@@ -122,7 +122,7 @@ class BlockedQuery:
     query: ServiceQuery | KeyQuery
     reply: Reply
     timer: Timer
-    _was_missing: bool = False
+    was_missing: bool = False
 
 
 class ConsulServer(Daemon, StateMachine):
@@ -145,12 +145,12 @@ class ConsulServer(Daemon, StateMachine):
         self._waiters: list[BlockedQuery] = []
         self._is_restored = False
         """Whether the catalog has been replaced since the blocking queries were last checked."""
-        self._sessions: dict[str, Timer] = {}
+        self.sessions: dict[str, Timer] = {}
         self.gossip = GossipMember(cluster, host, pool, group.hosts, self._on_member_change, leaves=False)
         self.member = RaftMember(cluster, host, group, self)
 
     def started(self) -> None:
-        self._waiters, self._sessions = [], {}
+        self._waiters, self.sessions = [], {}
         self._connections = ServerConnections(self)
         for peer in self.settings.addresses if self.is_old else ():
             if peer != self.address:
@@ -162,9 +162,9 @@ class ConsulServer(Daemon, StateMachine):
             return {}
         failing = tuple(node for node, status in self.catalog.nodes.items() if status != "passing")
         return {"failed nodes": failing or None} | {
-            f"lock {key}": Countdown(self._sessions[lock.holder].due_s, lock.holder)
+            f"lock {key}": Countdown(self.sessions[lock.holder].due_s, lock.holder)
             for key, lock in self.catalog.keys.items()
-            if lock.holder in self._sessions
+            if lock.holder in self.sessions
         }
 
     # The state machine
@@ -176,7 +176,7 @@ class ConsulServer(Daemon, StateMachine):
         self._applied(index, data, catalog)
         if before is not None and before.keys() != catalog.sessions.keys():
             self._update_session_timers(before)
-        if self._waiters and (self._is_restored or catalog._has_changed_at(index)):
+        if self._waiters and (self._is_restored or catalog.has_changed_at(index)):
             self._is_restored = False
             for waiter in list(filter(self._has_news, self._waiters)):
                 self._answer_waiter(waiter)
@@ -195,7 +195,7 @@ class ConsulServer(Daemon, StateMachine):
         match message:
             case CatalogWrite() if not sender and not isinstance(message.command, AcquireLock):
                 self._write(message.command, reply)  # a call to the endpoint `put`, which the replicated log forwards
-            case ServiceQuery(consistency="stale") | _ValueQuery(consistency="stale"):
+            case ServiceQuery(consistency="stale") | ValueQuery(consistency="stale"):
                 self._answer_or_block_query(message, reply)
             case ServiceQuery() | KeyQuery() | NodeEntriesRequest() | RenewSession() | CatalogWrite():
                 self._route_to_leader(message, reply, retry_deadline_s(message, self.clock_s))
@@ -238,7 +238,7 @@ class ConsulServer(Daemon, StateMachine):
 
     def _handle_as_leader(self, message: Any, reply: Reply) -> None:
         match message:
-            case ServiceQuery(consistency="consistent") | _ValueQuery(consistency="consistent"):
+            case ServiceQuery(consistency="consistent") | ValueQuery(consistency="consistent"):
                 self.member.read(lambda done: self._on_leadership_verified(done, message, reply))
             case ServiceQuery() | KeyQuery():
                 self._answer_or_block_query(message, reply)
@@ -261,21 +261,21 @@ class ConsulServer(Daemon, StateMachine):
         """Return the index of the last change to the queried service or key."""
         if isinstance(query, ServiceQuery):
             return self.catalog.last_change_index(query.service)
-        if isinstance(query, _ValueQuery):
+        if isinstance(query, ValueQuery):
             return int(query.read(self.catalog)[0])
         return self.catalog.lock_key(query.key).changed or 1
 
     def _is_missing(self, query: ServiceQuery | KeyQuery) -> bool:
-        return isinstance(query, _ValueQuery) and not query.read(self.catalog)[1]
+        return isinstance(query, ValueQuery) and not query.read(self.catalog)[1]
 
     def _has_news(self, waiter: BlockedQuery) -> bool:
         """The index of a missing key follows the writes of all other keys, but those do not wake its queries."""
-        if waiter._was_missing and self._is_missing(waiter.query):
+        if waiter.was_missing and self._is_missing(waiter.query):
             return False
         return self._last_change_index(waiter.query) > waiter.query.last_index
 
     def _query_result(self, query: ServiceQuery | KeyQuery) -> Any:
-        if isinstance(query, _ValueQuery):
+        if isinstance(query, ValueQuery):
             return query.read(self.catalog)
         if isinstance(query, ServiceQuery):
             return ServiceQueryResult(self._last_change_index(query), self.catalog.healthy_instances(query.service))
@@ -287,7 +287,7 @@ class ConsulServer(Daemon, StateMachine):
             return
         wait_s = query.wait_s * (1 + self.uniform() / JITTER_FRACTION)
         waiter = BlockedQuery(query, reply, self.after(wait_s, lambda: self._answer_waiter(waiter)))
-        waiter._was_missing = self._is_missing(query)
+        waiter.was_missing = self._is_missing(query)
         self._waiters.append(waiter)
 
     def _answer_waiter(self, waiter: BlockedQuery) -> None:
@@ -306,9 +306,9 @@ class ConsulServer(Daemon, StateMachine):
             self._reconcile_catalog()
 
     def deposed(self) -> None:
-        for timer in self._sessions.values():
+        for timer in self.sessions.values():
             timer.cancel()
-        self._sessions = {}
+        self.sessions = {}
 
     def _on_member_change(self, record: Record) -> None:
         if record.name in self._nodes and record.status in ("alive", "dead", "left"):
@@ -339,7 +339,7 @@ class ConsulServer(Daemon, StateMachine):
 
     def _update_session_timers(self, before: Mapping[str, CreateSession]) -> None:
         for session in sorted(before.keys() - self.catalog.sessions.keys()):
-            timer = self._sessions.pop(session, None)
+            timer = self.sessions.pop(session, None)
             if timer is not None:
                 timer.cancel()
         for session in sorted(self.catalog.sessions.keys() - before.keys()):
@@ -349,10 +349,10 @@ class ConsulServer(Daemon, StateMachine):
         """Start or restart the timer that destroys a session after twice its TTL, if it has one."""
         if not created.ttl_s:
             return
-        if created.session in self._sessions:
-            self._sessions[created.session].cancel()
+        if created.session in self.sessions:
+            self.sessions[created.session].cancel()
         wait_s = created.ttl_s * SESSION_TTL_MULTIPLIER
-        self._sessions[created.session] = self.after(wait_s, self._invalidate_session, created.session)
+        self.sessions[created.session] = self.after(wait_s, self._invalidate_session, created.session)
 
     def _invalidate_session(self, session: str) -> None:
         if self.member.is_ready and session in self.catalog.sessions:

@@ -101,7 +101,7 @@ class Dns(Registry):
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         yield from super().contradictions(given)
-        if self.health is not None and self.health._is_envoy:
+        if self.health is not None and self.health.is_envoy:
             text = "got envoy, whose checks belong to a caller; write health: envoy in a call policy, or route53 here"
             yield InputProblem(("health",), text)
 

@@ -199,7 +199,7 @@ class LatencyRouting:
         model = cluster.env.tables.model
         self._network = model.network
         self._entered = regional_entries(model)
-        self._public = model._public_entries
+        self._public = model.public_entries
 
     def nearest_region_members(self, asker: str, service: str, members: Sequence[str]) -> tuple[str, ...]:
         """Return the healthy members to include in the answer to `asker`: the nearest region's, or all without regions.

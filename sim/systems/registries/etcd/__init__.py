@@ -115,7 +115,7 @@ class Etcd(ConsensusRegistry):
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         log = ReplicatedLog(
-            self.heartbeat_s, self.server_request_s, asks_again=self.asks_again, _has_given_costs=self._has_given_costs
+            self.heartbeat_s, self.server_request_s, asks_again=self.asks_again, has_given_costs=self.has_given_costs
         )
         servers = self.leader_first(scope, scope.servers(self.members, self.nodes))
         return (replace(servers, drain_s=self.heartbeat_s, log=log),)

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from sim.engine.cluster import Cluster
 from sim.engine.connections.tcp import Call
 from sim.engine.daemons import RpcResult
-from sim.systems.registries.etcd.connections import Connection, MemberStream, _ConnectionOwner
+from sim.systems.registries.etcd.connections import Connection, ConnectionOwner, MemberStream
 from sim.systems.registries.etcd.renewals import LeaseKeeper, renewal_interval_s
 from sim.systems.registries.etcd.server import (
     CancelWatch,
@@ -49,7 +49,7 @@ class ClientWatch:
     _call: Call | None = None
 
 
-class EtcdClient(_ConnectionOwner):
+class EtcdClient(ConnectionOwner):
     """The etcd client of one process. `begin(client)` is called at each start of the process.
 
     At time 0 all connections are already open.

@@ -158,7 +158,7 @@ class Connection:
         self._owner.after(wait_s * (1.0 + BACKOFF_JITTER * (2.0 * self._owner.uniform() - 1.0)), self.dial)
 
 
-class _ConnectionOwner(Daemon, ABC):
+class ConnectionOwner(Daemon, ABC):
     """A process with connections to the members, on which streams are opened."""
 
     streams_opened = 0
@@ -177,7 +177,7 @@ class MemberStream:
     """
 
     def __init__(
-        self, client: _ConnectionOwner, retry_s: float, opened: Callable[[Connection], None], ended: Callable[[], None]
+        self, client: ConnectionOwner, retry_s: float, opened: Callable[[Connection], None], ended: Callable[[], None]
     ) -> None:
         self.on: Connection | None = None
         """The connection that carries the stream; None while it is closed."""

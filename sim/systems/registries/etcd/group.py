@@ -61,7 +61,7 @@ class EtcdCluster:
         self.raft.bootstrap(self._bootstrap_commands(), draw_leading_server(cluster, etcd))
         self._first_revision = self.servers[etcd.hosts[0]].store.revision
 
-    def _client_at(self, host: str) -> EtcdClient:
+    def client_at(self, host: str) -> EtcdClient:
         if host not in self.clients:
             self.clients[host] = EtcdClient(self.cluster, host, self.etcd, self._start_client)
             self.clients[host].started()

@@ -85,7 +85,7 @@ class EtcdAttempt(LockAttempt):
             return
         self.token = result.key_value.create_revision
         if result.first.key == self.key:
-            self._acquire()
+            self.acquire()
         else:
             self._read()
 
@@ -97,14 +97,14 @@ class EtcdAttempt(LockAttempt):
         if self.is_over:
             return
         if not isinstance(answer, RangeResponse) or not any(found.key == self.key for found in answer.key_values):
-            self._has_lost_lease = isinstance(answer, RangeResponse)
+            self.has_lost_lease = isinstance(answer, RangeResponse)
             self.fail()  # no answer, or our own key is gone: the session has expired
             return
         before = [found for found in answer.key_values if found.create_revision < self.token]
         if before:
             self._wait_for_predecessor(max(before, key=lambda found: found.create_revision), answer.revision)
         else:
-            self._acquire()
+            self.acquire()
 
     def _wait_for_predecessor(self, before: KeyValue, revision: int) -> None:
         def heard(events: tuple[KeyEvent, ...]) -> None:
@@ -119,7 +119,7 @@ class EtcdAttempt(LockAttempt):
             self.client.unwatch(self._watched)
             self._watched = None
 
-    def _acquire(self) -> None:
+    def acquire(self) -> None:
         if self.is_over:
             return
         self.locks.taken.add(self.token)

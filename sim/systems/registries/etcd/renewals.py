@@ -13,7 +13,7 @@ from math import ceil, floor, inf
 
 from sim.engine.control.timers import SkippablePeriodicRequest
 from sim.engine.daemons import MESSAGE_BYTES, RpcResult
-from sim.systems.registries.etcd.connections import Connection, MemberStream, _ConnectionOwner
+from sim.systems.registries.etcd.connections import Connection, ConnectionOwner, MemberStream
 from sim.systems.registries.etcd.server import EtcdServer, LeaseKeepAlive, LeaseKeepAliveReply
 
 SEND_CHECK_S = 0.5
@@ -36,11 +36,11 @@ def renewal_interval_s(ttl_s: float) -> float:
 class LeaseKeeper:
     """Renews all etcd leases of one process, from the start of the process until it dies."""
 
-    def __init__(self, client: _ConnectionOwner) -> None:
+    def __init__(self, client: ConnectionOwner) -> None:
         self._client = client
         self.leases: dict[str, LeaseRenewal] = {}
         self.stream = MemberStream(client, SEND_CHECK_S, self._start_renewals, self._end)
-        self._first_check_s = self._ahead_s = 0.0
+        self._first_check_s = self.ahead_s = 0.0
         """The time of the first check for due lease renewals, on the node's clock, and the delay between opening the
         keep-alive stream and that check."""
         first_s = DEADLINE_CHECK_S * (client.uniform() if client.is_old else 1.0)
@@ -67,7 +67,7 @@ class LeaseKeeper:
         if self.stream.on is not None:
             renewal.begin(self.stream.on, (self._first_check_s - client.clock_s) % SEND_CHECK_S)
         else:
-            self._ahead_s = SEND_CHECK_S - confirmed_ago_s % SEND_CHECK_S if confirmed_ago_s else 0.0
+            self.ahead_s = SEND_CHECK_S - confirmed_ago_s % SEND_CHECK_S if confirmed_ago_s else 0.0
             self.stream.ensure_open()
 
     def stop_renewing(self, lease: str) -> None:
@@ -76,10 +76,10 @@ class LeaseKeeper:
             del self.leases[lease]
 
     def _start_renewals(self, connection: Connection) -> None:
-        self._first_check_s = self._client.clock_s + self._ahead_s
+        self._first_check_s = self._client.clock_s + self.ahead_s
         for renewal in self.leases.values():
-            renewal.begin(connection, self._ahead_s)
-        self._ahead_s = 0.0
+            renewal.begin(connection, self.ahead_s)
+        self.ahead_s = 0.0
 
     def _end(self) -> None:
         for renewal in self.leases.values():
@@ -104,7 +104,7 @@ class LeaseRenewal:
     def __init__(
         self,
         owner: LeaseKeeper,
-        client: _ConnectionOwner,
+        client: ConnectionOwner,
         lease: str,
         lost: Callable[[], None],
         kept: Callable[[float], None] | None,

@@ -28,13 +28,13 @@ from sim.systems.registries.etcd.state import (
     CHECK_EVERY_S,
     Command,
     CommandResult,
+    Compact,
     GrantLease,
     KeyEvent,
     KeyValue,
     KeyValueStore,
     Lessor,
     RevokeLease,
-    _Compact,
 )
 from sim.systems.registries.locks import lock_user_instances
 from sim.systems.registries.raft_group import RaftGroup, RaftResult
@@ -237,7 +237,7 @@ class EtcdServer(Daemon, StateMachine):
         known = self._recent.get(index % _SHARED_ENTRIES)
         if known is not None and known[0] == index:
             _, result, events = known
-            self.store._repeat(data, result, events)
+            self.store.repeat(data, result, events)
             is_repeated = True
         else:
             result, events = self._execute(index, data)
@@ -258,7 +258,7 @@ class EtcdServer(Daemon, StateMachine):
 
     def _execute(self, index: int, data: Command | Any) -> tuple[CommandResult, tuple[KeyEvent, ...]]:
         """Apply a command to the store, and return its result and its events."""
-        if type(data) is _Compact:
+        if type(data) is Compact:
             for watcher in self._watchers.values():
                 self._collect_events(watcher)
         known = len(self.store.history)
@@ -477,7 +477,7 @@ class EtcdServer(Daemon, StateMachine):
     # Watches
 
     def _collect_events(self, watcher: Watcher) -> None:
-        if watcher.revision >= self.store._compacted:
+        if watcher.revision >= self.store.compacted:
             watcher._unsent += self.store.events_since(watcher.revision, watcher.watch.prefix)
             watcher.revision = max(watcher.revision, self.store.revision + 1)
 
@@ -491,7 +491,7 @@ class EtcdServer(Daemon, StateMachine):
             return
         self._collect_events(watcher)
         events, watcher._unsent = watcher._unsent, ()
-        if not events and watcher.revision >= self.store._compacted:
+        if not events and watcher.revision >= self.store.compacted:
             return
         watcher.is_waiting = True
 

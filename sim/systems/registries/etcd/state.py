@@ -42,7 +42,7 @@ class _Versioned(KeyValue):
         return repr(KeyValue(*self))
 
 
-class _Compact(NamedTuple):
+class Compact(NamedTuple):
     """Command that drops the events before a revision."""
 
     revision: int
@@ -121,10 +121,10 @@ class KeyValueStore:
     attached: dict[str, set[str]] = field(default_factory=dict)
     history: list[KeyEvent] = field(default_factory=list)
     """All events, in order, for watches that start at a past revision."""
-    _compacted: int = 0
+    compacted: int = 0
     _size_bytes: int = 0
     """The estimated size of all versions that are not compacted."""
-    _is_full: bool = False
+    is_full: bool = False
     """Whether the quota has been reached. That alarm stays until an operator disarms it."""
 
     def range(self, prefix: str) -> tuple[KeyValue, ...]:
@@ -147,9 +147,9 @@ class KeyValueStore:
             dict(self.leases),
             {lease: set(keys) for lease, keys in self.attached.items()},
             list(self.history),
-            self._compacted,
+            self.compacted,
             self._size_bytes,
-            self._is_full,
+            self.is_full,
         )
 
     def apply(self, command: Any) -> CommandResult:
@@ -161,15 +161,15 @@ class KeyValueStore:
         if kind is CreateKey:
             return self._create(command)
         if kind is DeleteKey:
-            return self._delete_keys([command.key])
+            return self.delete_keys([command.key])
         if kind is PutKey:
             return self._put(command)
-        if kind is _Compact:
+        if kind is Compact:
             return self._compact(command.revision)
         result: CommandResult = command.apply_to(self)  # a transaction of a process
         return result
 
-    def _repeat(self, command: Command, result: CommandResult, events: tuple[KeyEvent, ...]) -> None:
+    def repeat(self, command: Command, result: CommandResult, events: tuple[KeyEvent, ...]) -> None:
         """Apply a command, given its result and its events at another member. The members then share those objects."""
         self.revision = result.revision
         for event in events:
@@ -191,18 +191,18 @@ class KeyValueStore:
             return
         self.keys[key] = after
         self._size_bytes += _version_bytes(after)
-        self._is_full |= self._size_bytes >= _QUOTA_BYTES
+        self.is_full |= self._size_bytes >= _QUOTA_BYTES
         if after.lease != NO_LEASE:
             self.attached[after.lease].add(key)
 
-    def _revision_error(self, revision: int, oldest: int) -> str:
+    def revision_error(self, revision: int, oldest: int) -> str:
         if revision < oldest:
             return "mvcc: required revision has been compacted"
         return "mvcc: required revision is a future revision" if revision > self.revision else ""
 
     def _compact(self, revision: int) -> CommandResult:
-        if not (error := self._revision_error(revision, self._compacted + 1)):
-            self._compacted, self.history = revision, [event for event in self.history if event.revision >= revision]
+        if not (error := self.revision_error(revision, self.compacted + 1)):
+            self.compacted, self.history = revision, [event for event in self.history if event.revision >= revision]
             kept = {id(one): one for one in (*self.keys.values(), *(event.after for event in self.history)) if one}
             self._size_bytes = sum(map(_version_bytes, kept.values()))
         return CommandResult(self.revision, error)
@@ -218,7 +218,7 @@ class KeyValueStore:
         if command.lease not in self.leases:
             return CommandResult(self.revision, "lease not found")
         del self.leases[command.lease]
-        return self._delete_keys(sorted(self.attached.pop(command.lease)))
+        return self.delete_keys(sorted(self.attached.pop(command.lease)))
 
     def _put(self, command: PutKey) -> CommandResult:
         if command.lease != NO_LEASE and command.lease not in self.leases:
@@ -242,7 +242,7 @@ class KeyValueStore:
                 return CommandResult(self.revision, "", found, first)
         raise AssertionError(f"{command.key} is not under {command.prefix}")
 
-    def _delete_keys(self, keys: list[str]) -> CommandResult:
+    def delete_keys(self, keys: list[str]) -> CommandResult:
         deleted = 0
         for key in keys:
             if key in self.keys:

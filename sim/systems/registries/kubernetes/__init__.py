@@ -157,7 +157,7 @@ class Kubernetes(Registry):
         for server in servers:
             manager = ControllerManager(cluster, server.host, self, server)
             if lost_nodes is not None:
-                manager._taints = TaintController(manager, server, lost_nodes, self.toleration_s)
+                manager.taints = TaintController(manager, server, lost_nodes, self.toleration_s)
         group.bootstrap(leader=draw_leading_server(cluster, self))
         own = {service.name: service.readiness for service in cluster.env.tables.model.services}
         pods: dict[str, dict[str, tuple[str, ReadinessProbe]]] = {node: {} for node in agents}

@@ -187,9 +187,9 @@ class ControllerManager(Daemon):
     def __init__(self, cluster: Cluster, host: str, settings: Kubernetes, api: ApiServer) -> None:
         super().__init__(cluster, host, "controllers")
         self.settings, self._api = settings, api
-        self._taints: TaintController | None = None
+        self.taints: TaintController | None = None
         """Replaces the pods of lost nodes, if the registry has `reschedule`."""
-        api.changed = self._on_change
+        api.changed = self.on_change
         self._reset_volatile_state()
 
     def _reset_volatile_state(self) -> None:
@@ -241,12 +241,12 @@ class ControllerManager(Daemon):
             self.cluster.record(self.settings.name, "controls", self.host)
             self._probed = {}
             self._start_monitoring(0.0)
-            self._on_change()
+            self.on_change()
 
     def _start_monitoring(self, monitor_s: float) -> None:
         self.acts = True
-        if self._taints is not None:
-            self._taints.restart()
+        if self.taints is not None:
+            self.taints.restart()
         if self._monitoring is not None:
             self._monitoring.cancel()
         self._monitoring = self.after(monitor_s, self._monitor_node_leases)
@@ -270,8 +270,8 @@ class ControllerManager(Daemon):
                 expired.add(node)
                 self._mark_not_ready(node)
         self.cluster.hints.note_unready_nodes(expired)
-        if self._taints is not None:
-            self._taints.check(expired)
+        if self.taints is not None:
+            self.taints.check(expired)
 
     def _mark_not_ready(self, node: str) -> None:
         store = self._api.store
@@ -280,7 +280,7 @@ class ControllerManager(Daemon):
 
     # Endpoint slices
 
-    def _on_change(self) -> None:
+    def on_change(self) -> None:
         if self.acts and not self._is_batching:
             self._is_batching = True
             self.after(self.settings.endpoint_batch_s, self._reconcile_endpoints)
@@ -296,6 +296,6 @@ class ControllerManager(Daemon):
     def _on_published(self, done: RaftResult) -> None:
         self._is_publishing = False
         if done.outcome == "ok":
-            self._on_change()
+            self.on_change()
         else:
-            self.after(CONFLICT_RETRY_S, self._on_change)
+            self.after(CONFLICT_RETRY_S, self.on_change)

@@ -42,7 +42,7 @@ class Kubelets(Component):
 def probe_requests(service: Service, agents: str, scope: RegistryScope) -> Iterator[Probe]:
     """Yield the liveness and startup probe requests that the kubelets (the service `agents`) send to a service, and to
     its new version in a rollout."""
-    for runs in service._versions:
+    for runs in service.versions:
         for kind, probe in runs.probes.items():
             if probe.endpoint is not None:
                 endpoint = probe.endpoint or scope.health_endpoint(service.name)

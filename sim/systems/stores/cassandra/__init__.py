@@ -36,7 +36,7 @@ from sim.systems.roles import PartitionedOperation, PartitionLayout
 from sim.systems.stores.cassandra import failures  # noqa: F401 (registers its measure)
 from sim.systems.stores.cassandra.consistency import LEVELS, Level, required_responses
 from sim.systems.stores.cassandra.keyspace import partition_of
-from sim.systems.stores.cassandra.steps import OPERATIONS, _Coordinate, _Respond
+from sim.systems.stores.cassandra.steps import OPERATIONS, Coordinate, Respond
 from sim.systems.stores.placement import PlacedStore
 
 if TYPE_CHECKING:
@@ -148,7 +148,7 @@ class Cassandra(PlacedStore, ValueStore):
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         """Return the servers; with `coordinators`, these first and then the data servers NAME-data."""
         data = scope.servers(self.servers, self.nodes, role="data" if self.coordinators else "")
-        work = tuple(Endpoint(f"replica_{one}", (*self._replica_work(one), _Respond())) for one in OPERATIONS)
+        work = tuple(Endpoint(f"replica_{one}", (*self._replica_work(one), Respond())) for one in OPERATIONS)
         data = replace(data, endpoints=work)
         services: tuple[Service, ...] = (data,)
         if self.coordinators:
@@ -193,7 +193,7 @@ class Cassandra(PlacedStore, ValueStore):
             Endpoint(
                 one,
                 (
-                    _Coordinate(
+                    Coordinate(
                         self.name, one, self._replica_work(one), 0 if self.coordinators else self.replicas_asked(one)
                     ),
                 ),

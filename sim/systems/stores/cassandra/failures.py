@@ -19,7 +19,7 @@ CAUSES = {
     TIMEOUT: "timed out waiting for replicas",
     THROTTLED: "were throttled by their partition",
 }
-_REASONS = {UNAVAILABLE: "too_few_replicas", TIMEOUT: "replica_timeout", THROTTLED: "partition_throttled"}
+REASONS = {UNAVAILABLE: "too_few_replicas", TIMEOUT: "replica_timeout", THROTTLED: "partition_throttled"}
 """The reason that each cause gives the failed request (`sim.model.reasons`)."""
 
 

@@ -107,7 +107,7 @@ class Driver(FailureDetector):
         self.cluster.publish(self.host, self.settings.name, live or self.servers)
 
 
-def _start_drivers(cluster: Cluster, settings: Cassandra, locations: Mapping[str, Location]) -> None:
+def start_drivers(cluster: Cluster, settings: Cassandra, locations: Mapping[str, Location]) -> None:
     """Give each client a driver for the coordinators of its region, or for all if its region has none."""
     region_of_zone = {node.zone: node.region or "" for node in cluster.env.tables.model.nodes}
     for client in (client for client in cluster.clients_of(settings.name) if client not in locations):

@@ -11,13 +11,13 @@ from sim.model.reporting import waits
 from sim.model.steps import hooked, replicate
 from sim.model.steps.program import KINDS, StepProgramBuilder
 from sim.model.steps.step import DemandCollector, LatencyModel, Step
-from sim.systems.stores.cassandra.failures import _REASONS
+from sim.systems.stores.cassandra.failures import REASONS
 
 OPERATIONS = ("read", "write")
 
 
 @dataclass(frozen=True, slots=True)
-class _Coordinate(Step):
+class Coordinate(Step):
     """A step that sends a `read` or a `write` to the replicas of the request's key, and waits for enough of them."""
 
     store: str
@@ -29,7 +29,7 @@ class _Coordinate(Step):
     can_fail = has_unmeasured_limit = True
 
     def _own_reasons(self) -> Reasons:
-        return tuple(map(Reason, _REASONS.values()))
+        return tuple(map(Reason, REASONS.values()))
 
     def add_demand(self, to: DemandCollector, reached: float) -> None:
         to.add_caveat(
@@ -47,11 +47,11 @@ class _Coordinate(Step):
         return waits.Wait(waits.COMMIT)
 
 
-MODEL_FIELDS[_Coordinate] = stored_names("store")
+MODEL_FIELDS[Coordinate] = stored_names("store")
 
 
 @dataclass(frozen=True, slots=True)
-class _Respond(Step):
+class Respond(Step):
     """The last step of a replica's `read` or `write`, which responds to the coordinator. It takes no time."""
 
     def lower(self, program: StepProgramBuilder, path: str, level: int) -> None:
@@ -61,4 +61,4 @@ class _Respond(Step):
         program.emit(hooked.CODE, path, hook=hook)
 
 
-KINDS |= {_Coordinate: _Coordinate, _Respond: _Respond}
+KINDS |= {Coordinate: Coordinate, Respond: Respond}

@@ -30,7 +30,7 @@ from sim.systems.stores.kafka.records import (
     release_record,
 )
 from sim.systems.stores.kafka.tables import AFTER, AUTO, BEFORE, BUSY, IDLE, KAFKA, OFF, WOKEN
-from sim.systems.stores.kafka.transfers import _send_records
+from sim.systems.stores.kafka.transfers import send_records
 
 
 @kernel(void, STATE, KAFKA, i8)
@@ -65,7 +65,7 @@ def fetch_partition(S, K, u, c):
     size_bytes = (member.count - before) * K.topic[partition.topic].bytes
     if member.count > before and has_limited_path(S, here, there, NONE, member.instance, size_bytes):
         member.cargos += 1
-        _send_records(S, K, here, there, NONE, member.consumer, size_bytes, 0.0, tables.SUPPLIED, u, member.deaths)
+        send_records(S, K, here, there, NONE, member.consumer, size_bytes, 0.0, tables.SUPPLIED, u, member.deaths)
 
 
 @kernel(void, STATE, KAFKA, i8)
@@ -268,7 +268,7 @@ def _finish_concurrent_record(S, K, u, m, outcome):
     if record.holder == u + 1:
         record.holder = 0
     if member.commit == AFTER and member.heard and K.cursor[record.cursor].owner == u:
-        groups._commit_partition(S, K, u, record.cursor)
+        groups.commit_partition(S, K, u, record.cursor)
     member.uncommitted = max(member.uncommitted, 1)
     release_record(S, K, m)
 

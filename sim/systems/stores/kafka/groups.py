@@ -68,7 +68,7 @@ def set_owner(K, c, u):
 
 
 @kernel(void, STATE, KAFKA, i8, i8)
-def _commit_partition(S, K, u, c):
+def commit_partition(S, K, u, c):
     """Commit what a member has polled from a partition, but only up to the first record that it has not finished."""
     offset, m = K.cursor[c].read, K.cursor[c].head
     if K.member[u].most_running > 1 and K.member[u].commit != tables.BEFORE:
@@ -83,8 +83,8 @@ def commit_offsets(S, K, u):
     """Commit the polled offsets of the partitions that a member still owns."""
     K.member[u].uncommitted = 0
     c = K.member[u].first
-    while c != NONE and K.member[u].commit != tables._MANUAL:
-        _commit_partition(S, K, u, c)
+    while c != NONE and K.member[u].commit != tables.MANUAL:
+        commit_partition(S, K, u, c)
         c = K.cursor[c].after
 
 
@@ -306,7 +306,7 @@ def replace_predecessor(S, K, u):
 
 
 @kernel(i8, STATE, KAFKA, i8, i8, i8)
-def _commit_offset(S, K, c, instance, offset):
+def commit_offset(S, K, c, instance, offset):
     """Commit one partition for a process. Return the round trip in ns, or -1 if it is not the owner or is cut off."""
     u = K.cursor[c].owner
     if u == NONE or K.member[u].instance != instance or K.member[u].ghost or K.member[u].heard == 0:

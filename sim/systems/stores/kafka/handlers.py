@@ -17,7 +17,7 @@ from sim.kernel.rpc.calls import start_call
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.tables import STATE, annex
-from sim.systems.stores.kafka.records import _prefetch_order, adjust_counts, observe_order, release_record
+from sim.systems.stores.kafka.records import adjust_counts, observe_order, prefetch_order, release_record
 from sim.systems.stores.kafka.tables import KAFKA
 from sim.systems.stores.kafka.windows import put_in_window
 
@@ -34,7 +34,7 @@ def new_handler_call(S, K, u, m):
     row = new_delivery(S, m, member.consumer, member.lane)
     S.call[row].client, S.call[row].fresh = member.instance, key
     message.calls += 1
-    _prefetch_order(S, K, m)
+    prefetch_order(S, K, m)
     adjust_counts(S, K, member.group, 0, 1)
     return row
 

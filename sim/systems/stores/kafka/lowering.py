@@ -70,20 +70,20 @@ class KafkaRules(BrokerRules):
     has_eligible: bool
     groups: tuple[ConsumerGroup, ...] = ()
     """Consumer groups, ordered so that the groups of one topic are adjacent."""
-    _zones: tuple[str, ...] = ()
+    zones: tuple[str, ...] = ()
 
     has_library = True
-    _spreads_keyless_messages = True
+    spreads_keyless_messages = True
 
-    def _message_problem(self, queue: str, value: object, value_bytes: int, key_bytes: int) -> str | None:
+    def message_problem(self, queue: str, value: object, value_bytes: int, key_bytes: int) -> str | None:
         size, topic = _RECORD_OVERHEAD_BYTES + key_bytes + value_bytes, self.queues[queue]
         for name, limit in ("max_message_size", topic.max_message_size_bytes), ("buffer", topic.buffer_bytes):
             if size > limit:
                 return f"the record has {size:,} bytes, but the {name} of {queue} is {limit:,.0f}"
         return None
 
-    def _in_zones(self, zones: tuple[str, ...]) -> KafkaRules:
-        return replace(self, _zones=zones)
+    def in_zones(self, zones: tuple[str, ...]) -> KafkaRules:
+        return replace(self, zones=zones)
 
     def read_by(self, consumers: Sequence[tuple[str, Consumption]]) -> KafkaRules:
         found: list[ConsumerGroup] = []
@@ -135,7 +135,7 @@ class KafkaRules(BrokerRules):
         c, offset = int(own.record[m].cursor), int(own.record[m].offset)
         hook, row = RULES.address(handle_kafka_event), c * BROKERS + int(own.row)
         partition = c - int(own.group[own.cursor[c].group].first_cursor)
-        return partition, offset, (hook, row, offset + 1, instance, 0.0, tables._COMMIT)
+        return partition, offset, (hook, row, offset + 1, instance, 0.0, tables.COMMIT)
 
     def _is_committed(self, own: Any, cursor: int, offset: int) -> bool:
         """Return whether a group's committed position in a partition is past an offset."""
@@ -178,7 +178,7 @@ class KafkaRules(BrokerRules):
             return EVENTS[what], name, str(detail)
         return EVENTS[what], name, "" if what == tables.REBALANCING or detail == NONE else instances[detail]
 
-    def _timers_of(self, broker: str, event: str, detail: str, *, has_silent_broker: bool) -> TimerNames:
+    def timers_of(self, broker: str, event: str, detail: str, *, has_silent_broker: bool) -> TimerNames:
         if event in MEMBER_TIMERS:
             return timer_names(detail, MEMBER_TIMERS[event])
         is_fenced = has_silent_broker and event in ("partition_leader", "out_of_sync")
@@ -305,7 +305,7 @@ class _TableBuilder:
         K.partitions, K.replicas = p + 1, first + replicas
         _set_fields(K.partition[p], topic=t, first_replica=first, replicas=replicas, in_sync=replicas)
         _set_fields(K.partition[p], leader=first, serving=first, first=NONE, last=NONE)
-        for n, broker in enumerate(_place_replicas(p, replicas, self.logs._zones or ("",) * brokers)):
+        for n, broker in enumerate(_place_replicas(p, replicas, self.logs.zones or ("",) * brokers)):
             _set_fields(K.replica[first + n], partition=p, broker=broker, in_sync=1, leads=n == 0)
         return p
 

@@ -45,7 +45,7 @@ from sim.systems.stores.kafka.environment import (
 )
 from sim.systems.stores.kafka.settings import ALL
 from sim.systems.stores.kafka.tables import KAFKA
-from sim.systems.stores.kafka.transfers import _send_records
+from sim.systems.stores.kafka.transfers import send_records
 
 METADATA_S = 300.0
 """Seconds between a producer's metadata refreshes (`metadata.max.age.ms`)."""
@@ -83,13 +83,13 @@ def refresh_leader_connection(S, K, n):
 
 
 @kernel(b1, STATE, KAFKA, i8)
-def _has_traced_upload(S, K, b):
+def has_traced_upload(S, K, b):
     """Return whether the breakdown separates a batch's way to its leader from the wait for its commit."""
     return S.links_unit != 0 and connection_topic(K, K.connection[K.batch[b].connection]).acks != 0
 
 
 @kernel(void, STATE, i8, i8)
-def _trace_batch(S, b, kind):
+def trace_batch(S, b, kind):
     m = b
     while m != NONE:
         trace_if(S, S.message[m].path, path_codes.MESSAGE_SENT, m, kind)
@@ -110,7 +110,7 @@ def send_next_batch(S, K, n):
     batch, topic = K.batch[b], connection_topic(K, connection)
     batch.state, batch.sent, batch.tries = tables.FLYING, S.now, batch.tries + 1
     if batch.tries == 1:
-        _trace_batch(S, b, path_codes.NETWORK if _has_traced_upload(S, K, b) else path_codes.COMMIT)
+        trace_batch(S, b, path_codes.NETWORK if has_traced_upload(S, K, b) else path_codes.COMMIT)
     connection.unsent = batch.next
     connection.flying += 1 if topic.acks else batch.count
     if connection.served == NONE:
@@ -119,13 +119,13 @@ def send_next_batch(S, K, n):
     size_bytes, sender = batch.count * topic.bytes, K.producer[connection.producer].instance
     transit_s = message_delay(S, K, here, there, size_bytes)
     if transit_s < NEVER:
-        p = _send_records(S, K, here, there, sender, NONE, size_bytes, transit_s, tables.ARRIVED, b, batch.stamp)
+        p = send_records(S, K, here, there, sender, NONE, size_bytes, transit_s, tables.ARRIVED, b, batch.stamp)
         if p != NONE and batch.tries == 1:
             _trace_parcel(S, K, b, p)
     else:
         connection.stalled = 1
         if batch.tries == 1:
-            _trace_batch(S, b, path_codes.COMMIT)
+            trace_batch(S, b, path_codes.COMMIT)
     if topic.acks == 0:
         report_batch_outcome(S, K, b, OK)
 

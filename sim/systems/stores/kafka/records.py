@@ -19,7 +19,7 @@ from sim.kernel.resources.processors import update_accounting
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.lists import doubly_linked_list, fifo_list
-from sim.kernel.state.requests import _has_shared_key
+from sim.kernel.state.requests import has_shared_key
 from sim.kernel.state.tables import STATE
 from sim.systems.stores.kafka.tables import BUFFERED, KAFKA, TABLES
 
@@ -186,9 +186,9 @@ def _order_key(S, K, m):
 
 
 @kernel(void, STATE, KAFKA, i8, inline=True)
-def _prefetch_order(S, K, m):
+def prefetch_order(S, K, m):
     """Fetch the entry that `observe_order` will read when a record's handler ends."""
-    if _has_shared_key(S, S.message[m]):
+    if has_shared_key(S, S.message[m]):
         prefetch(K.seen, _order_key(S, K, m) % np.uint64(KEYS))
 
 
@@ -196,7 +196,7 @@ def _prefetch_order(S, K, m):
 def observe_order(S, K, m):
     """Count a handled record as out of order if a later record with the same key was handled before it."""
     message = S.message[m]
-    if not _has_shared_key(S, message):
+    if not has_shared_key(S, message):
         return
     g = message.queue - K.first_queue
     key = _order_key(S, K, m)

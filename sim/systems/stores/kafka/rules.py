@@ -41,8 +41,8 @@ def handle_producer_event(S, K, event, row, stamp):
         return
     elif event == tables.ARRIVED:
         K.batch[row].state = tables.AT_BROKER
-        if K.batch[row].tries == 1 and producers._has_traced_upload(S, K, row):
-            producers._trace_batch(S, row, path_codes.COMMIT)
+        if K.batch[row].tries == 1 and producers.has_traced_upload(S, K, row):
+            producers.trace_batch(S, row, path_codes.COMMIT)
         producers.serve_next_request(S, K, K.batch[row].connection)
     elif event == tables.SAVED:
         producers.process_batch(S, K, row)
@@ -167,6 +167,6 @@ def handle_kafka_event(address, row, key, value, unused, event):
         controller.reconcile_cluster(S, kafka_cluster_state(S, row))
     elif event == codes.UPDATE_AGES:
         records.integrate_oldest_age(S, row)
-    elif event == tables._COMMIT:
-        return groups._commit_offset(S, kafka_cluster_state(S, row % BROKERS), row // BROKERS, value, np.int64(key))
+    elif event == tables.COMMIT:
+        return groups.commit_offset(S, kafka_cluster_state(S, row % BROKERS), row // BROKERS, value, np.int64(key))
     return 0

@@ -339,7 +339,7 @@ class Poll(Consuming):
         return self.consumers
 
     @property
-    def _lanes(self) -> int:
+    def lanes(self) -> int:
         return self.consumers
 
     @property
@@ -348,7 +348,7 @@ class Poll(Consuming):
         return self.batch.size * (self.concurrent + 1) if self.batch else self.concurrent
 
     @property
-    def _most_batches(self) -> int:
+    def most_batches(self) -> int:
         return self.concurrent
 
     def group_of(self, service: str) -> str:

@@ -234,8 +234,8 @@ CURSOR = row(
 """A cursor: the position of a consumer group in one partition."""
 
 OFF, IDLE, WOKEN, BUSY = range(4)
-AUTO, AFTER, BEFORE, _MANUAL = range(4)
-_COMMIT = 64
+AUTO, AFTER, BEFORE, MANUAL = range(4)
+COMMIT = 64
 """The operation by which a process commits an offset."""
 MEMBER = row(
     ("group", "i4"),

@@ -131,7 +131,7 @@ def allocate_or_evict(S, row, memory, slab, needed_bytes):
 
 
 @kernel()
-def _fetch_item(S, row, memory, key):
+def fetch_item(S, row, memory, key):
     """Return a key's item, or 0. A second fetch makes it active, which moves it from COLD to WARM (`do_item_bump`)."""
     entries, entry = cache_entries(S), find_entry(S, row, key)
     if entry != 0 and entries[entry].expires <= S.now:
@@ -147,7 +147,7 @@ def _fetch_item(S, row, memory, key):
 
 
 @kernel()
-def _replace_item(S, row, memory, key, size):
+def replace_item(S, row, memory, key, size):
     """Return a key's new item, or 0 if it is too large or finds no space. The old one is deleted in any case."""
     entry = find_entry(S, row, key)
     if entry != 0:
@@ -162,7 +162,7 @@ def _replace_item(S, row, memory, key, size):
 
 
 @kernel()
-def _balance_class_of(S, row, memory, entry):
+def balance_class_of(S, row, memory, entry):
     balance_lru(S, row, memory, (cache_entries(S)[entry].visited & QUEUE) // SEGMENTS)
 
 
@@ -171,7 +171,7 @@ class MemcachedGet(Command):
     client_state = MEMORY
 
     def enter(S, task, memory):
-        report_cache_lookup(S, task, _fetch_item(S, instance_cache_row(S, task), memory, command_cache_key(S, task)))
+        report_cache_lookup(S, task, fetch_item(S, instance_cache_row(S, task), memory, command_cache_key(S, task)))
         return 0.0
 
 
@@ -185,11 +185,11 @@ class MemcachedSet(Command):
 
     def enter(S, task, memory):
         row = instance_cache_row(S, task)
-        entry = _replace_item(S, row, memory, command_cache_key(S, task), value_bytes(S, task))
+        entry = replace_item(S, row, memory, command_cache_key(S, task), value_bytes(S, task))
         if entry == 0:
             return -1.0
         set_entry_lifetime(S, task, entry)
-        _balance_class_of(S, row, memory, entry)
+        balance_class_of(S, row, memory, entry)
         return 0.0
 
 

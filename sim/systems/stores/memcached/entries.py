@@ -7,32 +7,32 @@ import numpy as np
 from sim.kernel.rpc.hooked import register_hook_plugin
 from sim.kernel.state.hooks import cache_entries
 from sim.model.steps.hooked import STEPS
-from sim.systems.stores.commands import _cache_row_of, _EntryCommand
-from sim.systems.stores.memcached.commands import MEMORY, _balance_class_of, _fetch_item, _replace_item, delete_item
+from sim.systems.stores.commands import EntryCommand, cache_row_of
+from sim.systems.stores.memcached.commands import MEMORY, balance_class_of, delete_item, fetch_item, replace_item
 
 PUT, FIND, REMOVE = range(3)
 """Each returns whether it has succeeded."""
 TABLE_FULL = -1
 
 
-class ItemHook(_EntryCommand):
+class ItemHook(EntryCommand):
     name = "memcached_entries"
     client_state = MEMORY
 
     def enter(S, host, memory, hashed, size, expires, operation):
-        row = _cache_row_of(S, host)
+        row = cache_row_of(S, host)
         if operation != PUT:
-            entry = _fetch_item(S, row, memory, hashed)
+            entry = fetch_item(S, row, memory, hashed)
             if entry != 0 and operation == REMOVE:
                 delete_item(S, row, memory, entry)
             return 1 if entry != 0 else 0
         if S.cache[row].free == 0 and S.cache[row].touched >= S.cache[row].buckets:
             return TABLE_FULL
-        entry = _replace_item(S, row, memory, hashed, np.float64(size))
+        entry = replace_item(S, row, memory, hashed, np.float64(size))
         if entry != 0:
             item = cache_entries(S)[entry]
             item.expires, item.retention, item.version = expires, 0.0, 0
-            _balance_class_of(S, row, memory, entry)
+            balance_class_of(S, row, memory, entry)
         return 1 if entry != 0 else 0
 
 

@@ -35,7 +35,7 @@ from sim.model.forms.sharding import Sharding, shards_setting
 from sim.model.machines import Threads
 from sim.model.policies.clients import MAX_COUNT, ServerConnectionLimits
 from sim.model.reporting import waits
-from sim.model.services import _NEAREST_ROLE
+from sim.model.services import NEAREST_ROLE
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
 from sim.model.steps.replicate import Replicate
@@ -75,7 +75,7 @@ class StreamedLog(Log):
     has_primary = True
 
     @property
-    def _waits_for_replay(self) -> bool:
+    def waits_for_replay(self) -> bool:
         return self.commit == "remote_apply"
 
     def commit_s(self, flushes_s: Sequence[float], round_trips_s: Sequence[float]) -> float:
@@ -257,21 +257,21 @@ class Postgres(PlacedStore, ValueStore):
             yield InputProblem(("region",), f"{text}; remove it, and write replicas: [{self.region}]")
 
     @property
-    def _stored_copies(self) -> int:
+    def stored_copies(self) -> int:
         return self.members
 
-    def _server_regions(self, count: int, regions: Sequence[str]) -> list[ServerRegion]:
+    def server_regions(self, count: int, regions: Sequence[str]) -> list[ServerRegion]:
         """Replicas without regions of their own are in the primary's region, or anywhere on the store's nodes."""
         if not self._replica_regions and (self.nodes or not self.leader_region):
-            return super()._server_regions(count, regions)
+            return super().server_regions(count, regions)
         key = next(key for key in ("primary", "leader_region", "region") if getattr(self, key))
         primary = ServerRegion(getattr(self, key), (key,))
         replicas = [ServerRegion(region, ("replicas", n)) for n, region in enumerate(self._replica_regions)]
         return [primary, *(replicas or [primary] * self.replicas)]
 
-    def _auxiliary_regions(self, count: int) -> list[ServerRegion]:
+    def auxiliary_regions(self, count: int) -> list[ServerRegion]:
         """With replicas in other regions, the DCS stands for a quorum that survives the loss of any one region."""
-        return [] if self._replica_regions else super()._auxiliary_regions(count)
+        return [] if self._replica_regions else super().auxiliary_regions(count)
 
     def _auxiliary_services(self) -> tuple[AuxiliaryService, ...]:
         return (AuxiliaryService(self.name, "dcs", explains_outages=True),) if self.replicas else ()
@@ -293,7 +293,7 @@ class Postgres(PlacedStore, ValueStore):
             read,
             write,
             stale,
-            replace(read, name="read_nearest", role=_NEAREST_ROLE if self.replicas else read.role),
+            replace(read, name="read_nearest", role=NEAREST_ROLE if self.replicas else read.role),
         )
 
     def serving(self, servers: Service) -> Service:

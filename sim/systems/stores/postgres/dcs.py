@@ -151,7 +151,7 @@ class Dcs(Daemon):
             case SetFailoverCandidates(term, voters, votes) if (host, term) == (state.leader, state.term):
                 data.state = replace(state, voters=voters, votes=votes)
             case Leave(term) if (host, term) == (state.leader, state.term):
-                self._release_lock()
+                self.release_lock()
             case Leave() if state.leader not in (None, host):
                 self.tell(f"{state.leader}/{sender.partition('/')[2]}", StatusChanged())
         return data.state
@@ -166,9 +166,9 @@ class Dcs(Daemon):
 
     def _expire_if_due(self) -> None:
         if self.state.leader is not None and self._data.lock_until_s <= self.now + ROUNDING_S:
-            self._release_lock()
+            self.release_lock()
 
-    def _release_lock(self) -> None:
+    def release_lock(self) -> None:
         self._data.state = replace(self.state, leader=None)
         self._notify_watchers()
 

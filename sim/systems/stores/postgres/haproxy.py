@@ -21,7 +21,7 @@ from sim.engine.cluster import Cluster
 from sim.engine.control.regions import in_nearest_region
 from sim.engine.control.timers import SkippablePeriodicRequest
 from sim.engine.daemons import Daemon, RpcResult
-from sim.model.services import _NEAREST_ROLE
+from sim.model.services import NEAREST_ROLE
 from sim.systems.registries.probing import HealthState
 
 if TYPE_CHECKING:
@@ -39,7 +39,7 @@ class Haproxy(Daemon):
         self.view = f"{settings.name}/{role}" if role else settings.name
         super().__init__(cluster, host, f"{self.view}/haproxy")
         self._store, self.servers, self.wants_primary = settings.name, settings.hosts, not role
-        self._wants_nearest = role == _NEAREST_ROLE
+        self._wants_nearest = role == NEAREST_ROLE
         self.primary = settings.hosts[0]
         """The server that most recently reported itself as primary."""
         self._timers: list[SkippablePeriodicRequest] = []

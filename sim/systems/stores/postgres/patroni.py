@@ -15,7 +15,7 @@ from sim.core.timer_names import timer_names
 from sim.engine.cluster import Cluster
 from sim.engine.control.timers import Timer
 from sim.engine.daemons import Daemon, RpcResult
-from sim.model.services import _NEAREST_ROLE
+from sim.model.services import NEAREST_ROLE
 from sim.systems.stores.postgres import dcs
 from sim.systems.stores.postgres.dcs import (
     AcquireLeaderLock,
@@ -148,7 +148,7 @@ class Patroni(Daemon):
         if state.leader == self.host and state.term == self.term and self.is_primary:
             self._choose_voters(state)
         elif state.leader == self.host:
-            self._acquire(state)
+            self.acquire(state)
         elif state.leader is not None:
             if self._following != (state.leader, state.term):
                 self._follow(state.leader, state.term)
@@ -182,7 +182,7 @@ class Patroni(Daemon):
             if open_ == 0:
                 self._is_racing = False
                 if not is_beaten and (not is_sync or is_latest or votes >= state.votes):
-                    self._acquire(state)
+                    self.acquire(state)
 
         for other in self.others:
             self.ask(f"{other}/{NAME}", "status", lambda answer, o=other: heard(o, answer), STATUS_TIMEOUT_S)  # type: ignore[misc]
@@ -190,7 +190,7 @@ class Patroni(Daemon):
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         reply(MemberStatus(self.is_primary, self.cluster.groups.log_length(self.host)[0]))
 
-    def _acquire(self, state: DcsState) -> None:
+    def acquire(self, state: DcsState) -> None:
         if self._is_acquiring:
             return
         self._is_acquiring = True
@@ -341,7 +341,7 @@ class Database:
         for member in settings.agents:
             dcs.Dcs(cluster, member, settings.agents, data)
         self.members = [Patroni(cluster, host, settings, self) for host in settings.hosts]
-        for role in ("", REPLICA, _NEAREST_ROLE):
+        for role in ("", REPLICA, NEAREST_ROLE):
             for client in cluster.clients_of(f"{settings.name}/{role}" if role else settings.name):
                 self._proxies.append(Haproxy(cluster, client, settings, role))
 

@@ -50,9 +50,9 @@ def check_read(S, row, store, replica):
     task = S.task[row]
     first = versions.first_counter(S, store, task.source)
     S.read_counts[first + READS] += 1
-    last, is_outdated, misses_own = versions._last_write(S, store, row), False, False
+    last, is_outdated, misses_own = versions.last_write(S, store, row), False, False
     if last != 0:
-        own, lag_s = versions._last_own_write(S, store, row), sample_step_distribution(S, row)
+        own, lag_s = versions.last_own_write(S, store, row), sample_step_distribution(S, row)
         misses_own = own != 0 and misses_write(S, S.own_write[own], replica, lag_s)
         is_outdated = misses_write(S, annex(S).key_write[last], replica, lag_s)
         S.read_counts[first + STALE] += misses_own or is_outdated

@@ -28,7 +28,7 @@ from sim.engine.paths.named_waits import Task
 from sim.kernel.state.codes import NONE
 from sim.model.reasons import Reason
 from sim.model.reporting.waits import LOCK, Wait
-from sim.model.steps.lock import _row_of
+from sim.model.steps.lock import row_of
 from sim.model.steps.transaction import Transaction
 
 Steps = Generator[simpy.Event, Any, bool]
@@ -65,11 +65,11 @@ class OpenTransaction:
     """Its entry in the effect log, if the model has effects."""
     changed_by_others: dict[LockName, bool] = field(default_factory=dict)
     """For each row that was read optimistically, whether another transaction has committed a change since."""
-    _homes: dict[LockName, Server] = field(default_factory=dict)
+    homes: dict[LockName, Server] = field(default_factory=dict)
     """The server that has the lock of each row that can move between shards."""
     reason: Reason | None = None
     """Why its request fails, unless one of its steps or its connection has failed."""
-    _client_task: Task = NONE, 0
+    client_task: Task = NONE, 0
     """Its critical path goes to the server for the connection, and again for the commit."""
 
 
@@ -96,10 +96,10 @@ class Transactions:
             return  # the client has given up
         transaction.server = self._server(request.instance)
         transaction.connected.succeed()
-        self._cluster._named_waits.continue_after(transaction._client_task, request._identity)
+        self._cluster._named_waits.continue_after(transaction.client_task, request._identity)
         try:
             yield transaction.ended
-            self._cluster._named_waits.continue_after(request._identity, transaction._client_task)
+            self._cluster._named_waits.continue_after(request._identity, transaction.client_task)
         finally:
             if not request.is_run_over:
                 self._end(transaction, "disconnected")
@@ -127,13 +127,13 @@ class Transactions:
         self, request: Request, transaction: OpenTransaction, session: simpy.Event, timeout_s: float | None
     ) -> Steps:
         """Return whether the transaction has got its connection."""
-        transaction._client_task = request._identity
+        transaction.client_task = request._identity
         yield _first_of(request, timeout_s, transaction.connected, session)
         if transaction.server is None and not session.triggered:
             transaction.reason = Reason("pool_timeout", store=self._name)
         return transaction.server is not None
 
-    def _run_on_connection(self, request: Request, timeout_s: float | None) -> Generator[simpy.Event, Any]:
+    def run_on_connection(self, request: Request, timeout_s: float | None) -> Generator[simpy.Event, Any]:
         """Run the steps of a `HeldConnection`. They commit by themselves, so only their outcome counts."""
         transaction = OpenTransaction(LockOwner(""), request.env.event(), request.env.event())
         request.set_token(self._open, transaction)
@@ -167,7 +167,7 @@ class Transactions:
 
     def _lock_and_run(self, request: Request, step: Transaction, transaction: OpenTransaction) -> Steps:
         """Take the locks of one step and run its steps. Return whether all succeeded."""
-        table, row = LockName(step.table), LockName(step.table, _row_of(request, step.rows))
+        table, row = LockName(step.table), LockName(step.table, row_of(request, step.rows))
         if not (yield from self._lock(request, step, transaction, table, is_exclusive=step.mode == "exclusive")):
             return False
         server = self._server_of_row(step, transaction, row)
@@ -205,12 +205,12 @@ class Transactions:
         """Return the server that has a row's lock. After a resharding, that changes only once the lock is unused."""
         own = transaction.server
         assert own is not None
-        if not step._moves_within or step.rows:
+        if not step.moves_within or step.rows:
             return own
-        servers = self._cluster.components.setdefault(f"row locks of {step._moves_within}", {})
+        servers = self._cluster.components.setdefault(f"row locks of {step.moves_within}", {})
         servers[self._name] = own
         home = next((one for one in servers.values() if row in one.locks or row in one.readers), own)
-        return transaction._homes.setdefault(row, home)
+        return transaction.homes.setdefault(row, home)
 
     def _lock(
         self, request: Request, step: Transaction, transaction: OpenTransaction, name: LockName, *, is_exclusive: bool
@@ -218,7 +218,7 @@ class Transactions:
         """Wait for a lock. Return False, and abort the transaction, after a timeout or a deadlock."""
         if transaction.ended.triggered or transaction.server is None:
             return False
-        locks, granted = transaction._homes.get(name, transaction.server).locks, request.env.event()
+        locks, granted = transaction.homes.get(name, transaction.server).locks, request.env.event()
         wanted = LockRequest(transaction.owner, name, is_exclusive, granted.succeed)
         if locks.acquire(wanted):
             return True
@@ -254,12 +254,12 @@ class Transactions:
         if (server := transaction.server) is None:
             return
         for row in transaction.changed_by_others:
-            readers = transaction._homes.get(row, server).readers
+            readers = transaction.homes.get(row, server).readers
             del readers[row][transaction]
             if not readers[row]:
                 del readers[row]
         for row in () if transaction.failure else transaction.owner.held:
-            for reader in transaction._homes.get(row, server).readers.get(row, ()):
+            for reader in transaction.homes.get(row, server).readers.get(row, ()):
                 reader.changed_by_others[row] = True
         server.locks.release_all(transaction.owner)
 

@@ -338,7 +338,7 @@ def set_synchronous_standbys(S, r, needed, names):
     that the mask has no bit for."""
     replica = S.replica[r]
     replica.needed = needed
-    for k in range(min(S.group[replica.group].count, codes._STANDBY_BITS)):
+    for k in range(min(S.group[replica.group].count, codes.STANDBY_BITS)):
         S.peer[replica.peers + k].counts = (names >> k) & 1
     acknowledge_commits(S, r)
 

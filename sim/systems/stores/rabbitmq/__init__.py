@@ -31,7 +31,7 @@ from sim.model.steps.cpu import Cpu
 from sim.model.steps.enqueue import Enqueue
 from sim.systems.base import RegistryScope
 from sim.systems.stores.placement import PlacedStore
-from sim.systems.stores.rabbitmq.rules import _MAX_MESSAGE_BYTES, MessageQueue, QuorumQueues
+from sim.systems.stores.rabbitmq.rules import MAX_MESSAGE_BYTES, MessageQueue, QuorumQueues
 from sim.systems.stores.store import BrokerStore
 
 
@@ -69,7 +69,7 @@ class Rabbitmq(PlacedStore, BrokerStore):
         tuning=LEASE,
     )
     max_message_size_bytes: float = setting(
-        "size", "largest message that a process can send", _MAX_MESSAGE_BYTES, **SIZE
+        "size", "largest message that a process can send", MAX_MESSAGE_BYTES, **SIZE
     )
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:

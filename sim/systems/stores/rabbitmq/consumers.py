@@ -28,18 +28,18 @@ from sim.kernel.state.rows import is_instance_up
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport.packets import is_reachable
 from sim.systems.stores.rabbitmq.deliveries import (
-    _offer_credit,
-    _start_ack_timer,
     detach_from_consumer,
     dispatch_messages,
+    offer_credit,
+    start_ack_timer,
 )
 from sim.systems.stores.rabbitmq.log import apply_command, discard_unwritten_commands, log_command, requeue
 from sim.systems.stores.rabbitmq.tables import (
-    _DROP,
-    _RETRY_LATER,
     DISCARD,
+    DROP,
     NO_COMMAND,
     PUT_BACK,
+    RETRY_LATER,
     SETTLE,
     broker_state,
     consumer_broker_state,
@@ -82,8 +82,8 @@ def _command_after_job(S, m, outcome):
     if outcome == codes.CANCELLED or (may_repeat and consumer.puts_back and not consumer.attempts):
         return PUT_BACK
     if may_repeat and has_retries_left(S, m, c):
-        return _RETRY_LATER
-    return _DROP if consumer.acks_failures else DISCARD
+        return RETRY_LATER
+    return DROP if consumer.acks_failures else DISCARD
 
 
 @kernel(void, STATE, i8, i8)
@@ -92,7 +92,7 @@ def _end_acknowledged_job(S, m, outcome):
     message = S.message[m]
     if outcome == codes.RESET:
         flow_of(S, m).lost_jobs += message.measured
-        message.command = _DROP
+        message.command = DROP
     else:
         message.command = _command_after_job(S, m, outcome)
     apply_command(S, m)
@@ -167,7 +167,7 @@ def subscribe(S, c, dial):
     close_connection(S, c)
     consumer.subscribed = 1
     consumer.room = consumer.prefetch
-    _offer_credit(S, c)
+    offer_credit(S, c)
     dispatch_messages(S, consumer.queue)
 
 
@@ -304,7 +304,7 @@ def settle_delivery(S, m, outcome):
 
 
 @kernel(void, STATE, i8)
-def _close_channel(S, c):
+def close_channel(S, c):
     """Close the channel of a consumer that has acknowledged a message twice. It connects again."""
     consumer = S.consumer[c]
     schedule(S, S.now, DATA, codes.LAPSED, c, consumer.epoch)
@@ -313,7 +313,7 @@ def _close_channel(S, c):
 
 
 @kernel(void, STATE, i8)
-def _check_ack_timeout(S, c):
+def check_ack_timeout(S, c):
     """Close the channel of a consumer that has held a message for longer than `consumer_timeout`.
 
     All its messages are requeued, and it connects again. Its handlers go on, but their acknowledgements are ignored.
@@ -331,4 +331,4 @@ def _check_ack_timeout(S, c):
         if was_subscribed and consumer.dialling == 0:
             subscribe_later(S, c, broker.reconnect)
     if consumer.first != NONE and consumer.has_ack_timer == 0:
-        _start_ack_timer(S, c)
+        start_ack_timer(S, c)

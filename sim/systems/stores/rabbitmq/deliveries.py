@@ -16,7 +16,7 @@ from sim.kernel.rpc.calls import start_call
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.lists import doubly_linked_list, fifo_list
 from sim.kernel.state.tables import STATE, annex
-from sim.systems.stores.rabbitmq.tables import _ACK_DUE, broker_state
+from sim.systems.stores.rabbitmq.tables import ACK_DUE, broker_state
 
 _ACK_CHECK_S = 60.0
 """The interval at which the broker looks for deliveries that have timed out (docs/consumers.md)."""
@@ -55,7 +55,7 @@ def count_waiting(S, q, by):
 
 
 @kernel(void, STATE, i8, i8)
-def _count_delayed(S, q, by):
+def count_delayed(S, q, by):
     """Change the count of messages that wait for a retry. They are backlog, but the broker does not report them."""
     integrate_oldest_age(S, q)
     place = S.queue[q].place
@@ -127,14 +127,14 @@ def next_consumer(S, q):
 
 
 @kernel(void, STATE, i8)
-def _start_ack_timer(S, c):
+def start_ack_timer(S, c):
     """Schedule the first of the broker's checks at which a consumer's oldest delivery can have timed out."""
     consumer = S.consumer[c]
     b = S.queue[consumer.queue].broker
     due_s = max(annex(S).delivery[consumer.first].delivered + broker_state(S, b).consumer_timeout, S.now)
     consumer.has_ack_timer = 1
     if due_s < np.inf:
-        schedule_broker_timer(S, (np.floor(due_s / _ACK_CHECK_S) + 1.0) * _ACK_CHECK_S, b, c, _ACK_DUE)
+        schedule_broker_timer(S, (np.floor(due_s / _ACK_CHECK_S) + 1.0) * _ACK_CHECK_S, b, c, ACK_DUE)
 
 
 @kernel(void, STATE, i8, i8)
@@ -152,7 +152,7 @@ def deliver_message(S, m, c):
     message.calls += 1
     annex(S).delivery[m].delivered = S.now
     if consumer.has_ack_timer == 0:
-        _start_ack_timer(S, c)
+        start_ack_timer(S, c)
     start_call(S, row)
 
 
@@ -172,7 +172,7 @@ def dispatch_messages(S, q):
 
 
 @kernel(void, STATE, i8)
-def _offer_credit(S, c):
+def offer_credit(S, c):
     """Let a consumer take messages again. If queues share its credit (`queue_order: strict`), they get it in order."""
     other = S.consumer[c].first_sharer - 1
     if other == NONE:

@@ -21,21 +21,21 @@ from sim.kernel.state.events import wake_task
 from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE, annex
 from sim.systems.stores.rabbitmq.deliveries import (
-    _count_delayed,
-    _offer_credit,
     append_ready,
     append_returned,
+    count_delayed,
     count_waiting,
     detach_from_consumer,
     dispatch_messages,
+    offer_credit,
 )
 from sim.systems.stores.rabbitmq.tables import (
-    _DROP,
-    _RETRY_DUE,
-    _RETRY_LATER,
     DISCARD,
+    DROP,
     NO_COMMAND,
     PUT,
+    RETRY_DUE,
+    RETRY_LATER,
     SETTLE,
     broker_state,
 )
@@ -111,10 +111,10 @@ def requeue(S, m):
 
 
 @kernel(void, STATE, i8)
-def _enqueue_retry(S, m):
+def enqueue_retry(S, m):
     """Put a message whose delay is over behind all others."""
     message = S.message[m]
-    _count_delayed(S, message.queue, -1)
+    count_delayed(S, message.queue, -1)
     count_waiting(S, message.queue, 1)
     message.since = S.now
     append_ready(S.queue[message.queue], S.message, m)
@@ -138,18 +138,18 @@ def apply_command(S, m):
     detach_from_consumer(S, m)
     if command == SETTLE:
         leave_queue(S, m, OK)
-    elif command == _DROP:
+    elif command == DROP:
         leave_queue(S, m, codes.ERROR)
     elif command == DISCARD:
         dead_letter(S, m)
-    elif command == _RETRY_LATER and c != NONE:
-        _count_delayed(S, q, 1)
+    elif command == RETRY_LATER and c != NONE:
+        count_delayed(S, q, 1)
         repeats.add_repeat(S, m)
-        schedule_broker_timer(S, S.now + begin_retry(S, m, c), S.queue[q].broker, m, _RETRY_DUE)
+        schedule_broker_timer(S, S.now + begin_retry(S, m, c), S.queue[q].broker, m, RETRY_DUE)
     else:
         requeue(S, m)
     if c != NONE:
-        _offer_credit(S, c)
+        offer_credit(S, c)
     dispatch_messages(S, q)
     if S.queue[q].dead_letters != NONE:
         dispatch_messages(S, S.queue[q].dead_letters)

@@ -30,9 +30,9 @@ from sim.kernel.state.hooks import HOOK, state_at
 from sim.kernel.state.tables import annex
 from sim.model.messaging import BrokerRules, Consume
 from sim.systems.stores.rabbitmq.consumers import (
-    _check_ack_timeout,
-    _close_channel,
     cancel_subscription,
+    check_ack_timeout,
+    close_channel,
     close_connection,
     handle_broker_lifecycle,
     handle_consumer_lifecycle,
@@ -42,10 +42,10 @@ from sim.systems.stores.rabbitmq.consumers import (
     subscribe,
 )
 from sim.systems.stores.rabbitmq.deliveries import append_idle, dispatch_messages, integrate_oldest_age
-from sim.systems.stores.rabbitmq.log import _enqueue_retry, end_write, log_command
-from sim.systems.stores.rabbitmq.tables import _CHANNEL_ERROR, _RETRY_DUE, NODE, PUT
+from sim.systems.stores.rabbitmq.log import end_write, enqueue_retry, log_command
+from sim.systems.stores.rabbitmq.tables import CHANNEL_ERROR, NODE, PUT, RETRY_DUE
 
-_MAX_MESSAGE_BYTES = 2.0**24
+MAX_MESSAGE_BYTES = 2.0**24
 """The default of `max_message_size`, as measured on RabbitMQ 4.2.5."""
 ENDLESS = 1_000_000
 """A large number that stands for infinitely many deliveries of an always-failing message, in a queue without a delivery
@@ -79,16 +79,16 @@ class QuorumQueues(BrokerRules):
     heartbeat_s: float = 60.0
     reconnect_s: float = 5.0
     consumer_timeout_s: float | None = 1800.0
-    max_message_size_bytes: float = _MAX_MESSAGE_BYTES
+    max_message_size_bytes: float = MAX_MESSAGE_BYTES
 
-    def _message_problem(self, queue: str, value: object, value_bytes: int, key_bytes: int) -> str | None:
+    def message_problem(self, queue: str, value: object, value_bytes: int, key_bytes: int) -> str | None:
         if value_bytes > self.max_message_size_bytes:
             return f"the message has {value_bytes:,} bytes, but max_message_size is {self.max_message_size_bytes:,.0f}"
         return None
 
     def _channel_error(self, consumer: int) -> tuple[int, int, int, int, float, int]:
         """Return the hook and the arguments with which a protocol error closes the channel of a consumer."""
-        return RULES.address(handle_rabbitmq_event), consumer, 0, 0, 0.0, _CHANNEL_ERROR
+        return RULES.address(handle_rabbitmq_event), consumer, 0, 0, 0.0, CHANNEL_ERROR
 
     def last_resorts(self) -> Collection[str]:
         return {queue.dead_letters for queue in self.queues.values() if queue.dead_letters is not None}
@@ -98,7 +98,7 @@ class QuorumQueues(BrokerRules):
         evenly."""
         limit, instances = self.queues[queue].delivery_limit, sum(count for count, _ in consumers)
         most = ENDLESS if limit is None else limit + 1
-        return [(count / instances, how._most_runs(most)) for count, how in consumers]
+        return [(count / instances, how.most_runs(most)) for count, how in consumers]
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> None:
         from sim.engine.tables.devices import store_in_arena  # reading a scenario needs no engine
@@ -150,10 +150,10 @@ def handle_rabbitmq_event(address, row, key, value, unused, what):
         annex(S).delivery[row].is_acknowledged = 1 - S.consumer[value].silent
     elif what == codes.WRITTEN:
         end_write(S, row)
-    elif what == codes.ALARM and value == _RETRY_DUE:
-        _enqueue_retry(S, row // BROKERS)
+    elif what == codes.ALARM and value == RETRY_DUE:
+        enqueue_retry(S, row // BROKERS)
     elif what == codes.ALARM:
-        _check_ack_timeout(S, row // BROKERS)
+        check_ack_timeout(S, row // BROKERS)
     elif what == codes.SUBSCRIBED:
         subscribe(S, row, value)
     elif what == codes.LAPSED:
@@ -175,6 +175,6 @@ def handle_rabbitmq_event(address, row, key, value, unused, what):
         dispatch_messages(S, row)
     elif what == codes.UPDATE_AGES:
         integrate_oldest_age(S, row)
-    elif what == _CHANNEL_ERROR:
-        _close_channel(S, row)
+    elif what == CHANNEL_ERROR:
+        close_channel(S, row)
     return 0

@@ -8,13 +8,13 @@ from sim.kernel.state.hooks import arena_records
 
 NO_COMMAND, PUT, SETTLE, PUT_BACK, DISCARD = range(5)
 """Log commands for a message: none, enqueue, acknowledge, requeue and discard."""
-_RETRY_LATER = 5
+RETRY_LATER = 5
 """The log command that acknowledges a failed message, and publishes it again after a delay."""
-_DROP = 6
+DROP = 6
 """The log command that acknowledges a message whose job has not succeeded."""
-_RETRY_DUE, _ACK_DUE = range(2)
+RETRY_DUE, ACK_DUE = range(2)
 """The timers of a message and of a consumer."""
-_CHANNEL_ERROR = 64
+CHANNEL_ERROR = 64
 """The operation by which a process has its channel closed."""
 
 NODE = row(

@@ -75,15 +75,15 @@ ROLE = row_type(
 """Replication state of a server in a multi-server store (`sim.systems.stores.redis.server`). It survives a crash."""
 role_at = make_record_accessor(ROLE)
 
-_WRITE = row_type(
+WRITE = row_type(
     ("time_s", "f8"),
     ("bytes", "f8"),
     ("key", "u8"),  # of the entry that a step has stored, or 0
     ("offset", "i8"),  # the primary's offset before it
 )
 """A write on its way to the replicas (`sim.systems.stores.redis.replication`)."""
-_write_at = make_record_accessor(_WRITE)
-_LOGGED_WRITES, _WRITE_ROW_BYTES = 1 << 16, _WRITE.itemsize
+_write_at = make_record_accessor(WRITE)
+LOGGED_WRITES, _WRITE_ROW_BYTES = 1 << 16, WRITE.itemsize
 
 MEMORY = {
     "role": "i8",  # its address; 0: the server is alone
@@ -237,7 +237,7 @@ def before_command(S, row, memory, seed):
 
 
 @kernel()
-def _replace_entry(S, row, memory, key, size, seed):
+def replace_entry(S, row, memory, key, size, seed):
     """Return a new entry for a key. The caller sets its expiry, and then counts it."""
     entry, visited = find_entry(S, row, key), FREE
     if entry != 0:
@@ -249,7 +249,7 @@ def _replace_entry(S, row, memory, key, size, seed):
 
 
 @kernel()
-def _count_entry(S, row, memory, entry):
+def count_entry(S, row, memory, entry):
     """Add a new entry to the used memory, and grow the hash tables."""
     kept = cache_entries(S)[entry]
     memory.used += entry_bytes_used(memory, kept.size, kept.expires)
@@ -266,7 +266,7 @@ def _count_entry(S, row, memory, entry):
 
 
 @kernel()
-def _find_unexpired(S, row, memory, key):
+def find_unexpired(S, row, memory, key):
     entry = find_entry(S, row, key)
     if entry != 0 and cache_entries(S)[entry].expires <= S.now:
         delete_key(S, row, memory, entry)
@@ -275,10 +275,10 @@ def _find_unexpired(S, row, memory, key):
 
 
 @kernel()
-def _count_write(S, role, key, size):
+def count_write(S, role, key, size):
     """Advance a primary's offset, and log the write for its replicas."""
     if role.log:
-        write = _write_at(np.uint64(role.log + (role.logged & (_LOGGED_WRITES - 1)) * _WRITE_ROW_BYTES))
+        write = _write_at(np.uint64(role.log + (role.logged & (LOGGED_WRITES - 1)) * _WRITE_ROW_BYTES))
         write.time_s, write.bytes, write.key, write.offset = S.now, size, key, role.offset
         role.logged += 1
     role.offset += 1
@@ -323,7 +323,7 @@ class RedisGet(Command):
             return -1.0
         row = instance_cache_row(S, task)
         before_command(S, row, memory, seed)
-        entry = _find_unexpired(S, row, memory, command_cache_key(S, task))
+        entry = find_unexpired(S, row, memory, command_cache_key(S, task))
         if entry != 0:
             cache_entries(S)[entry].visited = updated_access_stamp(S, memory, cache_entries(S)[entry].visited, seed)
         report_cache_lookup(S, task, entry)
@@ -352,13 +352,13 @@ class RedisSet(Command):
             if memory.role:
                 role_at(np.uint64(memory.role)).was_full = 1
             return -1.0
-        entry = _replace_entry(S, row, memory, command_cache_key(S, task), value_bytes(S, task), seed)
+        entry = replace_entry(S, row, memory, command_cache_key(S, task), value_bytes(S, task), seed)
         set_entry_lifetime(S, task, entry)
-        _count_entry(S, row, memory, entry)
+        count_entry(S, row, memory, entry)
         if not memory.role:
             return 0.0
         role = role_at(np.uint64(memory.role))
-        _count_write(S, role, cache_entries(S)[entry].key, cache_entries(S)[entry].size)
+        count_write(S, role, cache_entries(S)[entry].key, cache_entries(S)[entry].size)
         return _replicate(S, task, role, cache_entries(S)[entry].size)
 
 
@@ -386,7 +386,7 @@ class RedisDelete(DeleteCommand):
             return 0.0
         role = role_at(np.uint64(memory.role))
         if memory.count < count:
-            _count_write(S, role, np.uint64(0), 0.0)
+            count_write(S, role, np.uint64(0), 0.0)
         return _replicate(S, task, role, S.edge[S.task[task].edge].request_bytes)
 
 

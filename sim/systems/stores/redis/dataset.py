@@ -16,7 +16,7 @@ import numpy as np
 from sim.core.compiled.addresses import address_in_python
 from sim.core.compiled.draws import GOLDEN
 from sim.kernel.state.service_tables import ENTRY
-from sim.systems.stores.redis.commands import _LOGGED_WRITES, FREE, ROLE, RedisGet, entry_bytes_used
+from sim.systems.stores.redis.commands import FREE, LOGGED_WRITES, ROLE, RedisGet, entry_bytes_used
 from sim.systems.stores.redis.replication import WriteLog
 
 if TYPE_CHECKING:
@@ -56,12 +56,12 @@ class Dataset:
         """The values that processes have stored. One counts only while the kernel's table has its key."""
         self._writes: WriteLog | None = None
         """Only a server that has had replicas logs its writes."""
-        self._value_history: _ValueHistory | None = None
-        self._lock_changes = deque[_LockChange](maxlen=_LOGGED_WRITES)
+        self.value_history: _ValueHistory | None = None
+        self._lock_changes = deque[_LockChange](maxlen=LOGGED_WRITES)
         tables = cluster.env.tables
         self._state, row = tables.state, tables.instance_row[host]
         self._entries, self._buckets = tables.kept[:2]
-        tables._on_release.append(self._drop_views)
+        tables.on_release.append(self._drop_views)
         instance = self._state["instance"][row]
         service = self._state["service"][instance["service"]]
         self._cache = None
@@ -84,7 +84,7 @@ class Dataset:
             found.entries = np.array(rows[rows["visited"] != FREE], ENTRY)
         return found
 
-    def _copy_before(self, time_s: float) -> DatasetSnapshot:
+    def copy_before(self, time_s: float) -> DatasetSnapshot:
         """Return a snapshot without the writes at or after a time.
 
         The entries of built-in steps have no values: one that a lost write had replaced or deleted is missing.
@@ -100,15 +100,15 @@ class Dataset:
             snapshot.locks.pop(change.key, None)
             if change.previous:
                 snapshot.locks[change.key] = change.previous
-        if self._value_history:
-            self._value_history.rewind(snapshot, time_s)
+        if self.value_history:
+            self.value_history.rewind(snapshot, time_s)
         return snapshot
 
-    def _write_log(self) -> WriteLog:
+    def write_log(self) -> WriteLog:
         self._writes = self._writes or WriteLog(self.role)
         return self._writes
 
-    def _before_lock_change(self, key: str, now_s: float) -> None:
+    def before_lock_change(self, key: str, now_s: float) -> None:
         if self._writes:
             self._writes.append(now_s)
             self._lock_changes.append(_LockChange(now_s, key, self.locks.get(key)))
@@ -116,7 +116,7 @@ class Dataset:
     def restore_snapshot(self, copy: DatasetSnapshot) -> None:
         """Replace the dataset with a snapshot."""
         self.locks, self._values = dict(copy.locks), copy._values
-        self._value_history = None
+        self.value_history = None
         self.role["offset"] = self.role["confirmed"] = copy.offset
         self.role["touched"] = len(copy.entries)
         if self._cache is not None:

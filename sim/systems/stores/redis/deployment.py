@@ -37,7 +37,7 @@ SAMPLED_BYTES = range(100, 108)
 """Message sizes sampled to estimate the mean latency of a route."""
 
 
-def _shard_of(key: int, shards: int) -> int:
+def shard_of(key: int, shards: int) -> int:
     """Return the shard to which the policy `hash_slots` sends a call with this key."""
     return int(uniform(np.uint64(key), 0) * SLOTS) * shards // SLOTS
 
@@ -49,7 +49,7 @@ class RedisStoreDeployment:
         self.clients: dict[str, RedisClient] = {}
         self.locks = KeyLocks(self)
         self._is_due = False
-        self._on_change: Callable[[], None] = lambda: None
+        self.on_change: Callable[[], None] = lambda: None
         """Called after a server's role, or a client's choice of primaries, may have changed."""
         cluster.on_run_end.append(self._rule_out_reasons)
         lockers = lock_user_instances(settings.name, cluster)
@@ -95,7 +95,7 @@ class RedisStoreDeployment:
         if (shards := self.settings.shards) == 1:
             return
         count = 0 if writer._runtime else key_count(writer)
-        owners = [_shard_of(key, shards) for key in range(min(count, SEARCHED_KEYS))]
+        owners = [shard_of(key, shards) for key in range(min(count, SEARCHED_KEYS))]
         for number, host in enumerate(self.settings.hosts):
             own_keys = [str(key) for key, owner in enumerate(owners) if owner == number % shards]
             writer.set_state(host, "shards", hashed_keys_state(own_keys, count, 1 / shards))
@@ -118,7 +118,7 @@ class RedisStoreDeployment:
             server.reconcile()
         for client in self.clients.values():
             client.reconcile()
-        self._on_change()
+        self.on_change()
 
     def round_trip_s(self, one: Daemon, other: Daemon) -> float:
         """Return the current round-trip time between two daemons in seconds, or inf if no message arrives."""
@@ -211,7 +211,7 @@ class RedisClient(Daemon):
         self.primaries = [new if new[0] > old[0] else old for old, new in zip(before, reported, strict=True)]
         if self.primaries != before:
             self._publish()
-            self.running._on_change()
+            self.running.on_change()
         for (_, old), (_, new) in zip(before, self.primaries, strict=True):
             if old != new and self._calls:
                 self.cluster.cut_sessions(self.host, self.running.settings.name, old)

@@ -42,7 +42,7 @@ class KeyLocks(Locks):
         self._tries = self._holders = 0
         self._held: dict[str, HeldRedisLock] = {}
         """The locks that are currently held, by their unique value. They are tracked for the run's event log."""
-        self._value_at: Callable[[str, str], Any] = lambda host, key: None
+        self.value_at: Callable[[str, str], Any] = lambda host, key: None
         """Returns the value that a process has stored at a server."""
 
     def execute(self, server: RedisStoreServer, command: Any) -> bool:
@@ -50,20 +50,20 @@ class KeyLocks(Locks):
         if not isinstance(command, SetLockCommand | ReleaseLockCommand):
             return True
         role, locks = server.data.role, server.data.locks
-        if not (role["serves"] and role["takes_writes"]) or self._value_at(server.host, command.key) is not None:
+        if not (role["serves"] and role["takes_writes"]) or self.value_at(server.host, command.key) is not None:
             return False
         value, ends_s = locks.get(command.key, ("", inf))
         if ends_s <= server.now:
-            self._record_lock_end("expired", value)
+            self.record_lock_end("expired", value)
             value = ""
             del locks[command.key]
         if isinstance(command, SetLockCommand) and value in ("", command.value):
-            server.data._before_lock_change(command.key, server.now)
+            server.data.before_lock_change(command.key, server.now)
             locks[command.key] = command.value, server.now + command.lease_s
             return bool(role["confirms"])
         if isinstance(command, SetLockCommand) or value != command.value:
             return False
-        server.data._before_lock_change(command.key, server.now)
+        server.data.before_lock_change(command.key, server.now)
         del locks[command.key]
         return True
 
@@ -71,7 +71,7 @@ class KeyLocks(Locks):
         client, self._tries = self.running.clients[host], self._tries + 1
         value, until_s = f"{host}#{self._tries}", inf if wait_s is None else client.clock_s + wait_s
         try:
-            while not (yield from self._send_lock_command(client, SetLockCommand(key, value, lease_s))):
+            while not (yield from self.send_lock_command(client, SetLockCommand(key, value, lease_s))):
                 if client.clock_s + SLEEP_S > until_s:
                     self.release_without_waiting(client, key, value)
                     return None
@@ -89,7 +89,7 @@ class KeyLocks(Locks):
     def _address(self, client: RedisClient, key: str) -> str:
         return f"{client.primaries[zlib.crc32(key.encode()) % len(client.primaries)][1]}/{NAME}"
 
-    def _send_lock_command(self, client: RedisClient, command: SetLockCommand | ReleaseLockCommand) -> Steps:
+    def send_lock_command(self, client: RedisClient, command: SetLockCommand | ReleaseLockCommand) -> Steps:
         event = self.running.cluster.env.event()
 
         def ended(answer: RpcResult) -> None:
@@ -102,7 +102,7 @@ class KeyLocks(Locks):
         """Release a lock without waiting for the response."""
         client.ask(self._address(client, key), ReleaseLockCommand(key, value), lambda _: None, TIMEOUT_S)
 
-    def _record_lock_end(self, event: str, value: str) -> None:
+    def record_lock_end(self, event: str, value: str) -> None:
         if holding := self._held.pop(value, None):
             self._record(event, holding)
 
@@ -121,11 +121,11 @@ class HeldRedisLock(HeldLock):
 
     def released(self) -> Steps:
         self.is_over = True
-        was_its = yield from self.locks._send_lock_command(self.client, ReleaseLockCommand(self.key, self.value))
-        self.locks._record_lock_end("released" if was_its else "lost", self.value)
+        was_its = yield from self.locks.send_lock_command(self.client, ReleaseLockCommand(self.key, self.value))
+        self.locks.record_lock_end("released" if was_its else "lost", self.value)
 
     def abandon(self) -> None:
         if not self.is_over:
             self.is_over = True
             self.client.after(0.0, self.locks.release_without_waiting, self.client, self.key, self.value)
-            self.locks._record_lock_end("released", self.value)
+            self.locks.record_lock_end("released", self.value)

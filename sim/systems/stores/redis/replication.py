@@ -20,7 +20,7 @@ import numpy as np
 from sim.core.compiled.addresses import address_in_python
 from sim.core.compiled.draws import draw
 from sim.engine.control.control_messages import RULES, MessageRoute
-from sim.systems.stores.redis.commands import _LOGGED_WRITES, _WRITE
+from sim.systems.stores.redis.commands import LOGGED_WRITES, WRITE
 
 LATENCY_SAMPLES, LOSS_SAMPLES = 32, 2000
 PACKET_BYTES = 100.0
@@ -34,7 +34,7 @@ class WriteLog:
     """The latest writes of a primary, in a ring that compiled commands fill. Positions count all writes from 0."""
 
     def __init__(self, role: np.void) -> None:
-        self._role, self._ring = role, np.zeros(_LOGGED_WRITES, _WRITE)
+        self._role, self._ring = role, np.zeros(LOGGED_WRITES, WRITE)
         role["log"], role["logged"] = address_in_python(self._ring[0]), 0
 
     @property
@@ -44,18 +44,18 @@ class WriteLog:
     @property
     def start(self) -> int:
         """The oldest position that is still known. A replica cannot lag further behind."""
-        return max(self.end - _LOGGED_WRITES, 0)
+        return max(self.end - LOGGED_WRITES, 0)
 
     def append(self, time_s: float) -> None:
         """Log a write that changes neither the kernel's table nor the offset, such as that of a `lock` step."""
-        self._ring[self.end % _LOGGED_WRITES] = time_s, PACKET_BYTES, 0, self._role["offset"]
+        self._ring[self.end % LOGGED_WRITES] = time_s, PACKET_BYTES, 0, self._role["offset"]
         self._role["logged"] += 1
 
     def time_s(self, position: int) -> float:
-        return float(self._ring["time_s"][position % _LOGGED_WRITES])
+        return float(self._ring["time_s"][position % LOGGED_WRITES])
 
     def size_bytes(self, position: int) -> float:
-        return float(self._ring["bytes"][position % _LOGGED_WRITES])
+        return float(self._ring["bytes"][position % LOGGED_WRITES])
 
     def first_since(self, time_s: float) -> int:
         """Return the position of the first write at or after a time, or the end."""
@@ -63,7 +63,7 @@ class WriteLog:
 
     def since(self, time_s: float) -> np.ndarray:
         """Return the rows of the writes at or after a time, in order."""
-        return self._ring[np.arange(self.first_since(time_s), self.end) % _LOGGED_WRITES]
+        return self._ring[np.arange(self.first_since(time_s), self.end) % LOGGED_WRITES]
 
 
 class LinkQuality(NamedTuple):

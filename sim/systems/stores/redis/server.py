@@ -66,7 +66,7 @@ class RedisStoreServer(Daemon):
         self._acked_s: dict[str, float] = {}
         """Time of each replica's last acknowledgement to this primary, or infinity while the replica is still
         acknowledging."""
-        self._round_trips_s: dict[RedisStoreServer, float] = {}
+        self.round_trips_s: dict[RedisStoreServer, float] = {}
         """The round-trip time to each replica that acknowledges this primary's writes."""
         self._link: ReplicationLink | None = None
         """The working link of a replica, unless every write waits for it."""
@@ -182,7 +182,7 @@ class RedisStoreServer(Daemon):
         if self.copy is None:
             is_flushed = self.primary._at.node_up and not self.primary.is_up
             until_s = self.now + (_FLUSH_AFTER_CRASH_S if is_flushed else 0.0)
-            self.copy = self.primary.data._copy_before(self._first_missing_s(until_s))
+            self.copy = self.primary.data.copy_before(self._first_missing_s(until_s))
             self._heard_s, self._link = self.now, None
 
     def _first_missing_s(self, time_s: float) -> float:
@@ -248,7 +248,7 @@ class RedisStoreServer(Daemon):
                 trips_s[replica] = trip_s
             else:  # it has closed its connection
                 del self._acked_s[replica.host]
-        self._round_trips_s = trips_s
+        self.round_trips_s = trips_s
         self._update_role_state(sorted(trips_s.values()))
         self._update_streams()
         awaited = sorted(trips_s, key=trips_s.__getitem__)[: self.settings.wait.replicas] if self.settings.wait else []
@@ -261,7 +261,7 @@ class RedisStoreServer(Daemon):
     def _update_link(self) -> None:
         messages = self.cluster.messages
         if self._link is None:
-            self._link = ReplicationLink(self.primary.data._write_log(), messages.route(self.primary._at, self._at))
+            self._link = ReplicationLink(self.primary.data.write_log(), messages.route(self.primary._at, self._at))
         self._link.update(self.now, messages.network.changes)
 
     def _update_streams(self) -> None:
@@ -271,9 +271,9 @@ class RedisStoreServer(Daemon):
             return
         if not role["stream_words"]:
             role["stream_words"] = store_in_arena(tables.state, np.zeros(len(role["replica"]), np.int64))
-        role["streams"] = count = len(self._round_trips_s)
-        role["replica"][:count] = [tables.instance_row[replica.host] for replica in self._round_trips_s]
-        role["round_trip_s"][:count] = list(self._round_trips_s.values())
+        role["streams"] = count = len(self.round_trips_s)
+        role["replica"][:count] = [tables.instance_row[replica.host] for replica in self.round_trips_s]
+        role["round_trip_s"][:count] = list(self.round_trips_s.values())
         role["wanted"], role["timeout_s"] = (wait.replicas, wait.timeout_s) if wait else (0, 0.0)
 
     def _update_role_state(self, trips_s: list[float]) -> None:

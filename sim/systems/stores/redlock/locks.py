@@ -96,7 +96,7 @@ class Redlocks(Locks):
             said_yes = []
             try:
                 for address in self.addresses:
-                    if (yield from self._send_lock_command(client, address, SetIfAbsent(key, value, lease_s))):
+                    if (yield from self.send_lock_command(client, address, SetIfAbsent(key, value, lease_s))):
                         said_yes.append(address)
                 valid_s = self.settings.validity_s(lease_s, client.clock_s - begin_s)
                 if len(said_yes) >= self.majority and valid_s > 0.0:
@@ -105,7 +105,7 @@ class Redlocks(Locks):
                 client.after(0.0, self.release_without_waiting, client, key, value)
                 raise
             for address in self.addresses:
-                yield from self._send_lock_command(client, address, DeleteIfEqual(key, value))
+                yield from self.send_lock_command(client, address, DeleteIfEqual(key, value))
             wait = self.settings.retry_delay_s + self.settings.retry_jitter_s * client.uniform()
             if client.clock_s + wait > until_s or retries == limit:
                 return None
@@ -120,7 +120,7 @@ class Redlocks(Locks):
         self.record("acquired", holding)
         return holding
 
-    def _send_lock_command(self, client: Daemon, address: str, message: Any) -> Steps:
+    def send_lock_command(self, client: Daemon, address: str, message: Any) -> Steps:
         """Send a command to one server and return whether it succeeded before the timeout."""
         event = self.cluster.env.event()
 
@@ -167,7 +167,7 @@ class HeldRedlock(HeldLock):
     def released(self) -> Steps:
         self.is_over = True
         for address in self.locks.addresses:
-            yield from self.locks._send_lock_command(self.client, address, DeleteIfEqual(self.key, self.value))
+            yield from self.locks.send_lock_command(self.client, address, DeleteIfEqual(self.key, self.value))
         self.locks.released(self)
 
     def abandon(self) -> None:

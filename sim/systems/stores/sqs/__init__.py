@@ -32,7 +32,7 @@ from sim.systems.stores.store import BrokerStore
 @dataclass(frozen=True, kw_only=True)
 class Sqs(PlacedStore, BrokerStore):
     kind = "sqs"
-    _is_managed = True
+    is_managed = True
     _holds_data = True
     traced_as = "aws_sqs"
     images = r"elasticmq(-native)?"

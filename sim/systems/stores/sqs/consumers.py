@@ -21,21 +21,21 @@ from sim.systems.stores.environment import (
     CONTROL_MESSAGE_BYTES,
     KINDS,
     NEVER,
-    _schedule_arrival,
     are_mutually_reachable,
     is_running,
+    schedule_arrival,
 )
 from sim.systems.stores.sqs import tables
 from sim.systems.stores.sqs.messages import (
     MAX_IN_FLIGHT,
-    _count_if_idle,
-    _delay_retry,
-    _set_levels,
     answer_polls_soon,
+    count_if_idle,
+    delay_retry,
     delete_message,
     first_visible,
     move_to_dead_letters,
     receive_message,
+    set_levels,
     set_message_state,
     update_queue_gauges,
 )
@@ -63,7 +63,7 @@ def adjust_held_messages(S, own, c, change):
     consumer = S.consumer[c]
     update_queue_gauges(S, own, consumer.queue)
     queue_state(S, own, consumer.queue).held += change
-    _set_levels(S, own, consumer.queue)
+    set_levels(S, own, consumer.queue)
     consumer.room -= change
 
 
@@ -97,9 +97,9 @@ def receive_batch(S, own, c, limit):
             S.message[m].calls += 1
             adjust_held_messages(S, own, c, 1)
             size_bytes, event = S.message[m].bytes, tables.RECEIVED + KINDS * c
-            _schedule_arrival(S, own.row, server_node, consumer_node, NONE, c, size_bytes, delay_s, m, event)
+            schedule_arrival(S, own.row, server_node, consumer_node, NONE, c, size_bytes, delay_s, m, event)
         else:
-            _count_if_idle(S, own, m)
+            count_if_idle(S, own, m)
     start_long_poll(S, own, c)
 
 
@@ -117,34 +117,34 @@ def answer_long_polls(S, own, q):
 def _settle_message(S, own, m, c, kind):
     """Delete, delay, return or dead-letter a message, as its consumer has asked."""
     message = S.message[m]
-    is_held = message.command == tables.HIDDEN or message.command == tables._ACKNOWLEDGED
-    if kind == tables._RETRY_LATER:
+    is_held = message.command == tables.HIDDEN or message.command == tables.ACKNOWLEDGED
+    if kind == tables.RETRY_LATER:
         if is_held:
-            _delay_retry(S, own, m, c)
-    elif kind == tables._RETURN:
+            delay_retry(S, own, m, c)
+    elif kind == tables.RETURN:
         if is_held:
             set_message_state(S, own, m, tables.EXPIRED)
-    elif kind == tables._GIVE_UP and S.queue[message.queue].dead_letters != NONE:
+    elif kind == tables.GIVE_UP and S.queue[message.queue].dead_letters != NONE:
         move_to_dead_letters(S, own, m)
     else:
-        if kind == tables._LOSE:
+        if kind == tables.LOSE:
             flow_of(S, m).lost_jobs += message.measured
         delete_message(S, own, m, codes.OK if kind in (tables.DELETE, tables.DELETE_LATE) else codes.ERROR)
 
 
 @kernel(void, STATE, SQS, i8, i8)
-def _delete_before_job(S, own, m, c):
+def delete_before_job(S, own, m, c):
     """Delete a message whose job begins, if the consumer can reach a running store."""
     message, server = S.message[m], S.broker[own.row].instance
     is_reachable = are_mutually_reachable(S, S.instance[S.consumer[c].instance].node, S.instance[server].node)
     if message.present == 1 and message.queue == S.consumer[c].queue and is_running(S, server) and is_reachable:
-        set_message_state(S, own, m, tables._ACKNOWLEDGED)
+        set_message_state(S, own, m, tables.ACKNOWLEDGED)
 
 
 @kernel(b1, STATE, i8, i8, inline=True)
 def _is_acknowledged(S, m, row):
     """Return whether the delivery call `row` has deleted its message before the job."""
-    return S.message[m].command == tables._ACKNOWLEDGED and S.message[m].call == row
+    return S.message[m].command == tables.ACKNOWLEDGED and S.message[m].call == row
 
 
 @kernel(void, STATE, SQS, i8, i8, i8)
@@ -153,11 +153,11 @@ def end_delivery(S, own, m, c, kind):
     message, consumer = S.message[m], S.consumer[c]
     is_ignored = kind == tables.DELETE_LATE and queue_state(S, own, consumer.queue).ignores_old_receipts == 1
     is_in_queue = message.present == 1 and message.queue == consumer.queue
-    has_arrived = message.command == tables._ACKNOWLEDGED or is_running(S, S.broker[own.row].instance)
+    has_arrived = message.command == tables.ACKNOWLEDGED or is_running(S, S.broker[own.row].instance)
     if kind != tables.RELEASE and is_in_queue and not is_ignored and has_arrived:
         _settle_message(S, own, m, c, kind)
     message.calls -= 1
-    _count_if_idle(S, own, m)
+    count_if_idle(S, own, m)
     free_message(S, m)
     adjust_held_messages(S, own, c, -1)
     receive_batch(S, own, c, consumer.room)
@@ -191,16 +191,16 @@ def _end_of_delivery(S, row, outcome):
     if outcome == codes.OK:
         return tables.DELETE if is_latest else tables.DELETE_LATE
     if outcome == codes.CANCELLED or (outcome == codes.REFUSED and is_stopping(S, c)):
-        return tables._RETURN if is_latest else tables.RELEASE
+        return tables.RETURN if is_latest else tables.RELEASE
     if outcome in (codes.RESET, codes.REFUSED):
-        return tables._LOSE if _is_acknowledged(S, m, row) else tables.RELEASE
+        return tables.LOSE if _is_acknowledged(S, m, row) else tables.RELEASE
     if outcome == codes.TOO_DEEP or (consumer.puts_back == 0 and consumer.attempts == 0):
         return tables.DISCARD
     if consumer.attempts == 0 or not is_latest:
         return tables.RELEASE
     if has_retries_left(S, m, c):
-        return tables._RETRY_LATER
-    return tables.DISCARD if consumer.acks_failures else tables._GIVE_UP
+        return tables.RETRY_LATER
+    return tables.DISCARD if consumer.acks_failures else tables.GIVE_UP
 
 
 @kernel(void, STATE, SQS, i8, i8)
@@ -235,7 +235,7 @@ def _end_kept_deliveries(S, own, c):
         attempt_row = S.call[row].first_attempt
         if _is_delivery_call(S, row, c) and attempt_row != NONE and S.task[attempt_row].state == codes.SILENT:
             m = -2 - S.call[row].ticket
-            kind = tables._RETURN if S.message[m].call == row and not was_killed else tables.RELEASE
+            kind = tables.RETURN if S.message[m].call == row and not was_killed else tables.RELEASE
             cancel_call(S, row, 0)
             end_delivery(S, own, m, c, kind)
 
@@ -252,7 +252,7 @@ def watch_consumer(S, own, c):
         for row in range(S.calls.length):
             if _is_delivery_call(S, row, c):
                 m = -2 - S.call[row].ticket
-                kind = tables._LOSE if _is_acknowledged(S, m, row) else tables.RELEASE
+                kind = tables.LOSE if _is_acknowledged(S, m, row) else tables.RELEASE
                 cancel_call(S, row, 0)
                 end_delivery(S, own, m, c, kind)
     elif has_ended and consumer.on_stop == REQUEUE_AT_EXIT:

@@ -59,7 +59,7 @@ def update_queue_gauges(S, own, q):
 
 
 @kernel(void, STATE, SQS, i8)
-def _set_levels(S, own, q):
+def set_levels(S, own, q):
     """Set a queue's backlog and its meter after a change. The backlog includes the hidden messages that are idle."""
     queue, extra = S.queue[q], queue_state(S, own, q)
     gauge, in_progress = S.instance[queue.place], extra.hidden - extra.idle
@@ -69,14 +69,14 @@ def _set_levels(S, own, q):
 
 
 @kernel(void, STATE, SQS, i8)
-def _count_if_idle(S, own, m):
+def count_if_idle(S, own, m):
     """Add a hidden message to the backlog if no consumer holds it."""
     message = S.message[m]
     if message.command == tables.HIDDEN and message.calls == 0:
         update_queue_gauges(S, own, message.queue)
         queue_state(S, own, message.queue).idle += 1
         repeats.add_repeat(S, m)
-        _set_levels(S, own, message.queue)
+        set_levels(S, own, message.queue)
 
 
 @kernel(void, STATE, SQS, i8, i8)
@@ -93,10 +93,10 @@ def set_message_state(S, own, m, state):
         remove_hidden(extra, S.message, m)
         extra.hidden -= 1
         extra.idle -= repeats.waits_for_repeat(S, m)
-    elif before == tables._DELAYED:
+    elif before == tables.DELAYED:
         extra.hidden -= 1
         extra.idle -= 1
-    elif before == tables._ACKNOWLEDGED:
+    elif before == tables.ACKNOWLEDGED:
         extra.hidden -= 1
     if state == tables.NEW:
         append_new(queue, S.message, m)
@@ -105,18 +105,18 @@ def set_message_state(S, own, m, state):
     elif state == tables.HIDDEN:
         append_hidden(extra, S.message, m)
         extra.hidden += 1
-    elif state == tables._DELAYED:
+    elif state == tables.DELAYED:
         extra.hidden += 1
         extra.idle += 1
-    elif state == tables._ACKNOWLEDGED:
+    elif state == tables.ACKNOWLEDGED:
         extra.hidden += 1
-    if state in (tables.EXPIRED, tables._DELAYED):
+    if state in (tables.EXPIRED, tables.DELAYED):
         repeats.add_repeat(S, m)
     else:
         repeats.remove_repeat(S, m)
     message.command, message.present = state, int(state != tables.GONE)
     S.instance[queue.place].in_system += message.present - int(before != tables.GONE)
-    _set_levels(S, own, message.queue)
+    set_levels(S, own, message.queue)
 
 
 @kernel(void, STATE, SQS, i8)
@@ -209,19 +209,19 @@ def expire_timeouts(S, own, q):
 
 
 @kernel(void, STATE, SQS, i8, i8)
-def _delay_retry(S, own, m, c):
+def delay_retry(S, own, m, c):
     """Keep a failed message hidden for the delay of its next retry (`ChangeMessageVisibility`)."""
-    set_message_state(S, own, m, tables._DELAYED)
+    set_message_state(S, own, m, tables.DELAYED)
     S.message[m].calls += 1  # keeps the row until the timer fires
-    schedule_event(S, own, S.now + begin_retry(S, m, c), tables._RETRY_DUE, m, 0)
+    schedule_event(S, own, S.now + begin_retry(S, m, c), tables.RETRY_DUE, m, 0)
 
 
 @kernel(void, STATE, SQS, i8)
-def _end_delay(S, own, m):
+def end_delay(S, own, m):
     """Make a delayed message visible, unless a late delete has removed it."""
     message = S.message[m]
     message.calls -= 1
-    if message.command == tables._DELAYED:
+    if message.command == tables.DELAYED:
         set_message_state(S, own, m, tables.EXPIRED)
         answer_polls_soon(S, own, message.queue)
     free_message(S, m)

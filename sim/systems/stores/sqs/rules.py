@@ -38,10 +38,10 @@ class SqsRules(BrokerRules):
 
     queues: Mapping[str, SqsQueue]
 
-    _delivers_in_process = True
-    _assigns_ids = True
+    delivers_in_process = True
+    assigns_ids = True
 
-    def _message_problem(self, queue: str, value: object, value_bytes: int, key_bytes: int) -> str | None:
+    def message_problem(self, queue: str, value: object, value_bytes: int, key_bytes: int) -> str | None:
         if not 0 < value_bytes <= _MAX_MESSAGE_BYTES:
             return f"the message has {value_bytes:,} bytes; must have 1 to {_MAX_MESSAGE_BYTES:,}"
         if isinstance(value, str) and (found := _INVALID_CHARACTER.search(value)):
@@ -53,7 +53,7 @@ class SqsRules(BrokerRules):
 
     def deliveries(self, queue: str, consumers: Sequence[tuple[int, SqsConsumer]]) -> list[tuple[float, int]]:
         instances, most = sum(count for count, _ in consumers), self.queues[queue].max_receives or ENDLESS
-        return [(count / instances, how._most_runs(most)) for count, how in consumers]
+        return [(count / instances, how.most_runs(most)) for count, how in consumers]
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> tuple[int, np.ndarray]:
         """Fill the store's tables, and return the kernel row of its first queue with its own queue records."""
@@ -103,8 +103,8 @@ def handle_timer(S, own, kind, row, c):
         consumers.answer_long_polls(S, own, row)
     elif kind == tables.EXPIRE:
         messages.expire_timeouts(S, own, row)
-    elif kind == tables._RETRY_DUE:
-        messages._end_delay(S, own, row)
+    elif kind == tables.RETRY_DUE:
+        messages.end_delay(S, own, row)
     elif kind == tables.RECEIVED:
         consumers.start_handler(S, own, row, c)
     else:
@@ -134,7 +134,7 @@ def handle_sqs_event(address, row, key, value, unused, operation):
     elif operation == codes.HANDLED:
         consumers.finish_handler(S, store_of_queue(S, S.message[-2 - S.call[row].ticket].queue), row, value)
     elif operation == JOB_BEGINS:
-        consumers._delete_before_job(S, store_of_queue(S, S.consumer[value].queue), row, value)
+        consumers.delete_before_job(S, store_of_queue(S, S.consumer[value].queue), row, value)
     elif operation == codes.SIGN_OFF:
         S.consumer[row].subscribed = 0
     elif operation == codes.WATCH:

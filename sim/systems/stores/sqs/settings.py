@@ -9,7 +9,7 @@ from sim.core.parameters import NEVER, Settings, choice_setting, setting
 from sim.core.stored_names import MODEL_FIELDS, stored_names
 from sim.core.tuning import CONCURRENCY_CAP, LEASE
 from sim.model.jobs import JobRetry, retry_setting
-from sim.model.messaging import MOST_PREFETCH, _failed_setting, _Prefetching
+from sim.model.messaging import MOST_PREFETCH, Prefetching, failed_setting
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +38,7 @@ class SqsQueue(Settings):
 
 
 @dataclass(frozen=True, slots=True)
-class SqsConsumer(_Prefetching):
+class SqsConsumer(Prefetching):
     """The settings of a consumer, each instance of which holds up to `prefetch` received messages."""
 
     prefetch: int = setting(
@@ -50,7 +50,7 @@ class SqsConsumer(_Prefetching):
         example="4",
         tuning=CONCURRENCY_CAP,
     )
-    failed: Literal["requeue", "discard", "acknowledge"] = _failed_setting()
+    failed: Literal["requeue", "discard", "acknowledge"] = failed_setting()
     retry: JobRetry | None = retry_setting()  # noqa: RUF009
 
 

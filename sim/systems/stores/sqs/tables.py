@@ -13,13 +13,13 @@ GONE, NEW, EXPIRED, HIDDEN = range(4)
 POLL, EXPIRE, RECEIVED, DELETE, DELETE_LATE, DISCARD, RELEASE = range(7)
 """The kinds of timer. The last four end a delivery: with a delete by the latest receipt handle, by an older one, with a
 delete after a failure, or without a delete."""
-_DELAYED = 4
+DELAYED = 4
 """The state of a hidden message whose consumer has set its visibility timeout to the delay of a retry."""
-_RETRY_LATER, _RETRY_DUE, _GIVE_UP = range(7, 10)
+RETRY_LATER, RETRY_DUE, GIVE_UP = range(7, 10)
 """Further timers: a delivery ends with such a delay; the delay is over; a delivery ends after the last attempt."""
-_ACKNOWLEDGED = 5
+ACKNOWLEDGED = 5
 """The state of a message that its consumer has deleted before the job. It is kept until the job's outcome is known."""
-_RETURN, _LOSE = range(10, 12)
+RETURN, LOSE = range(10, 12)
 """Further ends of a delivery: its consumer makes the message visible at once; the acknowledged job has been killed."""
 MESSAGES = CAPACITY["message"]
 

@@ -14,7 +14,7 @@ from sim.engine.observed.flows import KINDS
 from sim.engine.observed.run import Run, Scope
 from sim.experiment.selection.levels import queue_names, unfinished_messages
 from sim.model import Model
-from sim.ui.page.content.time_series import _round_for_json, _share_within, call_flow_series
+from sim.ui.page.content.time_series import call_flow_series, round_for_json, share_within
 
 MAX_CHARTS = 4
 """The most charts of one kind."""
@@ -37,7 +37,7 @@ def design_charts(run: Run, model: Model, out: Mapping[str, Sequence[Span]]) -> 
     """Return `DesignChart` of `protocol.ts`. `out` has the spans in which each instance was down or off."""
     instances = {
         f"Instances of {service.name}": sum(
-            1 - _share_within(run, out.get(one.name, ())) for one in service.all_instances
+            1 - share_within(run, out.get(one.name, ())) for one in service.all_instances
         )
         for service in model.services
         if service.spare
@@ -48,7 +48,7 @@ def design_charts(run: Run, model: Model, out: Mapping[str, Sequence[Span]]) -> 
     }
     kinds = ("count", instances), ("count", backlogs), ("share", dict(_hit_ratios(run))), ("time", durations)
     return [
-        {"title": title, "unit": unit, "values": _round_for_json(np.asarray(values, float))}
+        {"title": title, "unit": unit, "values": round_for_json(np.asarray(values, float))}
         for unit, series in kinds
         for title, values in list(series.items())[:MAX_CHARTS]
     ]

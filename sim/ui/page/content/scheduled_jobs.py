@@ -15,7 +15,7 @@ DECIMALS = 2
 def job_bands(run: Run, outline: Outline) -> Iterator[dict[str, object]]:
     """Yield `Interval` of `protocol.ts` for each stretch of windows in which a job or its queued work was open."""
     edges_s = np.append(run.windows.start_s, run.end_s).round(DECIMALS).tolist()
-    scheduled = [source.name for source in outline.sources if source._is_scheduled]
+    scheduled = [source.name for source in outline.sources if source.is_scheduled]
     for name, columns in run.windows.columns_of_scopes(run.all_work, scheduled):
         started, ended = (
             np.cumsum(columns["offered"]),

@@ -194,7 +194,7 @@ def _service_columns(model: Model, calls: Sequence[CallArrow]) -> tuple[ServiceC
 def _columns_of_services(model: Model) -> dict[str, tuple[str, Kind]]:
     """Return the diagram column in which each service is shown, and the column's kind. Auxiliary services without
     endpoints share the column of their registry or store: `orders-dcs` is shown under `orders`."""
-    auxiliaries, directories = model._auxiliaries, {one.name: one for one in model.directories}
+    auxiliaries, directories = model.auxiliaries, {one.name: one for one in model.directories}
     columns: dict[str, tuple[str, Kind]] = {}
     for service in model.services:
         auxiliary = None if service.endpoints else auxiliaries.get(service.name)
@@ -203,7 +203,7 @@ def _columns_of_services(model: Model) -> dict[str, tuple[str, Kind]]:
     return columns
 
 
-def _services_of_parts(model: Model) -> dict[str, list[str]]:
+def services_of_parts(model: Model) -> dict[str, list[str]]:
     """Return the services of each part on the canvas. A shard such as `db-s3`, or a copy such as `db-eu`, also belongs
     to `db`, as in `view.ts`."""
     parts: dict[str, list[str]] = {}

@@ -41,7 +41,7 @@ def traffic_series(windows: Series, window_s: float) -> Figures:
     sources = next((block for block in windows.blocks if block.kind == "source"), None)
     if sources is None or not sources.names:
         nothing: Figures = {name: [0 if name in _COUNTS else None] * len(windows) for name in (*_COUNTS, *_QUANTILES)}
-        return {"starts_s": _round_for_json(windows.start_s), "window_s": window_s, **nothing, "each": {}}
+        return {"starts_s": round_for_json(windows.start_s), "window_s": window_s, **nothing, "each": {}}
     columns = sources.columns
     p50_s, p99_s = _latency_quantiles(columns)
     counts = {
@@ -51,11 +51,11 @@ def traffic_series(windows: Series, window_s: float) -> Figures:
         "failed": columns["failed"],
     }
     return {
-        "starts_s": _round_for_json(windows.start_s),
+        "starts_s": round_for_json(windows.start_s),
         "window_s": window_s,
         **{name: np.sum(values, axis=1).astype(int).tolist() for name, values in counts.items()},
-        "p50_s": _round_for_json(p50_s),
-        "p99_s": _round_for_json(p99_s),
+        "p50_s": round_for_json(p50_s),
+        "p99_s": round_for_json(p99_s),
         "each": dict(zip(sources.names, columns["offered"].T.astype(int).tolist(), strict=True)),
     }
 
@@ -94,9 +94,9 @@ def _failure_series(flow: CallFlow) -> Figures:
     """Return the calls that `ended` in each window if any failed, and the `attempts` if any call had several."""
     series = {}
     if flow.failed.any():
-        series["ended"] = (flow.failed + flow._succeeded).tolist()
-    if np.any(flow._attempts > flow.calls):
-        series["attempts"] = np.asarray(flow._attempts).tolist()
+        series["ended"] = (flow.failed + flow.succeeded).tolist()
+    if np.any(flow.attempts > flow.calls):
+        series["attempts"] = np.asarray(flow.attempts).tolist()
     return series
 
 
@@ -107,7 +107,7 @@ def service_latencies(run: Run) -> dict[str, list[float | None]]:
 
 def mean_latencies(run: Run, kind: str) -> dict[str, list[float | None]]:
     """Return the mean latency of the successful requests of each scope of a kind, such as `source`, per window."""
-    return {name: _round_for_json(own["latency_mean_s"]) for name, own in run.windows.columns_of_kind(kind)}
+    return {name: round_for_json(own["latency_mean_s"]) for name, own in run.windows.columns_of_kind(kind)}
 
 
 def cell_series(
@@ -126,7 +126,7 @@ def cell_series(
     np.add.at(waiting, cells, queued_requests(run, names))
     np.add.at(busy, cells, busy_shares(run, names, outline))
     for name, cell in cell_of.items():
-        running[cell] += 1.0 - (_share_within(run, out[name]) if name in out else 0.0)
+        running[cell] += 1.0 - (share_within(run, out[name]) if name in out else 0.0)
     broker_of = {column.name: number for number, column in enumerate(system.columns) if column.kind == "queue"}
     first_of = {cell.column: number for number, cell in reversed([*enumerate(system.cells)])}
     for queue in queue_names(run):
@@ -137,7 +137,7 @@ def cell_series(
     return {"present": _rounded_lists(present), "waiting": _rounded_lists(waiting), "busy": _rounded_lists(utilization)}
 
 
-def _share_within(run: Run, spans: Iterable[Span]) -> np.ndarray:
+def share_within(run: Run, spans: Iterable[Span]) -> np.ndarray:
     """Return the fraction of each window that lies within the spans."""
     start_s = run.windows.start_s
     end_s = np.append(start_s[1:], max(run.end_s, start_s[-1] + 1e-9)) if len(start_s) else start_s
@@ -154,7 +154,7 @@ def _rounded_lists(values: np.ndarray) -> list[list[float]]:
     return lists
 
 
-def _round_for_json(values: np.ndarray) -> list[float | None]:
+def round_for_json(values: np.ndarray) -> list[float | None]:
     """Round values to a few significant digits, with None for nan and `INFINITE` for infinity."""
     return [
         None if math.isnan(value) else INFINITE if math.isinf(value) else float(f"{value:.{DIGITS}g}")

@@ -61,7 +61,7 @@ class Gesture:
         """Return the changed draft, and the variants that a shared change has left out. Raises: DsimError."""
         if self.rename:
             return draft.renamed(*self.rename), []
-        edits: list[Edit] = [(path, value if text is None else _typed_value(text)) for path, value, text in self.edits]
+        edits: list[Edit] = [(path, value if text is None else typed_value(text)) for path, value, text in self.edits]
         of_file = [edit for edit in edits if edit[0][0] in (*FILE_ONLY, LAYOUT)]
         if not self.overrides and of_file == edits:
             return draft.with_file_edits(of_file), []
@@ -91,7 +91,7 @@ class Gesture:
         return Gesture(overrides=conditions), replace(self, overrides=rest)
 
 
-def _typed_value(text: str) -> Any:
+def typed_value(text: str) -> Any:
     value, problems = parse_yaml_value(text, "The value", "form")
     if problems:
         raise DsimError(problems[0][1])
@@ -109,7 +109,7 @@ class DraftReader:
         source = self.origin and self.origin.file
         if self.origin and source and self._includes(text) == self._includes(self.origin.text):
             return read_document(
-                text, self.file.name, source.folder, is_foreign=source.is_foreign, readable=source._readable
+                text, self.file.name, source.folder, is_foreign=source.is_foreign, readable=source.readable
             ).tree
         return read_document(text, self.file.name, None, is_foreign=True).tree
 

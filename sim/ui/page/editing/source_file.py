@@ -51,7 +51,7 @@ class WatchedFile:
         self._reading = Lock()
         before = self._file_signatures([self.path.name])
         self.scenario = self._load()
-        self._read = self._seen = self._file_signatures(_referenced_files(self.scenario)) | before
+        self._read = self.seen = self._file_signatures(_referenced_files(self.scenario)) | before
         self._read_s = time.monotonic()
 
     @property
@@ -67,9 +67,9 @@ class WatchedFile:
     def was_saved(self) -> bool:
         """Return whether the scenario file has a new version to read. Call this repeatedly: a change is reported only
         once the file has stopped changing."""
-        before, self._seen = self._seen, self._file_signatures(self._read)
+        before, self.seen = self.seen, self._file_signatures(self._read)
         is_due = bool(self.error) and time.monotonic() - self._read_s > RETRY_S
-        return before == self._seen and (is_due or self._seen != self._read)
+        return before == self.seen and (is_due or self.seen != self._read)
 
     def read(self) -> None:
         """Reload the file, and increment `version` if anything changed. This is thread-safe."""
@@ -84,7 +84,7 @@ class WatchedFile:
                 self.scenario = found
         except DsimError as problem:
             self.error = str(problem)
-        self._read = self._seen = self._file_signatures(_referenced_files(self.scenario)) | before
+        self._read = self.seen = self._file_signatures(_referenced_files(self.scenario)) | before
         self._read_s = time.monotonic()
         self.version += self.error != error or self.scenario is not scenario
 

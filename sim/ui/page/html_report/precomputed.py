@@ -41,7 +41,7 @@ from sim.ui.page.content.inside import STORED_EVENTS, event_log_json, window_aro
 from sim.ui.page.content.part_users import PartUsers
 from sim.ui.page.content.request_json import request_json
 from sim.ui.page.content.request_path import sampling_ratio
-from sim.ui.page.content.structure import _services_of_parts
+from sim.ui.page.content.structure import services_of_parts
 from sim.ui.page.content.view_data import SimulatedState, run_timeline, state_json
 from sim.ui.page.controls.injected_faults import scenario_of_state
 from sim.ui.page.controls.knobs import Knob, control_for_range
@@ -214,7 +214,7 @@ class PrecomputedReport:
                 entry["log"] = _stored_log(result, initial_time_s(initial_view(self.scenario), entry["point"]))
                 entry["journeys"] = _example_requests(traced[variant], series, result.model)
             users = PartUsers(result.first_runs(len(result.runs)).results)
-            entry["parts"] = {part: users.tables_json(own) for part, own in _services_of_parts(result.model).items()}
+            entry["parts"] = {part: users.tables_json(own) for part, own in services_of_parts(result.model).items()}
             entry["parts"] |= {part.name: users.resource_json(part) for part in result.machines.parts if part.meters}
             self.states.append(entry)
 

@@ -18,7 +18,7 @@ from sim.experiment.selection.variant_resources import VariantResources
 from sim.kernel.state.period_tables import MERGED_BINS
 from sim.ui.page.content.flow_table import listed_flows
 from sim.ui.page.content.table_data import Json
-from sim.ui.page.content.time_series import _round_for_json
+from sim.ui.page.content.time_series import round_for_json
 
 MOST_RESOURCES = 12
 BINS_PER_OCTAVE = 16
@@ -113,7 +113,7 @@ def _utilizations(results: Results, edges_s: np.ndarray) -> Iterator[Json]:
             used, capacity = (_by_period(variant.runs, own, edges_s) for own in (series.amounts, series.bases))
             found.append((float((used / np.where(capacity > 0.0, capacity, np.inf)).max()), usage.name, used, capacity))
     for _, name, used, capacity in sorted(found, key=lambda entry: -entry[0])[:MOST_RESOURCES]:
-        yield {"name": name, "used": _round_for_json(used), "capacity": _round_for_json(capacity)}
+        yield {"name": name, "used": round_for_json(used), "capacity": round_for_json(capacity)}
 
 
 def _by_period(runs: Sequence[Run], by_window: Sequence[np.ndarray], edges_s: np.ndarray) -> np.ndarray:

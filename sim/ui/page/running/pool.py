@@ -89,7 +89,7 @@ class WorkerPool:
         run: Run = await self._run_urgently(model, replication, tracing, on_part)
         return run
 
-    async def _event_log(self, model: Model, replication: int, window: LogWindow) -> dict[str, Any]:
+    async def event_log(self, model: Model, replication: int, window: LogWindow) -> dict[str, Any]:
         """Return a window of a replication's event log as JSON, with the priority of `first`."""
         return dict(await self._run_urgently(model, replication, window, lambda windows: None))
 

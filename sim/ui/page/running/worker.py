@@ -17,7 +17,7 @@ from queue import SimpleQueue
 from threading import Thread
 from typing import Any, BinaryIO, Literal, NamedTuple
 
-from sim.core.compiled.jit import CompilationUnit, _send_progress_to
+from sim.core.compiled.jit import CompilationUnit, send_progress_to
 from sim.core.plugins import Plugin, load_plugin
 from sim.core.startup import enable_garbage_collector
 from sim.engine.observed.run import Run
@@ -77,13 +77,13 @@ def simulate_for_page(
 
 class Worker:
     def __init__(self, jobs: BinaryIO, answers: BinaryIO) -> None:
-        self._jobs, self._answers = jobs, answers
+        self.jobs, self._answers = jobs, answers
         self._waiting: SimpleQueue[WorkerJob] = SimpleQueue()
         self._newest = self._present = 0
 
     def process_jobs(self) -> None:
         CompilationUnit.before_compiling = staticmethod(lambda: self._reply("compiling"))
-        _send_progress_to(partial(self._reply, "compiling"))
+        send_progress_to(partial(self._reply, "compiling"))
         Thread(target=self._read_jobs, daemon=True).start()
         while True:
             job = self._waiting.get()
@@ -96,7 +96,7 @@ class Worker:
         """Read jobs from the parent process, and exit when it has gone."""
         while True:
             try:
-                job: WorkerJob = pickle.load(self._jobs)
+                job: WorkerJob = pickle.load(self.jobs)
             except EOFError, OSError, pickle.UnpicklingError:
                 os._exit(0)
             self._newest = job.number

@@ -40,7 +40,7 @@ class ReplaySession(PageSession):
         try:
             return await super()._first_run(model, watch)
         except PluginError as error:
-            if not (time_s := error._time_s):
+            if not (time_s := error.time_s):
                 raise
             tracing = replace(default_tracing(model), until_s=nextafter(time_s, 0.0))
             run = await self._workers.first(model, 0, watch, tracing)

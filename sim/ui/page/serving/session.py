@@ -27,7 +27,7 @@ from sim.experiment.selection.breakdown.traced_request import request_traces, wi
 from sim.experiment.selection.periods import Span
 from sim.model import Model
 from sim.scenario import Scenario
-from sim.scenario.diagnostics import _file_caveats
+from sim.scenario.diagnostics import file_caveats
 from sim.scenario.notes import MAX_PRINTED, Caveat, Note
 from sim.scenario.resolution.estimates import ADVICE, estimate_caveats
 from sim.ui.page.content.evidence import evidence_json, period_json
@@ -37,7 +37,7 @@ from sim.ui.page.content.part_users import PartUsers
 from sim.ui.page.content.request_json import request_json
 from sim.ui.page.content.request_path import tracing_for_window
 from sim.ui.page.content.sequential_comparison import confidence_by_runs, next_interim_run_count
-from sim.ui.page.content.structure import _services_of_parts
+from sim.ui.page.content.structure import services_of_parts
 from sim.ui.page.content.view_data import partial_run_json, state_json
 from sim.ui.page.controls.injected_faults import available_faults
 from sim.ui.page.controls.values import editable_numbers
@@ -109,7 +109,7 @@ class PageSession:
     async def _prefetch(self, state: State) -> None:
         """Run the simulations that the first browser tab is likely to request, while the browser is starting."""
         with suppress(Exception):  # a tab gets the same error when it asks for this state
-            await self._run_first_replication(await self._state_cache.find(state), lambda line: None)
+            await self._run_first_replication(await self.state_cache.find(state), lambda line: None)
 
     def close(self) -> None:
         for task in (self._ready, self._others, self._ahead[1], *self._asked.values()):
@@ -129,10 +129,10 @@ class PageSession:
         shows. `file_id` is that text's `id` in `open`."""
         for session in (own, *own._guests.values()):
             if LinkContent.from_scenario(session.opened.scenario).to_dict()["id"] == file_id:
-                self._state_cache.follow(session._state_cache)
+                self.state_cache.follow(session.state_cache)
 
     @property
-    def _state_cache(self) -> StateCache:
+    def state_cache(self) -> StateCache:
         if self._read.scenario is not self.opened.scenario:
             self._read = StateCache(self.opened.scenario, self._workers, self._read)
         return self._read
@@ -166,10 +166,10 @@ class PageSession:
         }
 
     async def structure(self, state: State, sliders: Mapping[str, int]) -> Line:
-        cached = await self._state_cache.find(state)
+        cached = await self.state_cache.find(state)
         await asyncio.sleep(HEAD_START_S)
         drawing = await asyncio.to_thread(cached.structure_json)
-        return {**drawing, "knobs": await self._state_cache.knobs(state["variant"], sliders)}
+        return {**drawing, "knobs": await self.state_cache.knobs(state["variant"], sliders)}
 
     async def numbers(self, state: State) -> Line:
         """Return the numbers in the file for which a slider can be added."""
@@ -197,7 +197,7 @@ class PageSession:
 
     async def journey(self, state: State, view: int, at_s: float, slow: bool) -> Line:
         """Return the trace of one request that finished in the window at `at_s`, in the displayed run."""
-        model = (await self._state_cache.find(state)).model
+        model = (await self.state_cache.find(state)).model
         window_s = model.run.window_s
         at_s = math.floor(at_s / window_s + 1e-9) * window_s  # where the window begins
         tracing = tracing_for_window(model, at_s, window_s)
@@ -206,16 +206,16 @@ class PageSession:
 
     async def _events(self, state: State, view: int, at_s: float) -> Line:
         """Return the event log of the displayed run around `at_s`."""
-        cached = await self._state_cache.find(state)
+        cached = await self.state_cache.find(state)
         if not cached.runs:
             await self._run_first_replication(cached, lambda line: None)
         window = window_around(cached.runs[min(view, len(cached.runs) - 1)], cached.model.run.window_s, at_s)
-        return await self._workers._event_log(cached.model, view, window)
+        return await self._workers.event_log(cached.model, view, window)
 
     async def _tables(self, wish: TabQuery, period: Span | None) -> Line:
         """Return the tables of the runs that a tab shows, or those of a period. Nothing is simulated."""
-        now = await self._state_cache.find(wish.state)
-        was = await self._other(now, wish.before) if wish.before else self._state_cache.state_before_edit(now)
+        now = await self.state_cache.find(wish.state)
+        was = await self._other(now, wish.before) if wish.before else self.state_cache.state_before_edit(now)
         results = _shown_results(now, wish.runs)
         before = _shown_results(was, len(results.runs)) if was and len(was.runs) >= len(results.runs) else None
         if period:
@@ -224,8 +224,8 @@ class PageSession:
 
     async def _users(self, wish: TabQuery, part: str, period: Span | None) -> Line:
         """Return the tables of the flows that use a part."""
-        now = await self._state_cache.find(wish.state)
-        results, services = _shown_results(now, wish.runs), _services_of_parts(now.model).get(part, [])
+        now = await self.state_cache.find(wish.state)
+        results, services = _shown_results(now, wish.runs), services_of_parts(now.model).get(part, [])
         if drawn := next((one for one in now.machines.parts if one.name == part and one.meters), None):
             return await asyncio.to_thread(lambda: PartUsers(results, period).resource_json(drawn))
         return await asyncio.to_thread(lambda: PartUsers(results, period).tables_json(services))
@@ -269,7 +269,7 @@ class PageSession:
 
     async def _answer(self, wish: TabQuery, send: Send) -> None:
         try:
-            known, state, before = self._state_cache, wish.state, wish.before
+            known, state, before = self.state_cache, wish.state, wish.before
             now = await known.find(state)
             await self._run_first_replication(now, send)
             now.knobs = await known.knobs(state["variant"], wish.sliders)  # for their labels
@@ -288,7 +288,7 @@ class PageSession:
         """Return the cached results to compare the page's current settings with, or None if they are for the same
         settings as `now` or cannot be simulated."""
         try:
-            other = await self._state_cache.find(state)
+            other = await self.state_cache.find(state)
         except DsimError:
             return None
         return None if other is now else other
@@ -416,5 +416,5 @@ def _shown_results(cached: CachedState, runs: int) -> Results:
 def _page_notes(scenario: Scenario) -> list[Note]:
     """Return the first few notes on a file, beginning with any warning that its latencies are estimates."""
     texts = dict.fromkeys(text for model in scenario.models.values() for text in estimate_caveats(model))
-    on_files = _file_caveats(scenario, list(scenario.models))
+    on_files = file_caveats(scenario, list(scenario.models))
     return [*(Caveat(text, "", ADVICE) for text in texts), *on_files, *scenario.notes][:MAX_PRINTED]

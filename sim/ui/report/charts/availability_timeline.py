@@ -60,7 +60,7 @@ def availability(
     sources = [name for name in chosen_sources(results, source) if variant in results.variants_with(name)]
     bars, hidden = _select_rows(_timeline_rows(run, model, sources), len(sources))
     height_in = SHARES_IN + ROW_IN * len(bars)
-    figure = style._new_figure(figsize=(style.WIDTH_IN, AROUND_IN + height_in), layout="constrained")
+    figure = style.new_figure(figsize=(style.WIDTH_IN, AROUND_IN + height_in), layout="constrained")
     shares, rows = figure.subplots(2, 1, sharex=True, height_ratios=[SHARES_IN, max(ROW_IN * len(bars), 0.4)])
     _draw_shares(shares, run, sources, run.end_s)
     faults = episodes(PlotGroup(variant, variant, [run]).own_results(results))

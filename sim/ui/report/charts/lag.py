@@ -25,7 +25,7 @@ def lag(results: Results) -> style.Picture:
     found = [(variant, queue) for variant in results.variants for queue in queues_in(results.of(variant)[0])]
     if not found:
         raise DsimError(f"no variant has a queue; write e.g. stores: {{jobs: {usual(BrokerStore).example}}}")
-    figure = style._new_figure(figsize=(style.WIDTH_IN, AROUND_IN + ROW_IN * len(found)), layout="constrained")
+    figure = style.new_figure(figsize=(style.WIDTH_IN, AROUND_IN + ROW_IN * len(found)), layout="constrained")
     grid = figure.subplots(len(found), 2, squeeze=False, sharex=True, sharey="col")
     until_s = max(run.duration_s for run in results.runs)
     for panels, (variant, queue) in zip(grid, found, strict=True):

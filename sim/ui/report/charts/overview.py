@@ -77,7 +77,7 @@ def overview(results: Results, source: str | None = None) -> style.Picture:
     }
     row_in = CLOSE_ROW_IN if many else ROW_IN
     heights = [ABOVE_IN + row_in * len(rows) for rows in blocks.values()]
-    figure = style._new_figure(figsize=(style.WIDTH_IN, AROUND_IN + sum(heights)), layout="constrained")
+    figure = style.new_figure(figsize=(style.WIDTH_IN, AROUND_IN + sum(heights)), layout="constrained")
     every = [row for rows in blocks.values() for row in rows]
     known = [
         p for p in LATENCIES if not all(math.isnan(estimate.value) for row in every for estimate in row.latency[p])

@@ -57,7 +57,7 @@ class GroupSeries:
     """The mean latency in seconds, if no window has enough requests for a quantile; shape (windows,)."""
 
     @property
-    def _drawn_s(self) -> np.ndarray:
+    def drawn_s(self) -> np.ndarray:
         """All latencies that are drawn, in seconds."""
         return np.concatenate([self.latency_s.ravel(), [] if self._mean_s is None else self._mean_s])
 
@@ -71,10 +71,10 @@ def time_series(results: Results, source: str | None = None) -> style.Picture:
     """
     names = chosen_sources(results, source)
     all_series = [(name, group_series(group, name, results)) for name in names for group in plot_groups(results, name)]
-    figure = style._new_figure(figsize=(style.WIDTH_IN, AROUND_IN + ROW_IN * len(all_series)), layout="constrained")
+    figure = style.new_figure(figsize=(style.WIDTH_IN, AROUND_IN + ROW_IN * len(all_series)), layout="constrained")
     has_hours = MEASURES["instance_hours"] in results.extra_measures()
     grid = figure.subplots(len(all_series), 3 if has_hours else 2, squeeze=False, sharex=True, sharey="col")
-    longest_s = max(float(entry._drawn_s[np.isfinite(entry._drawn_s)].max(initial=1e-6)) for _, entry in all_series)
+    longest_s = max(float(entry.drawn_s[np.isfinite(entry.drawn_s)].max(initial=1e-6)) for _, entry in all_series)
     until_s = max(run.duration_s for _, series in all_series for run in series.group.runs)
     named: set[str] = set()
     for (rates, latencies, *more), (source, series) in zip(grid, all_series, strict=True):
@@ -164,7 +164,7 @@ def _draw_instances(axes: Axes, group: PlotGroup, results: Results) -> None:
 
 def _latency_axis(axes: Axes, all_series: Sequence[GroupSeries], longest_s: float) -> None:
     """Set up a logarithmic latency axis with powers of ten, and a tick for requests without a response."""
-    latencies_s = np.concatenate([series._drawn_s for series in all_series])
+    latencies_s = np.concatenate([series.drawn_s for series in all_series])
     shortest_s = float(latencies_s[latencies_s > 0].min(initial=longest_s))
     decades = range(math.ceil(math.log10(shortest_s / 1.5)), math.floor(math.log10(longest_s * 1.5)) + 1)
     ticks = {10.0**decade: format_configured_duration(10.0**decade) for decade in decades[:: 1 + len(decades) // 4]}

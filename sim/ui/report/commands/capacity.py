@@ -109,7 +109,7 @@ def _capacity_remarks(capacity: Capacity) -> Iterator[str]:
         yield f"The search found {refuted}, but fresh runs failed there, so the answer is lower."
     if capacity.confirmation:
         yield f"{capacity.confirmation.sentence}."
-    is_long_run = capacity._is_long_run(capacity.binding)
+    is_long_run = capacity.is_long_run(capacity.binding)
     if is_long_run and (undecided := [point for point in capacity.curve if point._is_undecided]):
         open_claims = [judged for judged in undecided[0].long_run if judged.status == "undecided"]
         yield f"At {_load_text(capacity, undecided[0].load)}: {'; '.join(map(claim_sentence, open_claims))}."
@@ -199,7 +199,7 @@ def _outcome_text(capacity: Capacity, point: LoadPoint) -> str:
 
 def _goal_label(found: Capacities, number: int) -> str:
     metric = found.found[0].goals[number].metric
-    return f"long-run {metric}" if any(one._is_long_run(one.goals[number]) for one in found) else metric
+    return f"long-run {metric}" if any(one.is_long_run(one.goals[number]) for one in found) else metric
 
 
 def _value_text(capacity: Capacity, point: LoadPoint, number: int) -> str:

@@ -28,7 +28,7 @@ def catalog_grid(challenges: Sequence[Challenge]) -> TextTable:
     return TextTable("", ["challenge", "level", "topic", "title"], rows, names=4)
 
 
-def _grade_paragraphs(grade: Grade) -> list[str]:
+def grade_paragraphs(grade: Grade) -> list[str]:
     """Return the verdict, followed by what was observed in a failure, or by why the solution works."""
     cause = grade.failed_tests[0].cause if grade.failed_tests else ""
     paragraphs = [f"Observed: {sentence}" if sentence == cause else sentence for sentence in grade.sentences]
@@ -68,7 +68,7 @@ def sentences_html(result: Challenge | PredictionCheck) -> str:
 
 
 def grade_html(grade: Grade) -> str:
-    return html_paragraph(_grade_paragraphs(grade)) + "".join(map(to_html, grade_grids(grade)))
+    return html_paragraph(grade_paragraphs(grade)) + "".join(map(to_html, grade_grids(grade)))
 
 
 def class_results_html(results: ClassResults) -> str:

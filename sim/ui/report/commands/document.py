@@ -39,7 +39,7 @@ def document(results: Results) -> dict[str, Any]:
 def _document(overview: Overview) -> dict[str, Any]:
     results = overview.results
     first = results.runs[0]
-    found = _to_json_data(
+    found = to_json_data(
         {
             "scenario": first.scenario,
             "seed": first.seed,
@@ -101,7 +101,7 @@ def comparison_document(results: Results, comparison: Comparison) -> dict[str, A
     if not comparison.part and (budgets := BudgetRows(results, [comparison.baseline, *comparison.overall])).rows:
         found["differing_causes"] = differing_causes_data(budgets, comparison.baseline)
     overview = Overview(results, None if comparison.part else comparison)
-    return {**_document(overview), "comparison": _to_json_data(found)}
+    return {**_document(overview), "comparison": to_json_data(found)}
 
 
 def _robustness_document(entry: VerdictRobustness) -> dict[str, Any]:
@@ -149,16 +149,16 @@ def _saturation_document(outlook: Outlook) -> dict[str, object]:
     }
 
 
-def _to_json_data(value: Any) -> Any:
+def to_json_data(value: Any) -> Any:
     """Convert a value to JSON-compatible data, with None for numbers that are not finite."""
     match value:
         case float():
             return value if math.isfinite(value) else None
         case Estimate():
-            return _to_json_data(asdict(value) | {"reason": value.reason or None})
+            return to_json_data(asdict(value) | {"reason": value.reason or None})
         case dict():
-            return {key: _to_json_data(item) for key, item in value.items()}
+            return {key: to_json_data(item) for key, item in value.items()}
         case list() | tuple():
-            return [_to_json_data(item) for item in value]
+            return [to_json_data(item) for item in value]
         case _:
             return value

@@ -24,7 +24,7 @@ from sim.experiment.verdicts.scorecard.evidence import LARGE_MARGINS
 from sim.scenario.analysis import words
 from sim.scenario.variants.ranges import KeyRange
 from sim.ui.report.tables.sweep_verdicts import best_point_sentences, harm_sentences
-from sim.ui.report.terminal.columns import Columns, _explain_dashes, latency_caption, latency_columns, outcome_columns
+from sim.ui.report.terminal.columns import Columns, explain_dashes, latency_caption, latency_columns, outcome_columns
 
 PRIMARY = ("latency_p99_s", "availability", "throughput_per_s")
 ROWS_SHOWN = 60
@@ -293,7 +293,7 @@ def _points_table(title: str, sweep: Sweep, figures: Columns) -> TextTable:
     }
     names = sum(columns[name] is not None for name in ("variant", "source")) + len(sweep.ranges)
     grid = TextTable.of(title, rows, columns, names=names, most=ROWS_SHOWN, more="rows")
-    return _explain_dashes(replace(grid, caption="; ".join(filter(None, (grid.caption, latency_caption(figures))))))
+    return explain_dashes(replace(grid, caption="; ".join(filter(None, (grid.caption, latency_caption(figures))))))
 
 
 def _short_keys(sweep: Sweep) -> list[str]:

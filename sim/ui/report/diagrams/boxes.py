@@ -54,7 +54,7 @@ def service_key(name: str) -> str:
 
 def diagram_boxes(model: Model, found: Explanation) -> dict[str, DiagramBox]:
     """Return the boxes of traffic classes and services, by key."""
-    own = _dedicated_hosts(model)
+    own = dedicated_hosts(model)
     boxes = {source_key(source.name): _source_box(source.name, model, found) for source in model.sources}
     return boxes | {service_key(service.name): _service_box(service, model, found, own) for service in model.services}
 
@@ -77,7 +77,7 @@ def call_graph(model: Model, found: Explanation) -> nx.DiGraph:
     return graph
 
 
-def _stack_shards(
+def stack_shards(
     model: Model, boxes: Mapping[str, DiagramBox], graph: nx.DiGraph
 ) -> tuple[dict[str, DiagramBox], nx.DiGraph]:
     """Replace the boxes of shards by one stack, with the bar of the busiest. Omit their auxiliary services."""
@@ -90,7 +90,7 @@ def _stack_shards(
         broken = _box_lines((text for box in shards for text in box.broken), FAULTS_SHOWN)
         shown[service_key(shard_map.name)] = DiagramBox(shard_map.name, lines, busiest.bar, broken, count=len(shards))
         key_of |= dict.fromkeys(map(service_key, shard_map.shards), service_key(shard_map.name))
-    of_shards = {service_key(one.name) for one in model._auxiliaries.values() if service_key(one.owner) in key_of}
+    of_shards = {service_key(one.name) for one in model.auxiliaries.values() if service_key(one.owner) in key_of}
     shown = {key: box for key, box in shown.items() if key not in of_shards or graph.degree(key)}
     stacked = nx.DiGraph()
     stacked.add_nodes_from(shown)
@@ -129,7 +129,7 @@ def add_call(graph: nx.DiGraph, caller: str, callee: str, rate_per_s: float) -> 
     graph.add_edge(caller, callee, rate_per_s=known + rate_per_s)
 
 
-def _dedicated_hosts(model: Model) -> dict[str, str]:
+def dedicated_hosts(model: Model) -> dict[str, str]:
     """Return the dedicated hosts of services without `nodes`, mapped to their service."""
     return {
         instance.node: service.name

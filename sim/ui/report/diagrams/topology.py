@@ -23,12 +23,12 @@ from sim.scenario.description import describe_model
 from sim.ui.report import style
 from sim.ui.report.diagrams.boxes import (
     DiagramBox,
-    _dedicated_hosts,
-    _stack_shards,
     call_graph,
     collapse_groups,
+    dedicated_hosts,
     diagram_boxes,
     source_key,
+    stack_shards,
 )
 from sim.ui.report.diagrams.machines import PIXELS_PER_INCH, MachineDrawing, NoteList
 from sim.ui.report.drawing.layers import layered_layout
@@ -68,7 +68,7 @@ def topology(model: Model) -> style.Picture:
     groups are collapsed except for the path to the bottleneck.
     """
     found = explain(model)
-    boxes, graph = _stack_shards(model, diagram_boxes(model, found), call_graph(model, found))
+    boxes, graph = stack_shards(model, diagram_boxes(model, found), call_graph(model, found))
     full = [key for key, box in boxes.items() if box.is_saturated][:MOST_UNFOLDED]
     machines, readings = _declared_machines(model, found)
     width_in, height_in = machines.width / PIXELS_PER_INCH, machines.height / PIXELS_PER_INCH
@@ -88,7 +88,7 @@ def _declared_machines(model: Model, found: Explanation) -> tuple[MachinePicture
     """Return the machines and links at the declared load; none if each instance has its own host, and no link has a
     bandwidth or joins two zones."""
     has_links = any(a != b or link.bandwidth_bps for (a, b), link in model.network.links.items())
-    if not has_links and len(_dedicated_hosts(model)) == len(model.nodes):
+    if not has_links and len(dedicated_hosts(model)) == len(model.nodes):
         return MachinePicture((), 0.0, 0.0), StillReadings({}, {}, (), ())
     plain = describe_model(model)
     utilizations = {Subject(station.kind, station.name): station.utilization for station in found.stations}

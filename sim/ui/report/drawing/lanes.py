@@ -20,7 +20,7 @@ def make_timeline_figure(
     names: Sequence[str], journal: Journal, from_s: float, until_s: float
 ) -> tuple[style.Picture, Axes]:
     """Return a figure with one row per name, the first at the top, shaded where a registry could not commit."""
-    figure = style._new_figure(figsize=(style.WIDTH_IN, AROUND_IN + LANE_IN * len(names)), layout="constrained")
+    figure = style.new_figure(figsize=(style.WIDTH_IN, AROUND_IN + LANE_IN * len(names)), layout="constrained")
     axes = figure.subplots()
     name_rows(axes, names)
     axes.set_xlim(from_s, until_s)

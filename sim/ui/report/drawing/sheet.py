@@ -17,7 +17,7 @@ BEHIND, LINES, BOXES, LABELS = 0, 1, 2, 3
 
 class DrawingCanvas:
     def __init__(self, left: float, bottom: float, right: float, top: float) -> None:
-        self.figure = style._new_figure(figsize=(right - left, top - bottom))
+        self.figure = style.new_figure(figsize=(right - left, top - bottom))
         self.axes = self.figure.add_axes((0.0, 0.0, 1.0, 1.0))
         self.axes.set(xlim=(left, right), ylim=(bottom, top))
         self.axes.axis("off")

@@ -42,7 +42,7 @@ class CausalSelection:
             for at, one in self._messages.items()
             if isinstance(one.content, Reply) and at in log._causes
         }
-        self._failed = {at: fate.failed_s for at, fate in log._fates.items() if fate.failed_s is not None}
+        self._failed = {at: fate.failed_s for at, fate in log.fates.items() if fate.failed_s is not None}
         self._triggers = self._find_triggers()
         self._effects = defaultdict[int, list[int]](list)
         for at in self._states:
@@ -50,7 +50,7 @@ class CausalSelection:
                 self._effects[trigger].append(at)
         self.operations = {(one.session, one.called_s) for one in violation.witnesses}
         """The origins of the operations that are known to matter."""
-        if log._is_shrunk:
+        if log.is_shrunk:
             self.operations |= {(one.place, one.time_s) for one in self._messages.values() if "." in one.place}
         self._requests = [at for at, one in self._messages.items() if (one.place, one.time_s) in self.operations]
 
@@ -110,7 +110,7 @@ class CausalSelection:
 
     def _required(self) -> set[int]:
         """Return the operations, the intercepted messages and the last step."""
-        seeds = [at for at, fate in self._log._fates.items() if fate.is_intercepted and at in self._events]
+        seeds = [at for at, fate in self._log.fates.items() if fate.is_intercepted and at in self._events]
         if not self._violation.witnesses:
             seeds += [at for at, one in self._states.items() if one.time_s == self._until_s][-LONGEST_CHAIN:]
             named = set(re.findall(r"[\w-]+", self._violation.text))

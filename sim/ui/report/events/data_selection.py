@@ -41,7 +41,7 @@ class DataSelection(CausalSelection):
         self._related = self._find_related()
         self._bystanders: set[tuple[str, float]] = set()
         """The operations that have only used other keys."""
-        if not log._is_minimal and self._keys:
+        if not log.is_minimal and self._keys:
             origins = {self._uses[at].origin for at in self._related} | self._witnesses
             self._bystanders = {use.origin for use in self._uses.values() if use.origin} - origins
             self.operations -= self._bystanders
@@ -107,7 +107,7 @@ class DataSelection(CausalSelection):
         ranges = {key for use in self._uses.values() for key in use.keys if key.is_range}
         last_changes, sent = defaultdict[Key, int](int), set[DataUse]()
         for at in sorted(positions, key=lambda at: self._events[at].end_s or self._events[at].time_s):
-            event, use, fate = self._events[at], self._uses[at], self._log._fates.get(at)
+            event, use, fate = self._events[at], self._uses[at], self._log.fates.get(at)
             if use.role in (Role.CHANGE, Role.LOSS):
                 covering = (one for one in ranges if any(map(one.covers, use.keys)))
                 last_changes.update(dict.fromkeys([*use.keys, *covering], at))
@@ -152,7 +152,7 @@ class DataSelection(CausalSelection):
         return [] if is_data_state else super()._causes(at)
 
     def _is_other_data(self, at: int) -> bool:
-        is_intercepted = at in self._log._fates and self._log._fates[at].is_intercepted
+        is_intercepted = at in self._log.fates and self._log.fates[at].is_intercepted
         return at in self._uses and at not in self._related and not is_intercepted
 
     def _is_unrelated(self, at: int) -> bool:

@@ -46,7 +46,7 @@ class OffendingKeys:
         self._requested = {one for one in self._witnesses if "." in one[0]}
         """The witnesses without final reads and probes, which may read all keys."""
         self._arguments = dict[Hashable, set[str]](operations.items())
-        self._needed = {one for one in operations if log._is_minimal and "." in one[0]}
+        self._needed = {one for one in operations if log.is_minimal and "." in one[0]}
         self._own_words = {word for one in violation.witnesses for word in self._words(_arguments(one.text))}
         self._drop_shared_words()
         self._other_words = set[str]().union(*self._arguments.values())
@@ -168,7 +168,7 @@ class OffendingKeys:
         roles = {self._uses[at].role for at in positions}
         if Role.CHECKED in roles and any(read.keys or read.table for read in self._violation.reads):
             return False
-        is_intercepted = any(self._log._fates[at].is_intercepted for at in positions if at in self._log._fates)
+        is_intercepted = any(self._log.fates[at].is_intercepted for at in positions if at in self._log.fates)
         if is_intercepted or roles & {Role.LOSS, Role.NOTICE} or any(map(self._is_returned, replies)):
             return False
         results = [one.text for one in replies if one.end_s is not None]

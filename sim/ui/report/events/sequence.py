@@ -22,7 +22,7 @@ from sim.engine.observed.journal import TRUTH
 from sim.experiment.replays.events import EventLog
 from sim.systems.protocols.raft.messages import LeaderMessage, VoteRequest
 from sim.ui.report import style
-from sim.ui.report.events.space_time import LANE_COLOR, LINE_IN, _Diagram, _natural_sort_key, message_label
+from sim.ui.report.events.space_time import LANE_COLOR, LINE_IN, Diagram, message_label, natural_sort_key
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -63,11 +63,11 @@ def sequence(
             "trace: has no message in this time range; draw other times, or run Simulation(model, trace_messages=True)"
         )
     shown = [_message_event(record) for record in sent[:MESSAGES_SHOWN]]
-    lanes = sorted({end for event in shown for end in (event.place, event.to) if end}, key=_natural_sort_key)
+    lanes = sorted({end for event in shown for end in (event.place, event.to) if end}, key=natural_sort_key)
     chart = _Chart(EventLog(shown, title), range(len(shown)), lanes)
     roles = {lane: _role_changes(lane, trace, control, chart._until_s) for lane in lanes}
     height_in = min(AROUND_IN + LINE_IN * chart.height, TALLEST_IN)
-    figure = style._new_figure(figsize=(style.WIDTH_IN, height_in), layout="constrained")
+    figure = style.new_figure(figsize=(style.WIDTH_IN, height_in), layout="constrained")
     chart.draw(axes := figure.subplots())
     for x, changes in enumerate(roles.values()):
         chart.draw_roles(axes, x, changes)
@@ -83,7 +83,7 @@ def sequence(
     return figure
 
 
-class _Chart(_Diagram):
+class _Chart(Diagram):
     def _color(self, event: Event) -> str:
         return style.VERMILLION if event.end_s is None else style.GREY
 

@@ -50,12 +50,12 @@ def space_time(log: EventLog) -> style.Picture:
     positions = selection.positions() if selection else _first_positions(log)
     if not positions and not log._violation:
         raise DsimError("events: there are none in this window; choose another with from_s and until_s")
-    diagram = _Diagram(log, positions, notes=selection.notes if selection else None)
+    diagram = Diagram(log, positions, notes=selection.notes if selection else None)
     first, *details = log.title.split("\n")[:MOST_TITLE_LINES]
     title = _wrapped(first, TITLE_CHARS)
     subtitle = "\n".join(_wrapped(line.strip(), LINE_CHARS) for line in details)
     lines = diagram.height + 1.3 * title.count("\n") + len(subtitle.splitlines())
-    figure = style._new_figure(figsize=(style.WIDTH_IN, 1.5 + LINE_IN * lines), layout="constrained")
+    figure = style.new_figure(figsize=(style.WIDTH_IN, 1.5 + LINE_IN * lines), layout="constrained")
     diagram.draw(axes := figure.subplots())
     figure.suptitle(title, x=0.01, ha="left", weight="bold", size=11)
     if subtitle:
@@ -66,7 +66,7 @@ def space_time(log: EventLog) -> style.Picture:
         key += " Red: the offending operation." if log._violation.witnesses else ""
         key += " Grey: background work. Other colours: one for each operation in turn."
     services = dict.fromkeys(re.sub(r"-\d+$", "", lane) for lane in _lanes(diagram.events.values()))
-    if kinds := [f"{name} is {kind}" for name in services if (kind := log._store_kinds.get(name, name)) != name]:
+    if kinds := [f"{name} is {kind}" for name in services if (kind := log.store_kinds.get(name, name)) != name]:
         key += f" Stores: {', '.join(kinds)}."
     if selection and selection.omissions:
         key += f" {selection.omissions}"
@@ -99,7 +99,7 @@ def _first_positions(log: EventLog) -> list[int]:
     return sorted(messages + faults + states[: 2 * MOST_MESSAGES])
 
 
-class _Diagram:
+class Diagram:
     """Each label has a row of its own, so that none overlap. x is in lanes, and y in lines of text."""
 
     def __init__(
@@ -108,7 +108,7 @@ class _Diagram:
         self._notes = notes or {}
         self._log, self.events = log, {at: log.events[at] for at in positions}
         events = self.events.values()
-        self._lanes = lanes or _lanes(events)
+        self.lanes = lanes or _lanes(events)
         self._is_detailed = any(event.state for event in log.events)
         if log._violation:
             self._until_s = shown_until_s(log._violation)
@@ -135,7 +135,7 @@ class _Diagram:
     def _text(self, at: int) -> str:
         event = self.events[at]
         if event.kind != "message":
-            return self._log._fault_labels.get(event.text, event.text)
+            return self._log.fault_labels.get(event.text, event.text)
         if hasattr(event.content, "_pushed_keys"):
             return event.text
         is_builtin = type(event.content).__module__.startswith(("sim.systems", "sim.engine.daemons", "builtins"))
@@ -146,17 +146,17 @@ class _Diagram:
         event, text = self.events[at], self._text(at)
         if event.kind == "fault":
             return _wrapped(text, LINE_CHARS - len("end of ")), 0.02 - MARGIN, "left"
-        x, width = self._lanes.index(event.place), len(self._lanes) - 1 + 2 * MARGIN
+        x, width = self.lanes.index(event.place), len(self.lanes) - 1 + 2 * MARGIN
         left_chars = int(LINE_CHARS * (x + MARGIN) / width)
         right_chars = LINE_CHARS - left_chars
         if event.to and event.to != event.place:
-            is_right = self._lanes.index(event.to) > x
+            is_right = self.lanes.index(event.to) > x
         else:
             is_right = right_chars >= min(left_chars, len(text) + 2)
         chars = max((right_chars if is_right else left_chars) - 2, 12)
         text = _wrapped(_with_short_floats(_without_padding(text)), chars)
         arrival = f"arrives at {event.end_s:.4f} s" if self._is_shortened(at) else ""
-        if note := "; ".join(filter(None, (self._log._fates.get(at, Fate()).note, arrival, self._notes.get(at)))):
+        if note := "; ".join(filter(None, (self._log.fates.get(at, Fate()).note, arrival, self._notes.get(at)))):
             text = fill(f"{text} [{note}]", chars)
         return (text, x + 0.01 * width, "left") if is_right else (text, x - 0.01 * width, "right")
 
@@ -194,7 +194,7 @@ class _Diagram:
             elif event.kind == "state":
                 use = self._log._uses.get(at)
                 color = self._color(event) if use and use.flow is not None else style.GREEN
-                axes.plot(self._lanes.index(event.place), top + 0.5, "o", color=color, markersize=3.5, zorder=5)
+                axes.plot(self.lanes.index(event.place), top + 0.5, "o", color=color, markersize=3.5, zorder=5)
                 is_notable = use is not None and use.role in (Role.LOSS, Role.CHECKED)
                 _write(axes, text, x, y, color, ha=align, weight="bold" if is_notable else "normal")
             else:
@@ -215,8 +215,8 @@ class _Diagram:
 
     def _draw_arrow(self, axes: Axes, at: int, color: str) -> None:
         event, y = self.events[at], self._starts[at]
-        x, to = self._lanes.index(event.place), self._lanes.index(event.to or event.place)
-        fate = self._log._fates.get(at, Fate(is_lost=event.end_s is None))
+        x, to = self.lanes.index(event.place), self.lanes.index(event.to or event.place)
+        fate = self._log.fates.get(at, Fate(is_lost=event.end_s is None))
         line: dict[str, Any] = {"color": color, "linewidth": 1.8 if fate.is_intercepted else 0.8}
         if at in self._ends:
             arrow = line | {"arrowstyle": "-|>", "shrinkA": 0, "shrinkB": 0}
@@ -229,7 +229,7 @@ class _Diagram:
             axes.plot([x, short_of], [y, y + 0.2], f"--{marker}", markevery=[1], markersize=5, fillstyle="none", **line)
 
     def _format_axes(self, axes: Axes) -> None:
-        lanes, rows = self._lanes, list(self._ticks.values())
+        lanes, rows = self.lanes, list(self._ticks.values())
         axes.vlines(range(len(lanes)), -0.5, self.height, color=LANE_COLOR, linewidth=2, zorder=0)
         axes.set_xticks(range(len(lanes)), lanes)
         axes.xaxis.tick_top()
@@ -247,11 +247,11 @@ def _lanes(events: Iterable[Event]) -> list[str]:
     places = [place for event in events if event.kind != "fault" for place in (event.place, event.to) if place]
     groups = {place: place.rstrip("-0123456789") for place in places}
     order = list(groups.values())
-    lanes = sorted(groups, key=_natural_sort_key)
+    lanes = sorted(groups, key=natural_sort_key)
     return sorted(lanes, key=lambda lane: (not is_client(lane), order.index(groups[lane]))) or [""]
 
 
-def _natural_sort_key(name: str) -> tuple[object, ...]:
+def natural_sort_key(name: str) -> tuple[object, ...]:
     """Return a sort key that puts etcd-2 before etcd-10."""
     return tuple(int(part) if part.isdigit() else part for part in re.split(r"(\d+)", name))
 

@@ -10,7 +10,7 @@ from functools import partial
 from typing import Literal
 
 from sim.answer.findings.releases import release_events, summarize_releases
-from sim.core.names import CallName, _FlowName
+from sim.core.names import CallName, FlowName
 from sim.core.numbers import LEAST_SHARE, Kind, format_estimate, format_number, format_quantity, format_share_estimate
 from sim.core.statistics import Estimate, mean_estimate
 from sim.core.words import listed
@@ -282,7 +282,7 @@ def _decided_variants(comparison: Comparison, row: _RowKey) -> dict[str, Directi
     }
 
 
-def _cell_indicator(results: Results, comparison: Comparison, cell: Cell) -> Indicator:
+def cell_indicator(results: Results, comparison: Comparison, cell: Cell) -> Indicator:
     """Return the indicator that draws one row of the scorecard."""
     row = cell.flow, cell.metric, cell.span
     # In some variants, the flow may have moved to another queue or service.
@@ -298,14 +298,14 @@ def _cell_indicator(results: Results, comparison: Comparison, cell: Cell) -> Ind
     is_higher_better = (cell.after > cell.before) == (cell.direction == "better")
     label, better = cell.label, "more" if is_higher_better else "less"
     if is_success and cell.metric in COMPLEMENTS and cell.span is None and _is_close_to_complete(values):
-        is_of_jobs = _FlowName.origin_of(cell.flow) not in results.sources
+        is_of_jobs = FlowName.origin_of(cell.flow) not in results.sources
         label = COMPLEMENTS["answered_share"] if is_of_jobs else COMPLEMENTS[cell.metric]
         estimator, better = partial(_estimate_complement, estimator), "less"
         values = {variant: estimator(results, variant) for variant in results.variants}
     label += f" ({cell.flow})" if cell.flow and [cell.flow] != results.sources else ""
     family = cell.topic if cell.topic in ("success", "latency", "cost") else cell.metric
-    source = next((name for name in results.sources if _FlowName.origin_of(cell.flow) == name), "")
-    endpoint = str(_FlowName.parse(cell.flow).handlers[0]) if source not in ("", cell.flow) else ""
+    source = next((name for name in results.sources if FlowName.origin_of(cell.flow) == name), "")
+    endpoint = str(FlowName.parse(cell.flow).handlers[0]) if source not in ("", cell.flow) else ""
     verdicts = _decided_variants(comparison, row)
     return Indicator(
         cell.metric, label, cell.unit, better, family, estimator, values, source, verdicts, endpoint=endpoint, _row=row

@@ -39,7 +39,7 @@ def draw_picture(results: Results, plan: PicturePlan, title: str) -> style.Pictu
     names = _row_names(plan)
     heights_in = [CHART_IN] * bool(plan.chart) + [_table_height_in(plan, names)] * bool(plan.timeline or plan.bars)
     around_in = TITLE_LINE_IN * (2 + len(title) // style.TITLE_CHARS) + FOOTNOTE_IN
-    figure = style._new_figure(figsize=(style.WIDTH_IN, around_in + sum(heights_in)), layout="constrained")
+    figure = style.new_figure(figsize=(style.WIDTH_IN, around_in + sum(heights_in)), layout="constrained")
     sizes = ("font.size", "axes.titlesize", "axes.labelsize", "xtick.labelsize", "ytick.labelsize", "legend.fontsize")
     smaller: dict[Any, Any] = dict.fromkeys(sizes, PANEL_FONT)
     with mpl.rc_context(smaller):
@@ -105,7 +105,7 @@ def _draw_table(part: SubFigure, results: Results, plan: PicturePlan, names: lis
         ]
         for indicator in plan.bars
     ]
-    scale = [estimate for estimates in columns for estimate in estimates] if plan._shares_scale else []
+    scale = [estimate for estimates in columns for estimate in estimates] if plan.shares_scale else []
     for axes, indicator, estimates in zip(panels[bool(plan.timeline) :], plan.bars, columns, strict=True):
         draw_bars(axes, indicator, estimates, widths_in[-1], scale=scale)
     for axes in panels:

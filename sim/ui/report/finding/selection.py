@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from itertools import combinations, pairwise
 from typing import Literal
 
-from sim.core.names import _FlowName
+from sim.core.names import FlowName
 from sim.engine.measures import CLAIMED, MEASURES
 from sim.experiment import Results
 from sim.experiment.metrics.groups import RequestGroup, endpoint_groups
@@ -18,7 +18,7 @@ from sim.experiment.verdicts.scorecard.cells import Cell
 from sim.ui.report.drawing.groups import PlotGroup, plot_groups
 from sim.ui.report.finding.indicators import (
     Indicator,
-    _cell_indicator,
+    cell_indicator,
     event_indicators,
     instance_count_indicators,
     measure_indicator,
@@ -58,7 +58,7 @@ class PicturePlan:
     """The indicators that the chart plots."""
     timeline: Timeline | None
     bars: Sequence[Indicator]
-    _shares_scale: bool = field(default=False, kw_only=True)
+    shares_scale: bool = field(default=False, kw_only=True)
     """Whether all bar panels get the same scale."""
 
 
@@ -121,7 +121,7 @@ def _with_leading_cells(
         added: list[Indicator] = []
         for cell in (cell for cell in verdict.leading_cells if _is_about_traffic(cell, results, sources)):
             known = (one for one in (*needed, *chosen) if _shows_side(one, comparison.baseline, variant, cell))
-            indicator = next(known, None) or _cell_indicator(results, comparison, cell)
+            indicator = next(known, None) or cell_indicator(results, comparison, cell)
             if all(indicator._row != other._row for other in needed):
                 added.append(indicator)
         needed += added if len(needed) + len(added) <= MOST_INDICATORS else []
@@ -138,7 +138,7 @@ def _repeats(indicator: Indicator, needed: Indicator) -> bool:
 
 def _is_about_traffic(cell: Cell, results: Results, sources: Sequence[str]) -> bool:
     """Return whether a cell can have a panel in a picture of these traffic classes. Early stops are in its title."""
-    origin = _FlowName.origin_of(cell.flow)
+    origin = FlowName.origin_of(cell.flow)
     return cell.topic != "runs" and (origin in sources or origin not in results.sources)
 
 

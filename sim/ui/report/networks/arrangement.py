@@ -25,10 +25,10 @@ def graph_layout(graph: nx.Graph) -> Positions:
     leaves = [vertex for vertex in graph if degrees[vertex] == 1]
     hub = max(graph, key=degrees.__getitem__)
     if degrees[hub] == len(graph) - 1 and len(leaves) == len(graph) - 1 and len(graph) > 3:
-        return {hub: (0.0, 0.0), **_circular_layout(leaves)}
+        return {hub: (0.0, 0.0), **circular_layout(leaves)}
     if len(graph) > 2 and set(degrees.values()) == {2} and nx.is_connected(graph):
-        return _circular_layout([a for a, _ in nx.find_cycle(graph)])
-    heights = _heights_above_leaves(graph, leaves)
+        return circular_layout([a for a, _ in nx.find_cycle(graph)])
+    heights = heights_above_leaves(graph, leaves)
     if heights and all(abs(heights[a] - heights[b]) == 1 for a, b in graph.edges):
         return _layered_layout(graph, heights)
     return _force_directed(graph)
@@ -53,13 +53,13 @@ def zone_layout(regions: Mapping[str, str], width_in: float, heights_in: Mapping
     return found
 
 
-def _circular_layout(names: list[str]) -> Positions:
+def circular_layout(names: list[str]) -> Positions:
     radius = max(1.6, len(names) * 1.15 / (2.0 * math.pi))
     angles = [math.pi / 2.0 - 2.0 * math.pi * i / len(names) for i in range(len(names))]
     return {name: (radius * math.cos(a), radius * math.sin(a)) for name, a in zip(names, angles, strict=True)}
 
 
-def _heights_above_leaves(graph: nx.Graph, leaves: list[str]) -> dict[str, int]:
+def heights_above_leaves(graph: nx.Graph, leaves: list[str]) -> dict[str, int]:
     """Return each vertex's distance to the nearest leaf, or {} if some vertex reaches none."""
     heights: dict[str, int] = {}
     for level, vertices in enumerate(nx.bfs_layers(graph, leaves) if leaves else ()):

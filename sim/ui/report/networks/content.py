@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from sim.core.units import format_bit_rate
 from sim.model import Link, Model, Node
-from sim.model.network.links import _latency_text
+from sim.model.network.links import latency_text
 from sim.scenario.analysis import Explanation, words
 
 NAMES_SHOWN = 4
@@ -37,7 +37,7 @@ class DrawnLink:
 
 def link_label(link: Link) -> str:
     """Return a link's label: `1 ms ± 0.1 ms, 10Gbps, 0.01 % lost`."""
-    parts = [_latency_text(link.latency.mean() + (link.jitter.mean() if link.jitter else 0.0), link.estimated_range_s)]
+    parts = [latency_text(link.latency.mean() + (link.jitter.mean() if link.jitter else 0.0), link.estimated_range_s)]
     if link.bandwidth_bps is not None:
         parts.append(format_bit_rate(link.bandwidth_bps, 3) + (", FIFO" if link.sharing == "first_come" else ""))
     return ", ".join([*parts, *([f"{words.format_percentage(link.loss)} lost"] if link.loss else [])])
@@ -54,7 +54,7 @@ def zone_locations(model: Model) -> dict[str, NetworkLocation]:
     """Return the zones of nodes and clients, with a line for each rack and for the links inside the zone."""
     zone_of = {node.site: _drawn_zone(node) for node in model.nodes}
     regions = {_drawn_zone(node): node.region or "" for node in model.nodes}
-    regions |= {site: region for source in model.sources for site, region in source._regions_by_site.items()}
+    regions |= {site: region for source in model.sources for site, region in source.regions_by_site.items()}
     clients = [(zone_of.get(site, site), name) for site, name in _client_sites(model)]
     names = dict.fromkeys([*sorted(regions), *(zone for zone, _ in clients)])
     places = {name: NetworkLocation(name, region=regions.get(name, "")) for name in names}
@@ -70,7 +70,7 @@ def zone_locations(model: Model) -> dict[str, NetworkLocation]:
 
 def _drawn_zone(node: Node) -> str:
     """Return a node's zone. Unplaced nodes that are near a zone have links of their own, and so are drawn apart."""
-    return node.site if node._near else node.zone
+    return node.site if node.near else node.zone
 
 
 def drawn_links(model: Model, found: Explanation) -> list[DrawnLink]:
@@ -83,7 +83,7 @@ def drawn_links(model: Model, found: Explanation) -> list[DrawnLink]:
         if ends[0] == ends[1]:
             continue
         # The last gauge is that of all traffic which shares the link's bandwidth.
-        station = stations.get(link._gauges((sender, receiver))[-1])
+        station = stations.get(link.gauges((sender, receiver))[-1])
         busy, full = (station.utilization, station.limits) if station else (0.0, False)
         known = looks.get(ends)
         if known is not None:

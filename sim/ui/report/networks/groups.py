@@ -8,7 +8,7 @@ from itertools import pairwise
 import networkx as nx
 import numpy as np
 
-from sim.ui.report.networks.arrangement import Positions, _heights_above_leaves
+from sim.ui.report.networks.arrangement import Positions, heights_above_leaves
 
 Groups = list[list[str]]
 
@@ -29,7 +29,7 @@ def groups_by_position(positions: Positions) -> Groups:
 
 def groups_by_structure(graph: nx.Graph) -> Groups:
     """Return the layers of each pod of a fabric, or else the zones, or else groups of vertices few hops apart."""
-    heights = _heights_above_leaves(graph, [name for name, degree in graph.degree if degree == 1])
+    heights = heights_above_leaves(graph, [name for name, degree in graph.degree if degree == 1])
     is_layered = heights and all(abs(heights[a] - heights[b]) == 1 for a, b in graph.edges)
     if is_layered and 0 < max(heights.values()) < MOST_LAYERS:
         return _layers_of_pods(graph, heights)

@@ -12,7 +12,7 @@ import numpy as np
 
 from sim.experiment.selection.network_graph import INTERFACE
 from sim.scenario.analysis.words import format_percentage
-from sim.ui.report.networks.arrangement import Positions, _circular_layout, graph_layout
+from sim.ui.report.networks.arrangement import Positions, circular_layout, graph_layout
 from sim.ui.report.networks.groups import Groups, groups_by_position, groups_by_structure
 from sim.ui.report.networks.map_layout import MapLayout, as_positions, fitted, map_layout, spread
 
@@ -110,7 +110,7 @@ def _positions(
     graph = nx.Graph()
     graph.add_nodes_from(names)
     graph.add_edges_from(links)
-    positions = graph_layout(graph) if is_routed else _circular_layout(sorted(names))
+    positions = graph_layout(graph) if is_routed else circular_layout(sorted(names))
     points = np.array(list(positions.values()))
     points = fitted(points, (1.0, 1.0)) * np.ptp(points, axis=0).max()
     size_in = np.maximum(np.ptp(points, axis=0), 1e-9)

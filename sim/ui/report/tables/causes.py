@@ -119,7 +119,7 @@ def _fix_heading(fix: Fix) -> str:
 
 
 def _fix_sentences(fix: Fix) -> list[str]:
-    return list(filter(None, [*fix.scorecard.sentences, fix._drawbacks])) if fix.scorecard else []
+    return list(filter(None, [*fix.scorecard.sentences, fix.drawbacks])) if fix.scorecard else []
 
 
 def _print_columns(console: Console, rows: Sequence[Sequence[str]], indent: int, numbers: Sequence[int]) -> None:

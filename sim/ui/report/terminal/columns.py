@@ -58,7 +58,7 @@ def latency_caption(headers: Iterable[str]) -> str:
     return SUCCESSFUL_CAPTION if any(header.endswith(SUCCESSFUL) for header in headers) else ""
 
 
-def _explain_dashes(grid: TextTable, *, figures_in_rows: bool = False) -> TextTable:
+def explain_dashes(grid: TextTable, *, figures_in_rows: bool = False) -> TextTable:
     """Add to a table's caption why some of its cells have no value."""
     cells = (
         (row[0] if figures_in_rows else header, cell)

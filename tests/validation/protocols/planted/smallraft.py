@@ -27,7 +27,7 @@ class SmallRaft(sim.Process):
             self._timer.cancel()
         self._timer = self.after(self.random.uniform(0.15, 0.3), self._campaign)
 
-    async def _save(self):
+    async def save(self):
         self.disk["state"] = self.term, self.vote, tuple(self.log)
         await self.disk.sync()
 
@@ -42,7 +42,7 @@ class SmallRaft(sim.Process):
             self._observe(self.term + 1)
             self.role, self.vote, self._votes = "candidate", self.name, {self.name}
             request = self.term, (self.log[-1][0], len(self.log))
-            await self._save()
+            await self.save()
             for peer in self.peers:
                 self.send(peer, "request_vote", *request)
 
@@ -53,7 +53,7 @@ class SmallRaft(sim.Process):
         if term == self.term and self.vote in (None, self.sender) and position >= (self.log[-1][0], len(self.log)):
             self.vote = self.sender
             self._reset()
-            await self._save()
+            await self.save()
             self.send(self.sender, "granted", term)
 
     async def granted(self, term):
@@ -71,7 +71,7 @@ class SmallRaft(sim.Process):
             for peer in self.peers:
                 at = self._next[peer]
                 self.send(peer, "append", term, at, self.log[at - 1][0], self.log[at:], self.commit, self._time())
-            await self._save()
+            await self.save()
             if term == self.term:
                 self._match[self.name] = max(last, self._match[self.name])
 
@@ -86,7 +86,7 @@ class SmallRaft(sim.Process):
         if self.always_truncates or self.log[at : at + len(entries)] != entries:
             self.log[at:] = entries
         self._apply(min(commit, at + len(entries) - 1))
-        await self._save()
+        await self.save()
         self.send(self.sender, "appended", term, at + len(entries) - 1, sent)
 
     async def rejected(self, term, at):

@@ -21,14 +21,14 @@ from sim.systems.data.client import Client, Encodable, Refused, StoreConnection,
 from sim.systems.registries.consul import MAX_WAIT_S
 from sim.systems.registries.consul import Consul as ConsulSettings
 from sim.systems.registries.consul.calls import RPC_TIMEOUT_S, RpcFailed
-from sim.systems.registries.consul.catalog import Catalog, CreateSession, DestroySession, _CreateDeletingSession
+from sim.systems.registries.consul.catalog import Catalog, CreateDeletingSession, CreateSession, DestroySession
 from sim.systems.registries.consul.data import limits, values
 from sim.systems.registries.consul.datacenter import ConsulClient, Datacenter
 from sim.systems.registries.consul.locks import LOCK_DELAY_S
-from sim.systems.registries.consul.server import CatalogWrite, RenewSession, _ValueQuery
+from sim.systems.registries.consul.server import CatalogWrite, RenewSession, ValueQuery
 
 ENDPOINTS = {"default": "get", "consistent": "get_consistent", "stale": "get_stale"}
-BEHAVIORS = {"release": CreateSession, "delete": _CreateDeletingSession}
+BEHAVIORS = {"release": CreateSession, "delete": CreateDeletingSession}
 MAX_LOCK_DELAY_S = 60.0
 """Consul accepts a longer lock delay, but applies only so much."""
 DEFAULT_WAIT_S = 300.0
@@ -174,10 +174,10 @@ class Consul(Client):
             )
             return found
         wait_s = min(wait_s, MAX_WAIT_S) if wait_s > 0 else DEFAULT_WAIT_S
-        query, replies = _ValueQuery(key, index, wait_s), asyncio.Queue[Found | RpcFailed]()
+        query, replies = ValueQuery(key, index, wait_s), asyncio.Queue[Found | RpcFailed]()
         query.read, query.consistency = partial(read, key), mode
         model, then = self._datacenter, self._connection.callback(replies.put_nowait)
-        self._connection.soon(lambda: model._client_at(self._life.name).request(query, then, query.wait_s))
+        self._connection.soon(lambda: model.client_at(self._life.name).request(query, then, query.wait_s))
         with charged_to(self._life.loop, Wait(STORE, "blocking query", self._connection.store)):
             reply = await replies.get()
         if isinstance(reply, RpcFailed):

@@ -13,7 +13,7 @@ from sim.model.forms.initial_data import initial_values
 from sim.systems.data.client import Refused, check_initial
 from sim.systems.data.initial import initial_bytes
 from sim.systems.registries.consul.calls import RpcFailed
-from sim.systems.registries.consul.catalog import AcquireLock, Catalog, _CreateDeletingSession
+from sim.systems.registries.consul.catalog import AcquireLock, Catalog, CreateDeletingSession
 from sim.systems.registries.consul.data.limits import entry_problem
 from sim.systems.registries.consul.server import SESSION_TTL_MULTIPLIER, ConsulServer
 from sim.systems.registries.member_data import MemberData
@@ -35,16 +35,16 @@ class ConsulEntry(NamedTuple):
 
 def read_key(key: str, catalog: Catalog) -> tuple[int, ConsulEntry | None]:
     if (held := catalog.keys.get(key)) is None:
-        return catalog._keys_index, None
+        return catalog.keys_index, None
     value, created = catalog._values.get(key, ("", held.changed))
     return held.changed, ConsulEntry(key, value, created, held.changed, held.lock_index, held.holder)
 
 
 def read_prefix(prefix: str, catalog: Catalog) -> tuple[int, list[ConsulEntry]]:
     found = [read_key(key, catalog) for key in sorted(catalog.keys) if key.startswith(prefix)]
-    deleted = next((index for key, index in reversed(catalog._tombstones.items()) if key.startswith(prefix)), 0)
+    deleted = next((index for key, index in reversed(catalog.tombstones.items()) if key.startswith(prefix)), 0)
     changed = max([deleted, *(index for index, _ in found)])
-    index = max(changed, catalog._reaped_index) if prefix and changed else catalog._keys_index
+    index = max(changed, catalog.reaped_index) if prefix and changed else catalog.keys_index
     return index, [entry for _, entry in found if entry]
 
 
@@ -58,7 +58,7 @@ def _set_value(catalog: Catalog, key: str, value: str, keeps_lock_index: bool) -
     lock_index = held.lock_index if keeps_lock_index else 0
     if (old, held.lock_index) != (value, lock_index):
         catalog._values[key] = value, created
-        catalog._set_key(key, held.holder, lock_index)
+        catalog.set_key(key, held.holder, lock_index)
 
 
 class Put(NamedTuple):
@@ -70,7 +70,7 @@ class Put(NamedTuple):
     def apply_to(self, catalog: Catalog) -> bool:
         if self.cas not in (None, catalog.lock_key(self.key).changed):
             return False
-        if self.release and not catalog._release_lock(self.key, self.release):
+        if self.release and not catalog.release_lock(self.key, self.release):
             return False
         _set_value(catalog, self.key, self.value, keeps_lock_index=bool(self.release))
         return True
@@ -84,7 +84,7 @@ class Acquire(AcquireLock):
     def apply_to(self, catalog: Catalog) -> bool | Refused:
         if self.session not in catalog.sessions:
             return Refused(INVALID_SESSION)
-        if catalog._acquire(self.key, self.session) is None:
+        if catalog.acquire(self.key, self.session) is None:
             return False
         _set_value(catalog, self.key, self.value, keeps_lock_index=True)
         return True
@@ -99,7 +99,7 @@ class Delete(NamedTuple):
         if self.key in catalog.keys and self.cas not in (None, catalog.keys[self.key].changed):
             return False
         for key in [key for key in catalog.keys if key.startswith(self.key)] if self.is_prefix else [self.key]:
-            catalog._delete_key(key, self.key)
+            catalog.delete_key(key, self.key)
         return True
 
 
@@ -134,7 +134,7 @@ class ConsulData(MemberData[ConsulServer]):
         anew when it is elected."""
         server = self.server(host)
         session = server.catalog.sessions.get(server.catalog.keys[name].holder or "")
-        if not (isinstance(session, _CreateDeletingSession) and session.ttl_s):
+        if not (isinstance(session, CreateDeletingSession) and session.ttl_s):
             return inf
-        timer = server._sessions.get(session.session)
+        timer = server.sessions.get(session.session)
         return timer.due_s if timer else server.now + SESSION_TTL_MULTIPLIER * session.ttl_s

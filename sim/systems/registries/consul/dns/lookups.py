@@ -158,7 +158,7 @@ def _edns_by_client(model: Model) -> dict[tuple[str, str], bool]:
         (instance.name, call.service, call.policy)
         for service in model.services
         for call in calls_in(service.steps)
-        if call.policy._sends_edns is not None
+        if call.policy.sends_edns is not None
         for instance in service.all_instances
     ]
     found += [
@@ -167,7 +167,7 @@ def _edns_by_client(model: Model) -> dict[tuple[str, str], bool]:
         for group in source.client_groups
         for target in source.targets
     ]
-    return {(host, service): policy._sends_edns for host, service, policy in found if policy._sends_edns is not None}
+    return {(host, service): policy.sends_edns for host, service, policy in found if policy.sends_edns is not None}
 
 
 class DnsInterface:
@@ -185,13 +185,13 @@ class DnsInterface:
         self._at_nodes = {node: ConsulDnsListener(agent, self.name, settings) for node, agent in agents.items()}
         self._at_servers = [ConsulDnsListener(server, self.name, settings) for server in servers.values()]
         self._clients: list[ConsulDnsClient] = []
-        self._sends_edns = _edns_by_client(cluster.env.tables.model)
+        self.sends_edns = _edns_by_client(cluster.env.tables.model)
         for service in consul.registered:
             self._add_clients(service)
 
     def answer_limit(self, host: str, service: str) -> int | None:
         """Return the most instances of a service that the answers to a caller have."""
-        return self.settings._answer_limit(self._sends_edns.get((host, service)))
+        return self.settings.answer_limit(self.sends_edns.get((host, service)))
 
     def _add_clients(self, service: str) -> None:
         """Make all callers of a service look it up. Those outside all nodes query the servers."""

@@ -36,7 +36,7 @@ class ConsulDns(Settings):
         left_out="3 for callers with `edns: false`, such as nginx; otherwise all instances",
     )
 
-    def _answer_limit(self, sends_edns: bool | None) -> int | None:
+    def answer_limit(self, sends_edns: bool | None) -> int | None:
         """Return the most instances in an answer. Consul does not limit the answers to queries with EDNS."""
         if sends_edns is None:
             return self.udp_answer_limit

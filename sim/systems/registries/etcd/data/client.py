@@ -26,7 +26,7 @@ from sim.systems.registries.etcd.data.server import EtcdData
 from sim.systems.registries.etcd.data.transactions import EtcdEntry, Step, Transaction
 from sim.systems.registries.etcd.group import PREFIX, EtcdCluster
 from sim.systems.registries.etcd.server import LeaseKeepAlive, WriteRequest
-from sim.systems.registries.etcd.state import GrantLease, KeyEvent, PutKey, RevokeLease, _Compact
+from sim.systems.registries.etcd.state import Compact, GrantLease, KeyEvent, PutKey, RevokeLease
 
 
 class Entries(list[EtcdEntry]):
@@ -126,7 +126,7 @@ class Etcd(Client):
 
     async def compact(self, revision: int) -> None:
         """Drop the history before a revision."""
-        await self._send("compact", (revision,), "put", _proposal(_Compact(revision)))
+        await self._send("compact", (revision,), "put", _proposal(Compact(revision)))
 
     async def lease(self, ttl: float) -> Lease:
         """Return a lease with `refresh()`, `revoke()`, `id` and `ttl`, which is at least 1.5 election timeouts."""
@@ -247,7 +247,7 @@ class Etcd(Client):
 
         def start() -> None:
             model: EtcdCluster = self._life.network.cluster.component(self._connection.store)
-            client = model._client_at(self._life.name)
+            client = model.client_at(self._life.name)
             watch = client.watch(step.key, revision, self._connection.callback(batches.put_nowait))
             opened.append(partial(client.unwatch, watch))
 

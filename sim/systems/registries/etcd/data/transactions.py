@@ -69,7 +69,7 @@ class Result(NamedTuple):
 
 def read(step: Step, revision: int | None, server: EtcdServer) -> Result:
     store = server.store
-    if revision and (error := store._revision_error(revision, store._compacted)):
+    if revision and (error := store.revision_error(revision, store.compacted)):
         return Result(store.revision, error)
     found: dict[str, Any] = {key: store.keys[key] for key in step.keys_in(store.keys)}
     for event in reversed(store.events_since(revision + 1, step.key) if revision else ()):
@@ -92,7 +92,7 @@ class Transaction(NamedTuple):
         return [*(key for key, *_ in self.compare), *(step.subject for step in (*self.success, *self.failure))]
 
     def apply_to(self, store: KeyValueStore) -> Result:
-        if store._is_full and any(step.name == "put" for step in (*self.success, *self.failure)):
+        if store.is_full and any(step.name == "put" for step in (*self.success, *self.failure)):
             return Result(store.revision, NO_SPACE)
         holds = all(
             _holds(store.keys.get(key), field, relation, wanted) for key, field, relation, wanted in self.compare
@@ -106,7 +106,7 @@ class Transaction(NamedTuple):
             if step.name == "put":
                 results.append(store.apply(PutKey(step.key, step.value, step.lease)).revision)
             elif step.name == "delete":
-                results.append(store._delete_keys(keys).deleted)
+                results.append(store.delete_keys(keys).deleted)
             else:
                 results.append([entry_of(store.keys[key]) for key in keys])
         store.revision = before + (len(store.history) > events)
@@ -119,7 +119,7 @@ class SinglePut(NamedTuple):
     command: PutKey
 
     def apply_to(self, store: KeyValueStore) -> Result:
-        return Result(store.revision, NO_SPACE) if store._is_full else Result(*store._put(self.command)[:2])
+        return Result(store.revision, NO_SPACE) if store.is_full else Result(*store._put(self.command)[:2])
 
 
 def _holds(stored: KeyValue | None, field: str, relation: str, wanted: str | int) -> bool:

@@ -16,9 +16,9 @@ from sim.kernel.metrics.flows import count_read
 from sim.kernel.resources.timeouts import apply_clock_drift
 from sim.kernel.rpc import versions
 from sim.kernel.rpc.call_completion import resume_task
-from sim.kernel.state.codes import _SIGNAL_STORE, NONE
+from sim.kernel.state.codes import NONE, SIGNAL_STORE
 from sim.kernel.state.payloads import request_bytes, response_bytes
-from sim.kernel.state.requests import _key_in_table, _table_of
+from sim.kernel.state.requests import _key_in_table, table_of
 from sim.kernel.state.rows import signal_control_plane
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.version_tables import MISSED_OWN_WRITE, READS, STALE
@@ -66,7 +66,7 @@ def record_success(S, store, r):
             S.read_counts[first + STALE] += 1
             S.read_counts[first + MISSED_OWN_WRITE] += request.version < request.own_version
         if request.version < row.acknowledged:
-            missed_write = versions._last_write(S, store.number, request.task)
+            missed_write = versions.last_write(S, store.number, request.task)
         versions.add_store_read(S, request.task, store.number, missed_write)
 
 
@@ -154,7 +154,7 @@ def start_read(S, store, r, live):
     request.phase, request.acknowledged = tables.FIRST_READ, tables.rows(store)[request.row].acknowledged
     task = S.task[request.task]
     if task.source != NONE:
-        own_write = versions._last_own_write(S, store.number, request.task)
+        own_write = versions.last_own_write(S, store.number, request.task)
         request.own_version = S.own_write[own_write].log_index
     for nearest in range(min(store.first_reads, live)):
         ask_replica(S, store, r, tables.ranks(store)[nearest] & (POSITIONS - 1))
@@ -168,7 +168,7 @@ def start_write(S, store, r):
     store.timestamp += 1
     request.phase, request.version = tables.WRITING, store.timestamp
     if S.has_payloads and S.task[request.task].carries != NONE:
-        signal_control_plane(S, _SIGNAL_STORE, request.task, request.generation, APPENDED, request.version)
+        signal_control_plane(S, SIGNAL_STORE, request.task, request.generation, APPENDED, request.version)
     for position in range(store.replicas):
         if tables.peers(store)[peer_of(store, r, position)].is_down:
             add_hint(S, store, r, position)
@@ -192,7 +192,7 @@ def coordinate(S, store, task_row, operation):
     """Start a read or a write of a task's key at the server that runs the task."""
     task, level = S.task[task_row], store.operation[operation]
     server = store.first_coordinator + task.instance - tables.servers(store)[store.first_coordinator].instance
-    key = _key_in_table(task.key, _table_of(S, task_row))
+    key = _key_in_table(task.key, table_of(S, task_row))
     partition = int(uniform(task.key, 0) * store.partitions)
     r = open_request(S, store, server, operation, row_of(S, store, key, partition), step_random_key(S, task_row))
     request, live = tables.requests(store)[r], rank_replicas(store, server, partition, level.max_distance)

@@ -23,9 +23,9 @@ from sim.systems.stores.cassandra.compiled import entry, tables
 from sim.systems.stores.cassandra.compiled.hints import BATCH
 from sim.systems.stores.cassandra.compiled.inspection import StoreInspector
 from sim.systems.stores.cassandra.consistency import is_local, required_responses
-from sim.systems.stores.cassandra.failures import _REASONS, COORDINATED, OK, THROTTLED, TIMEOUT, UNAVAILABLE
+from sim.systems.stores.cassandra.failures import COORDINATED, OK, REASONS, THROTTLED, TIMEOUT, UNAVAILABLE
 from sim.systems.stores.cassandra.keyspace import Location
-from sim.systems.stores.cassandra.liveness import COORDINATOR, FailureDetector, _start_drivers
+from sim.systems.stores.cassandra.liveness import COORDINATOR, FailureDetector, start_drivers
 
 if TYPE_CHECKING:
     from sim.engine.inspection.writer import EventWriter
@@ -62,7 +62,7 @@ class CompiledDeployment:
             CoordinatorProcess(cluster, host, settings, self)
         for host in settings.data_hosts:
             ReplicaProcess(cluster, host, self)
-        _start_drivers(cluster, settings, locations)
+        start_drivers(cluster, settings, locations)
         cluster.on_run_end.append(self._log_results)
 
     def _inspect(self, writer: EventWriter) -> None:
@@ -163,7 +163,7 @@ class CompiledDeployment:
     def _log_results(self) -> None:
         counts = {result: count for result, column in RESULTS.items() if (count := int(self.store.results[column]))}
         self._cluster.record(self._settings.name, COORDINATED, self._settings.name, json.dumps(counts, sort_keys=True))
-        if unused := {(self._settings.name, kind) for cause, kind in _REASONS.items() if cause not in counts}:
+        if unused := {(self._settings.name, kind) for cause, kind in REASONS.items() if cause not in counts}:
             self._cluster._failure_notes.ruled_out |= unused
 
 

@@ -61,13 +61,13 @@ class Engine(SharedState):
             self.shared_session = Session(self)
             """It serves the requests that leave no state behind."""
         self._is_cluster, self._slot = settings.shards > 1, 0
-        self._is_full = self._lacks_replicas = self._has_written = False
+        self.is_full = self._lacks_replicas = self._has_written = False
         self._blocked: dict[ConnectedClient, None] = {}
         self._with_output: dict[ConnectedClient, None] = {}
         self.history: ValueHistory | None = None
         if self._replication and settings.replicas:
             self.history = ValueHistory(keyspace, self.context, self._first_missing_s)
-            self._replication.data._value_history, keyspace.on_gone = self.history, self.history.note_gone
+            self._replication.data.value_history, keyspace.on_gone = self.history, self.history.note_gone
 
     @property
     def is_running(self) -> bool:
@@ -96,7 +96,7 @@ class Engine(SharedState):
         """Expire and evict keys, and return whether the server takes such a request."""
         self.keyspace.delivery, self._slot = delivery, delivery.command.key or 0
         status = self.keyspace.ask_kernel(table.BEGIN_WRITE if may_write else table.BEGIN_READ)
-        self._is_full, self._lacks_replicas = status == table.OUT_OF_MEMORY, status == table.REFUSED
+        self.is_full, self._lacks_replicas = status == table.OUT_OF_MEMORY, status == table.REFUSED
         return status != table.REFUSED
 
     def serve(self, operations: Sequence[Operation], client: ConnectedClient | None) -> list[Reply]:
@@ -209,11 +209,11 @@ class Engine(SharedState):
 
     def _round_trip_s(self) -> float:
         """Return the time after which the first replica may have acknowledged a write."""
-        trips_s = self._replication._round_trips_s.values() if self._replication else ()
+        trips_s = self._replication.round_trips_s.values() if self._replication else ()
         return min([*trips_s, ACKNOWLEDGEMENT_POLL_S])
 
     def acknowledging_replicas(self, written_s: float) -> int:
-        now_s, trips_s = self._env.now, self._replication._round_trips_s if self._replication else {}
+        now_s, trips_s = self._env.now, self._replication.round_trips_s if self._replication else {}
         return sum(
             now_s >= written_s + trip_s and replica._first_missing_s(now_s) > written_s
             for replica, trip_s in trips_s.items()
@@ -232,7 +232,7 @@ class Engine(SharedState):
                 return "ERR SELECT is not allowed in cluster mode"
             if any(hash_slot(key) != self._slot for key in kind.keys(args)):
                 return CROSS_SLOT
-        if self._is_full and kind.needs_memory and not self._has_written:  # a script that has written must finish
+        if self.is_full and kind.needs_memory and not self._has_written:  # a script that has written must finish
             return OUT_OF_MEMORY
         return TOO_FEW_REPLICAS if self._lacks_replicas and kind.is_write else None
 

@@ -84,7 +84,7 @@ class ServerKeyspace(Keyspace):
         if expiries := self._stores.expiries:
             expiries.note_write(self._store, name, self.now_s, inf if entry is None else entry.expires_s)
         if held := self._step_locks.pop(name, None):
-            self._locks._record_lock_end("expired" if held[1] <= self.now_s else "lost", held[0])
+            self._locks.record_lock_end("expired" if held[1] <= self.now_s else "lost", held[0])
         if entry is None:
             self.ask_kernel(table.REMOVE, name)
             return

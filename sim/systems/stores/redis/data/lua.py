@@ -104,7 +104,7 @@ class Interpreter:
     """The Lua state of one server. `runtime` is lupa's, which is an optional dependency without types."""
 
     def __init__(self, runtime: Any, generator: Random) -> None:
-        self._compile = runtime.compile
+        self.compile = runtime.compile
         self.before_script = runtime.execute(
             _SETUP, generator.random, generator.seed, _quote, _refuse, _stop, MOST_INSTRUCTIONS, MOST_BYTES
         )
@@ -114,7 +114,7 @@ class Interpreter:
         from lupa.lua51 import LuaSyntaxError
 
         try:
-            self._compile(script, name="@user_script", mode="t")
+            self.compile(script, name="@user_script", mode="t")
         except LuaSyntaxError as error:
             return str(error)
         return None

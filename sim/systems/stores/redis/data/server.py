@@ -23,7 +23,7 @@ from sim.systems.stores.redis.data.engine import Engine
 from sim.systems.stores.redis.data.replies import Reply, bytes_of
 from sim.systems.stores.redis.data.values import Entry, initial_value, plain_value, size_bytes
 from sim.systems.stores.redis.dataset import DatasetSnapshot
-from sim.systems.stores.redis.deployment import RedisStoreDeployment, _shard_of
+from sim.systems.stores.redis.deployment import RedisStoreDeployment, shard_of
 
 
 class RedisData:
@@ -44,7 +44,7 @@ class RedisData:
     @cached_property
     def _model(self) -> RedisStoreDeployment:
         model: RedisStoreDeployment = self._cluster.component(self._settings.name)
-        model.locks._value_at, model._on_change = self.value_at, self._check_connections
+        model.locks.value_at, model.on_change = self.value_at, self._check_connections
         return model
 
     def _engine_at(self, host: str) -> Engine | None:
@@ -93,7 +93,7 @@ class RedisData:
     def load(self) -> None:
         hosts, shards = self._settings.hosts, self._settings.shards
         for name, value in initial_values(self._settings.data or {}).items():
-            engine = self._engine_at(host := hosts[_shard_of(hash_slot(bytes_of(name)), shards)])
+            engine = self._engine_at(host := hosts[shard_of(hash_slot(bytes_of(name)), shards)])
             assert engine is not None
             keyspace = engine.keyspace
             entry = keyspace.entries[name] = Entry(initial_value(value))
