@@ -14,8 +14,8 @@ from sim.core.numbers import format_estimate, format_quantity, format_utilizatio
 from sim.core.statistics import Estimate
 from sim.core.words import agree_with_one
 from sim.experiment import Results
+from tests.answer.findings.test_gallery_figures import check_figures
 from tests.answer.recomputed import printed_text
-from tests.answer.test_gallery_figures import check_figures
 
 CASES = Path(__file__).parent / "cases"
 FEW_BUYERS = """

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from tests.engine.machines.told import run_of
 from tests.engine.test_channels import model_of
+from tests.model.nodes.told import run_of
 
 pytestmark = pytest.mark.quick
 

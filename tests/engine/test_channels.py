@@ -16,7 +16,7 @@ import pytest
 from sim.core.traffic import Trace
 from sim.model import Model
 from sim.scenario import load_text
-from tests.engine.machines.told import run_of
+from tests.model.nodes.told import run_of
 
 Ends = list[tuple[float, str]]
 ONE = {"range": "jobs", "steps": [{"io": "100ms"}]}

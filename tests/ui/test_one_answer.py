@@ -18,8 +18,8 @@ from sim.ui.page.content.headline import StateResults, headline
 from sim.ui.page.html_report.summary import summary_html
 from sim.ui.report import comparison_document, document
 from sim.ui.report.commands.comments import comparison_comment
+from tests.answer.findings.test_gallery_figures import FAST_SCENARIOS, short_runs
 from tests.answer.recomputed import printed_text
-from tests.answer.test_gallery_figures import FAST_SCENARIOS, short_runs
 from tests.marks import slow_except
 
 

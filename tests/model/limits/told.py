@@ -9,7 +9,7 @@ import numpy as np
 
 from sim.core.traffic import Trace
 from sim.scenario import load_text
-from tests.engine.machines.told import run_of
+from tests.model.nodes.told import run_of
 
 SCENARIO = """
 scenario: story

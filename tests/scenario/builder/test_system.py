@@ -18,7 +18,7 @@ from sim.build import call, cpu, exponential, poisson
 from sim.scenario.gallery import gallery_scenarios
 from sim.scenario.resolved import model_to_plain_data
 from sim.scenario.variants.ranges import read_ranges
-from tests.ui.page.test_report import held
+from tests.ui.page.html_report.test_report import held
 from tools.reference import builder
 
 TEXT = """\

@@ -11,7 +11,7 @@ import numpy as np
 import pytest
 
 from sim.scenario import load_text
-from tests.engine.machines.told import run_of
+from tests.model.nodes.told import run_of
 
 BASE = """
 scenario: messages

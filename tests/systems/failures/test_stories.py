@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from sim.scenario import load_text
-from tests.engine.machines.told import ends
+from tests.model.nodes.told import ends
 
 pytestmark = pytest.mark.quick
 

@@ -11,8 +11,8 @@ from sim.engine import Run
 from sim.engine.measures.instance_hours import instance_hours
 from sim.engine.observed.outline import PlacedName, ServiceOutline
 from sim.model import Start
-from tests.engine.machines.told import with_acts
-from tests.engine.test_spares import pair
+from tests.engine.lifecycle.test_spares import pair
+from tests.model.nodes.told import with_acts
 from tests.validation.reference.build import crash
 
 API = (ServiceOutline("x", (PlacedName("x-0"),), (PlacedName("x-1"),)),)

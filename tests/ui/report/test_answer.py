@@ -21,7 +21,7 @@ from sim.model.reporting.claims import Claim, Expectation
 from sim.ui.report.answer import answer
 from sim.ui.report.finding.selection import PicturePlan, plan_picture
 from tests.experiment import fakes
-from tests.ui.report.test_overview import loads, title
+from tests.ui.report.charts.test_overview import loads, title
 
 OLD_FOLDERS = sorted((Path(__file__).parents[2] / "compatibility/results").iterdir())
 SHOP = """

@@ -62,7 +62,7 @@ def test_fast_forwarding_changes_nothing_in_many_systems(kind: str) -> None:
     assert not wrong, "\n".join(wrong)
 
 
-# Mutants of the protocols; tests/engine/test_quiescence.py has those of the engine.
+# Mutants of the protocols; tests/engine/control/test_quiescence.py has those of the engine.
 
 
 def is_noticed(kind: str) -> bool:

@@ -84,7 +84,7 @@ def test_story(path: Path) -> None:
 
 
 def test_every_kind_of_fault_has_a_worked_example() -> None:
-    """But for those that only a user's code sees (tests/engine/machines, tests/systems/python), and for
+    """But for those that only a user's code sees (tests/model/nodes, tests/systems/python), and for
     `replica_lag`, which shows in stale reads (tests/systems/failures)."""
     told_of = set()
     for path in STORIES:
